@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Benchmarks.Graphs;
 using Cluster.Benchmarks.Lake;
 using Cluster.Benchmarks.Learning;
 using Cluster.Benchmarks.Locks;
@@ -31,4 +32,5 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     StoresCommand.Create(),
     StreamsBenchmarkCommand.Create(),
     LearningBenchmarkCommand.Create(),
+    GraphsCommand.Create(),
 }.Parse(args).InvokeAsync();

@@ -20,22 +20,25 @@ internal static class FileTraining
         var rows = Enumerable.Range(0, task.Rows).Select(row =>
             string.Join(',', task.Features.Append(task.Target).Select(column => column[row].ToString("F5", CultureInfo.InvariantCulture))));
         await File.WriteAllLinesAsync(file, rows.Prepend(string.Concat(task.Features.Select((_, i) => $"x{i},")) + "y"), cancellationToken);
-        using var peer = await ScikitLearn.StartAsync(task, one.Folder, file, cancellationToken);
+        task.Write(one.Folder);
+        var program = task.Peers[0] with
+        {
+            Setup = $"{task.Peers[0].Setup}; import pandas",
+            Fit = "LinearRegression().fit((read := pandas.read_csv('table.csv').to_numpy())[:, :-1], read[:, -1])",
+        };
+        using var peer = await PythonPeer.StartAsync(program, task, one.Folder, cancellationToken);
         var (ofOne, ofFour) = (await one.ConnectAsync(cancellationToken), await four.ConnectAsync(cancellationToken));
 
-        List<(string Name, Func<Task<(double, double)>> Train)> contenders =
-            [("Cluster, 1 silo", () => TrainAsync(one, ofOne)), ("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
+        List<Contender> contenders =
+            [new("Cluster, 1 silo", () => TrainAsync(one, ofOne)), new("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
         if (peer is not null)
-            contenders.Add(("pandas, scikit-learn", () => peer.TrainAsync(cancellationToken)));
-        var results = contenders.ConvertAll(_ => new List<(double Seconds, double Score)>());
-        for (var run = 0; run < WarmUps + runs; run++)
+            contenders.Add(new($"pandas, {peer.Name}", () => peer.TrainAsync(cancellationToken)));
+        for (var run = 0; run < WarmUps; run++)
         {
-            foreach (var (contender, result) in contenders.Zip(results))
-                result.Add(await contender.Train());
+            foreach (var contender in contenders)
+                await contender.Train();
         }
-
-        LearningBenchmarkCommand.Print(
-            task, [.. contenders.Select(contender => contender.Name)], results.ConvertAll(result => result[WarmUps..]));
+        await Contender.CompareAsync(task, contenders, runs);
 
         async Task<(double, double)> TrainAsync(SiloProcesses silos, ClusterClient cluster)
         {
@@ -48,7 +51,7 @@ internal static class FileTraining
         }
     }
 
-    private static double SecondsOf(SiloProcesses silos) => silos.Silos.Sum(silo =>
+    public static double SecondsOf(SiloProcesses silos) => silos.Silos.Sum(silo =>
     {
         using var process = Process.GetProcessById(silo.Id);
         return process.TotalProcessorTime.TotalSeconds;

@@ -7,11 +7,11 @@ namespace Cluster.Benchmarks.Learning;
 internal sealed class MlNet
 {
     private readonly MLContext _context = new(seed: 1);
-    private readonly TrainingTask _task;
+    private readonly EstimatorTask _task;
     private readonly IDataView _table;
     private readonly IDataView _sample;
 
-    public MlNet(TrainingTask task)
+    public MlNet(EstimatorTask task)
     {
         _task = task;
         var schema = SchemaDefinition.Create(typeof(Row));
@@ -30,19 +30,23 @@ internal sealed class MlNet
     }
 
     /// <summary>Whether it has anything like this model.</summary>
-    public static bool Has(TrainingTask task) => task.Name is not ("SVC" or "SVC, 26 classes");
+    public static bool Has(EstimatorTask task) =>
+        task.Name is "least squares" or "logistic regression" or "forest" or "forest, 256 bins";
 
-    /// <summary>Trains once and gives the score.</summary>
-    public double Train()
+    /// <summary>Trains once and returns a function that scores the model.</summary>
+    public Func<double> Train()
     {
         if (!_task.IsClassifier)
-            return _context.Regression.Evaluate(_context.Regression.Trainers.Sdca().Fit(_table).Transform(_sample)).RSquared;
+        {
+            var line = _context.Regression.Trainers.Sdca().Fit(_table);
+            return () => _context.Regression.Evaluate(line.Transform(_sample)).RSquared;
+        }
         ITransformer model = _task.Name.StartsWith("forest", StringComparison.Ordinal)
             ? _context.BinaryClassification.Trainers
                 .FastForest(nameof(Row.IsOne), numberOfTrees: 100, numberOfLeaves: 4096, minimumExampleCountPerLeaf: 1)
                 .Fit(_table)
             : _context.BinaryClassification.Trainers.LbfgsLogisticRegression(nameof(Row.IsOne)).Fit(_table);
-        return _context.BinaryClassification.EvaluateNonCalibrated(model.Transform(_sample), nameof(Row.IsOne)).Accuracy;
+        return () => _context.BinaryClassification.EvaluateNonCalibrated(model.Transform(_sample), nameof(Row.IsOne)).Accuracy;
     }
 
     private sealed class Row

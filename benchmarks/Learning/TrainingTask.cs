@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cluster.Learning.Training;
 
 namespace Cluster.Benchmarks.Learning;
@@ -6,107 +7,82 @@ namespace Cluster.Benchmarks.Learning;
 /// <param name="Name">What is trained.</param>
 /// <param name="Rows">How many rows the table has.</param>
 /// <param name="Columns">How many features.</param>
-internal sealed record TrainingTask(string Name, int Rows, int Columns)
+internal abstract record TrainingTask(string Name, int Rows, int Columns)
 {
     private const int BlockRows = 65_536;
-    private const int TestRows = 2000;
-
-    private FeatureBlock[] _blocks = [];
-    private FeatureBlock _test = new(0, [], []);
 
     /// <summary>The trainings whose times are promised.</summary>
     public static readonly TrainingTask[] All =
     [
-        new("least squares", 800_000, 20),
-        new("logistic regression", 160_000, 50),
-        new("SVC", 16_000, 20),
-        new("SVC, 26 classes", 15_000, 16),
-        new("forest", 80_000, 20),
-        new("forest, 256 bins", 80_000, 20),
+        new EstimatorTask("least squares", 800_000, 20),
+        new EstimatorTask("logistic regression", 160_000, 50),
+        new EstimatorTask("logistic regression, 10 classes", 10_000, 400),
+        new EstimatorTask("SVC", 16_000, 20),
+        new EstimatorTask("SVC, 26 classes", 15_000, 16),
+        new EstimatorTask("forest", 80_000, 20),
+        new EstimatorTask("forest, 256 bins", 80_000, 20),
+        new TextTask(),
+        new UnsupervisedTask("KMeans", 1_000_000, 20),
+        new UnsupervisedTask("KMeans, separate blobs", 1_000_000, 20, Blobs: 8, Spread: 5),
+        new UnsupervisedTask("PCA", 1_000_000, 20),
+        new UnsupervisedTask("PCA, wide", 50_000, 400),
     ];
 
-    /// <summary>Whether classes are predicted.</summary>
-    public bool IsClassifier => Name != "least squares";
-
-    /// <summary>The features, column by column. After the rows of the table come 2,000 to test with.</summary>
+    /// <summary>The features, column by column. The test rows come after the rows of the table.</summary>
     public double[][] Features { get; private set; } = [];
 
-    /// <summary>What is to be predicted: a number, or the class 0 or 1.</summary>
+    /// <summary>What is to be predicted: a number, or the number of a class.</summary>
     public double[] Target { get; private set; } = [];
+
+    /// <summary>How many threads Cluster and the peers use. Idle threads of a peer spin, so one thread costs it the least.</summary>
+    public virtual int Threads => 1;
+
+    /// <summary>The Python programs that train the same model.</summary>
+    public abstract PeerProgram[] Peers { get; }
+
+    protected virtual int TestRows => 2000;
+
+    protected FeatureBlock[] Blocks { get; private set; } = [];
+
+    protected FeatureBlock Test { get; private set; } = new(0, [], []);
 
     /// <summary>Makes the table.</summary>
     public void Make()
     {
-        var random = new Random(1);
         Features = [.. Enumerable.Range(0, Columns).Select(_ => new double[Rows + TestRows])];
         Target = new double[Rows + TestRows];
-        if (Name.EndsWith("classes", StringComparison.Ordinal))
-            MakeClusters(random);
-        else
-            MakeShapes(random);
-        _blocks =
+        Fill(new Random(1));
+        Blocks =
         [
             .. Enumerable.Range(0, (Rows + BlockRows - 1) / BlockRows)
                 .Select(number => Block(number * BlockRows, Math.Min(Rows, (number + 1) * BlockRows))),
         ];
-        _test = Block(Rows, Rows + TestRows);
+        Test = Block(Rows, Rows + TestRows);
     }
 
-    /// <summary>Trains the model here and gives its score on rows that it has not seen.</summary>
-    public double Train()
+    /// <summary>Writes the table into the folder in which the peers run.</summary>
+    public virtual void Write(string folder)
     {
-        return Name switch
-        {
-            "least squares" => Score(LocalTraining.Run(new LinearRegressionTrainer().Start(), _blocks).Predict),
-            "logistic regression" => Share(LocalTraining.Run(new LogisticRegressionTrainer().Start(), _blocks).Predict),
-            "SVC" or "SVC, 26 classes" => Share(LocalTraining.Run(new SvcTrainer().Start(), _blocks).Predict),
-            _ => Share(
-                LocalTraining.Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start(), _blocks)
-                    .Predict),
-        };
-
-        double Score(Func<FeatureBlock, double[]> predict) => new RegressionScore().Add(_test.Target, predict(_test)).R2;
-
-        double Share(Func<FeatureBlock, int[]> predict) =>
-            predict(_test).Zip(_test.Target).Count(pair => pair.First == (int)pair.Second) / (double)TestRows;
+        using var stream = File.Create(Path.Combine(folder, "table.bin"));
+        foreach (var column in Features.Append(Target))
+            stream.Write(MemoryMarshal.AsBytes(column.AsSpan()));
     }
+
+    /// <summary>Trains the model in this process. Returns a function that scores it, which is not timed.</summary>
+    public abstract Func<double> Train();
+
+    /// <summary>Fills <see cref="Features"/> and <see cref="Target"/>.</summary>
+    protected abstract void Fill(Random random);
+
+    protected TModel Run<TModel>(TrainingStep<TModel> start) => LocalTraining.Run(start, Blocks, Threads);
+
+    protected Func<double> R2(Func<FeatureBlock, double[]> predict) => () => new RegressionScore().Add(Test.Target, predict(Test)).R2;
+
+    protected Func<double> Accuracy(Func<FeatureBlock, int[]> predict) =>
+        () => predict(Test).Zip(Test.Target).Count(pair => pair.First == (int)pair.Second) / (double)TestRows;
+
+    protected static double Normal(Random random) =>
+        Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 
     private FeatureBlock Block(int from, int to) => new(from, [.. Features.Select(column => column[from..to])], Target[from..to]);
-
-    private void MakeShapes(Random random)
-    {
-        var weights = Enumerable.Range(0, Columns).Select(_ => Normal(random)).ToArray();
-        for (var row = 0; row < Target.Length; row++)
-        {
-            double sum = 0, squares = 0;
-            for (var column = 0; column < Columns; column++)
-            {
-                var value = Features[column][row] = Normal(random);
-                sum += weights[column] * value;
-                squares += column < 5 ? value * value : 0;
-            }
-
-            // A plane for linear models, a ball for the others, with noise at the border.
-            Target[row] = !IsClassifier ? sum + Normal(random)
-                : Name == "logistic regression" ? sum + Normal(random) > 0 ? 1 : 0
-                : squares + 0.5 * Normal(random) > 4.35 ? 1 : 0;
-        }
-    }
-
-    // As letters: every class has a few forms, which overlap with those of others.
-    private void MakeClusters(Random random)
-    {
-        var centres = Enumerable.Range(0, 26 * 3).Select(_ => Enumerable.Range(0, Columns).Select(_ => 1.5 * Normal(random)).ToArray())
-            .ToArray();
-        for (var row = 0; row < Target.Length; row++)
-        {
-            var form = random.Next(centres.Length);
-            Target[row] = form % 26;
-            for (var column = 0; column < Columns; column++)
-                Features[column][row] = centres[form][column] + Normal(random);
-        }
-    }
-
-    private static double Normal(Random random) =>
-        Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 }

@@ -18,7 +18,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     public const string Id = "CLUSTER001";
 
     private static readonly string[] Datasets =
-        ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2", "Cluster.Data.DatasetExtensions"];
+        ["Cluster.Data.Dataset`1", "Cluster.Data.GroupedDataset`2", "Cluster.Data.DatasetExtensions", "Cluster.Graphs.Graph"];
 
     private static readonly DiagnosticDescriptor Rule = new(
         Id,

@@ -4,6 +4,7 @@ using Cluster.Cli.Backup;
 using Cluster.Cli.Certificates;
 using Cluster.Cli.Connection;
 using Cluster.Cli.Files;
+using Cluster.Cli.Graphs;
 using Cluster.Cli.Jobs;
 using Cluster.Cli.Learning;
 using Cluster.Cli.Locks;
@@ -50,6 +51,7 @@ internal sealed class CommandLine
             new JobCommand(),
             new SqlCommand(),
             new LearningCommand(),
+            new GraphCommand(),
             new LockCommand(),
             new RegisterCommand(),
             new SagaCommand(),

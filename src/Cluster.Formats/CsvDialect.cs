@@ -29,6 +29,12 @@ internal sealed record CsvSettings(
     /// <summary>Whether the day comes before the month in dates like 01/02/2024.</summary>
     public bool? DayFirst { get; init; }
 
+    /// <summary>The columns that hold free text, whatever they look like.</summary>
+    public string[] Texts { get; init; } = [];
+
+    /// <summary>Whether a column with two meanings is text, and not an error.</summary>
+    public bool UnclearAsStrings { get; init; }
+
     /// <summary>Whether a field is missing even among categories. Numbers have more markers: <see cref="MissingValues"/>.</summary>
     public bool IsMissing(ReadOnlySpan<byte> field)
     {

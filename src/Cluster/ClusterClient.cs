@@ -2,6 +2,7 @@ using Cluster.Backup;
 using Cluster.Client;
 using Cluster.Data;
 using Cluster.Files;
+using Cluster.Graphs;
 using Cluster.Learning;
 using Cluster.Locks;
 using Cluster.Locks.Session;
@@ -79,6 +80,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
         Backups = new ClusterBackups(grains);
         Data = new ClusterData(grains);
         Files = new ClusterFiles(grains);
+        Graphs = new ClusterGraphs(grains);
         Learning = new ClusterLearning(grains);
         Locks = new ClusterLocks(locks);
         Models = new ClusterModels(grains);
@@ -100,6 +102,9 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
 
     /// <summary>Gets the API for listing, uploading, downloading and deleting the files in stores.</summary>
     public ClusterFiles Files { get; }
+
+    /// <summary>Gets the API for graph algorithms: PageRank, components, shortest paths, triangles and Pregel.</summary>
+    public ClusterGraphs Graphs { get; }
 
     /// <summary>Gets the API for machine learning on tables that the silos read.</summary>
     public ClusterLearning Learning { get; }

@@ -8,35 +8,60 @@ internal static class ModelPreset
     /// <summary>A column with up to so many different integers is taken for classes where a model can predict both.</summary>
     public const int MostNumericClasses = 20;
 
+    /// <summary>How many terms of its text columns an estimator without sparse features gets.</summary>
+    private const int DenseTerms = 1000;
+
+    /// <summary>The models that the CLI and the dashboard offer.</summary>
+    public static readonly Model[] Models =
+    [
+        new("linear", null, new LinearRegression()),
+        new("ridge", null, new Ridge()),
+        new("logistic", new LogisticRegression(), null),
+        new("bayes", new MultinomialNB(), null),
+        new("linear-svc", new LinearSVC(), null),
+        new("svc", new SVC(), null),
+        new("svr", null, new SVR()),
+        new("tree", new DecisionTreeClassifier(), new DecisionTreeRegressor()),
+        new("forest", new RandomForestClassifier(), new RandomForestRegressor()),
+    ];
+
     /// <summary>The names.</summary>
-    public static readonly string[] Names = ["linear", "ridge", "logistic", "svc", "svr", "tree", "forest"];
+    public static readonly string[] Names = [.. Models.Select(model => model.Name), ModelChoice.Auto];
 
     /// <summary>Whether a column is taken for classes.</summary>
     public static bool IsClass(TableColumn column) =>
         column.Kind == ColumnKind.Category || (column.Distinct <= MostNumericClasses && !column.HasFractions);
 
+    /// <summary>The model to train if the user names none. Linear models learn more from free text than forests do.</summary>
+    public static string Default(TableSchema schema, string target, bool isClass) =>
+        !schema.Columns.Any(column => column.IsFreeText && column.Name != target) ? "forest" : isClass ? "logistic" : "ridge";
+
     /// <summary>The estimator of a name.</summary>
     /// <param name="name">One of <see cref="Names"/>.</param>
     /// <param name="isClass">Whether trees and forests predict classes.</param>
     /// <param name="state">The random state of trees and forests.</param>
-    public static Estimator Estimator(string name, bool isClass, uint state) => name switch
+    public static Estimator Estimator(string name, bool isClass, uint state)
     {
-        "linear" => new LinearRegression(),
-        "ridge" => new Ridge(),
-        "logistic" => new LogisticRegression(),
-        "svc" => new SVC(),
-        "svr" => new SVR(),
-        "tree" => isClass ? new DecisionTreeClassifier { RandomState = state } : new DecisionTreeRegressor { RandomState = state },
-        _ => isClass ? new RandomForestClassifier { RandomState = state } : new RandomForestRegressor { RandomState = state },
-    };
+        var model = Models.Single(model => model.Name == name);
+        var estimator = (isClass ? model.Classifier ?? model.Regressor : model.Regressor ?? model.Classifier)! with { };
+        estimator.GetType().GetProperty("RandomState")?.SetValue(estimator, state);
+        return estimator;
+    }
 
     /// <summary>The steps that make features of a table's columns.</summary>
     /// <param name="schema">The columns.</param>
     /// <param name="target">The one to predict.</param>
     /// <param name="isScaled">Whether number columns are brought to the same scale.</param>
-    public static IEnumerable<PipelineStep> Steps(TableSchema schema, string target, bool isScaled)
+    /// <param name="estimator">The estimator that follows the steps.</param>
+    public static IEnumerable<PipelineStep> Steps(TableSchema schema, string? target, bool isScaled, Estimator estimator)
     {
         var features = schema.Columns.Where(column => column.Name != target).ToList();
+        if (features.RemoveAll(column => column.IsFreeText) is > 0 and var texts)
+        {
+            var isSparse = estimator is LogisticRegression or LinearSVC or MultinomialNB;
+            yield return new TfidfVectorizer { MaxFeatures = isSparse ? null : DenseTerms / texts };
+        }
+
         if (features.Exists(column => column.Missing > 0 && column.Kind is ColumnKind.Number or ColumnKind.Category))
         {
             yield return new SimpleImputer();
@@ -52,4 +77,7 @@ internal static class ModelPreset
             yield return new OneHotEncoder { IgnoreUnknown = true };
         }
     }
+
+    /// <summary>A name with its estimators for classes and for numbers.</summary>
+    public sealed record Model(string Name, Estimator? Classifier, Estimator? Regressor);
 }

@@ -23,6 +23,8 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
             await training.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
             await Expect(training.Locator(".confusion td").First).ToHaveTextAsync("41");
             await Expect(training.Locator(".bars")).ToContainTextAsync("bill_length_mm");
+            await training.GetByLabel("Curves for the class").SelectOptionAsync("Adelie");
+            await Expect(training.GetByRole(AriaRole.Img, new() { Name = "precision by recall for Adelie" })).ToBeVisibleAsync();
             await training.GetByLabel("Publish as").FillAsync("penguins");
             await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
             await Expect(training).ToContainTextAsync("of penguins answers");
@@ -41,6 +43,27 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal("Adelie", (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel))[0].GetProperty("label").GetString());
     }
 
+    [LongFact]
+    public Task Table_WithoutATarget_ShowsComponentsAndClusters() =>
+        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-clusters", async tab =>
+        {
+            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
+            await form.GetByLabel("CSV file").FillAsync(Repository.Table("wine.csv"));
+            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+            await form.GetByLabel("Column to predict").SelectOptionAsync("");
+            await form.GetByRole(AriaRole.Checkbox, new() { Name = "target" }).UncheckAsync();
+            await form.GetByLabel("Same scale").CheckAsync();
+            foreach (var (model, answer) in new[] { ("pca", "of the variance"), ("kmeans", "Silhouette 0.28") })
+            {
+                await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync(model);
+                await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+                await Expect(form.Locator(".learn-answer")).ToContainTextAsync(answer);
+            }
+
+            await Expect(form.Locator(".clusters svg > circle")).ToHaveCountAsync(178);
+            await Expect(form.Locator(".clusters text")).ToHaveTextAsync(["0", "1", "2"]);
+        });
+
     [Fact]
     public async Task OnnxFile_IsPublishedOverHttp_AndWhatIsWrongIsSaid()
     {
@@ -56,6 +79,12 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal("setosa", (await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel))[0].GetProperty("label").GetString());
         using var wrong = await cluster.Http.PostAsJsonAsync("api/models/iris/predict", new[] { new[] { 5.1 } }, Cancel);
         Assert.Contains("the model takes 4", await wrong.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
+        var request = new { paths = new[] { Repository.Table("iris.csv") }, keep = new[] { "target" }, output = "store://main/iris.tsv" };
+        using var written = await cluster.Http.PostAsJsonAsync("api/models/iris/predict-file", request, Cancel);
+        Assert.Contains(
+            """ "rows":150,"columns":["target","prediction","score_setosa", """.Trim(), await written.Content.ReadAsStringAsync(Cancel));
+        using var noTable = await cluster.Http.PostAsJsonAsync("api/models/iris/predict-file", new { request.output }, Cancel);
+        Assert.Equal(System.Net.HttpStatusCode.BadRequest, noTable.StatusCode);
         using var missing = await cluster.Http.GetAsync("api/models/roses", Cancel);
         Assert.Equal(System.Net.HttpStatusCode.NotFound, missing.StatusCode);
     }

@@ -43,6 +43,20 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
         }
     }
 
+    [Theory]
+    [InlineData("echo.onnx", "id\n9007199254740993\n-4\n", "9007199254740993 -4")]
+    [InlineData("locale-C.onnx", "message\nLunch today\n", "ham")]
+    public async Task File_WithLongIntegersOrTexts_IsPredicted(string model, string csv, string labels)
+    {
+        using var folder = new TemporaryFolder();
+        await Models.PublishAsync("of-file", await models.FileAsync(model), null, Token);
+        var table = await cluster.Client.Learning.ReadAsync(folder.Write("in.csv", csv), null, Token);
+
+        var file = await Models.PredictToFileAsync("of-file", table, folder.File("out.csv"), [], null, Token);
+
+        Assert.Equal(labels.Split(' '), File.ReadLines(file.Path).Skip(1).Select(line => line.Split(',')[0]));
+    }
+
     [Fact]
     public async Task ExternalWeights_BesideTheModel_ArePublishedWithIt()
     {

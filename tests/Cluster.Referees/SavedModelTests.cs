@@ -60,6 +60,30 @@ public sealed class SavedModelTests(RefereedCluster cluster) : IDisposable
     }
 
     [Fact]
+    public async Task KMeansAndPca_AloneAndAsSteps_AnswerTheSameInOnnxRuntime()
+    {
+        var (check, penguins) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(Data, "penguins.csv"));
+        var table = await cluster.Client.Learning.ReadAsync(penguins, null, Token);
+        var (pca, clusters) = (new PCA { NComponents = 3 }, new KMeans { NClusters = 12, RandomState = 1 });
+        Estimator[][] ends =
+        [
+            [clusters], [new KMeans { NClusters = 1 }], [new PCA { Whiten = true }], [pca, clusters], [clusters, pca],
+            [pca, new SVC()], [pca, clusters, new LogisticRegression()], [pca, new HistGradientBoostingClassifier { MaxIter = 3 }],
+        ];
+
+        foreach (var (number, end) in ends.Index())
+        {
+            var pipeline = new Pipeline([new SimpleImputer(), new StandardScaler(), new OneHotEncoder(), .. end]);
+            var model = end[^1] is UnsupervisedEstimator
+                ? await pipeline.FitAsync(table, null, Token)
+                : await pipeline.FitAsync(table, "species", null, Token);
+            await check.AddAsync($"pipeline {number}", model, OnnxCheck.Rows(penguins));
+        }
+
+        await check.AssertSameAnswersAsync();
+    }
+
+    [Fact]
     public async Task TwoClassForest_SavedByAnEarlierVersion_AnswersRightly_AndIsRepairedBySavingIt()
     {
         var (check, file) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(Data, "onnx", "forest_3ca0306.onnx"));

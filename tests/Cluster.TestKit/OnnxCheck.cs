@@ -22,7 +22,9 @@ internal sealed class OnnxCheck(ClusterClient cluster, string folder)
             got = dict(zip([output.name for output in session.get_outputs()], session.run(None, feed)))
             ours = {name: [answer[name] for answer in case['answers']] for name in ['label', 'number', 'scores']}
             near = lambda one, other: one.shape == numpy.shape(other) and numpy.allclose(one, other, rtol=1e-5, atol=1e-5)
-            if ours['label'][0] is None:
+            if 'components' in got:
+                same = near(got['components'], ours['scores'])
+            elif ours['label'][0] is None:
                 same = near(got['prediction'].ravel(), ours['number'])
             else:
                 same = got['label'].tolist() == ours['label'] and (not ours['scores'][0] or near(got['probabilities'], ours['scores']))

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Cli.Files;
+using Cluster.Cli.Graphs;
 using Cluster.Cli.Learning;
 using Cluster.Data;
 using Cluster.Files;
@@ -28,6 +29,8 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(IReadOnlyList<StoreInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<Transfer>))]
 [JsonSerializable(typeof(FitDocument))]
+[JsonSerializable(typeof(GraphDocument))]
+[JsonSerializable(typeof(UnsupervisedDocument))]
 [JsonSerializable(typeof(IReadOnlyList<JobDocument>))]
 [JsonSerializable(typeof(JobDocument))]
 [JsonSerializable(typeof(LockBreakDocument))]
@@ -37,6 +40,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(LogLine))]
 [JsonSerializable(typeof(IReadOnlyList<LogLine>))]
 [JsonSerializable(typeof(ModelPrediction))]
+[JsonSerializable(typeof(PredictionFile))]
 [JsonSerializable(typeof(PublishedModel))]
 [JsonSerializable(typeof(IReadOnlyList<PublishedModel>))]
 [JsonSerializable(typeof(RegisterAdviceDocument))]

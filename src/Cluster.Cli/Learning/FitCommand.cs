@@ -14,28 +14,36 @@ internal sealed class FitCommand : CliCommand
     private const string Regression = "regression";
 
     private readonly TableArguments _table = new();
+    private readonly PipelineArguments _pipeline = new("MaxDepth=5, ClassWeight=balanced, SampleWeight=COLUMN");
 
     private readonly Option<string> _target =
         new("--target") { Description = "The column to predict.", HelpName = "COLUMN", Required = true };
 
-    private readonly Option<string> _model = new("--model")
+    private readonly Option<string?> _model = new("--model")
     {
-        Description = "The model to train: least squares (linear, ridge), logistic regression, "
-            + "a support vector classifier (svc) or regressor (svr), a decision tree or a random forest.",
-        HelpName = "linear|ridge|logistic|svc|svr|tree|forest",
-        DefaultValueFactory = _ => "forest",
+        Description = $"The model to train: {string.Join(", ", ModelPreset.Names)}. "
+            + "auto cross-validates the models that fit the target, ranks them and trains the best. "
+            + "Default: forest, or logistic or ridge for a table with free text.",
+        HelpName = "NAME",
     };
 
     private readonly Option<string?> _task = new("--task")
     {
-        Description = "Whether tree and forest predict classes or numbers. "
+        Description = "Whether to predict classes or numbers, for models that can do both. "
             + $"Default: classification if the target contains strings or at most {ModelPreset.MostNumericClasses} distinct integers.",
         HelpName = $"{Classification}|{Regression}",
     };
 
-    private readonly Option<bool> _scale = new("--scale")
+    private readonly Option<int> _folds = new("--folds")
     {
-        Description = "Standardize numeric columns to mean 0 and variance 1. Support vector models need this.",
+        Description = "Also cross-validate on the training rows, in this many folds. Default for auto: 5.",
+        HelpName = "N",
+        CustomParser = WholeNumber.InRange("--folds", 2, 100),
+    };
+
+    private readonly Option<bool> _stratify = new("--stratify")
+    {
+        Description = "Give each class the same share of the training rows and of the held-out rows.",
     };
 
     private readonly Option<double> _testSize = new("--test-size")
@@ -54,18 +62,6 @@ internal sealed class FitCommand : CliCommand
         CustomParser = WholeNumber.InRange("--random-state", 0, int.MaxValue),
     };
 
-    private readonly Option<string?> _save = new("--save")
-    {
-        Description = "Save the model with its preprocessing as an ONNX file.",
-        HelpName = "FILE",
-    };
-
-    private readonly Option<string?> _publish = new("--publish")
-    {
-        Description = "Publish the model under this name. All silos serve it.",
-        HelpName = "NAME",
-    };
-
     public FitCommand() : base("fit", "Trains a model on a table and scores it on held-out rows.")
     {
         _model.AcceptOnlyFromAmong(ModelPreset.Names);
@@ -74,17 +70,19 @@ internal sealed class FitCommand : CliCommand
         Add(_target);
         Add(_model);
         Add(_task);
-        Add(_scale);
+        _pipeline.AddTo(this);
+        Add(_folds);
+        Add(_stratify);
         Add(_testSize);
         Add(_randomState);
-        Add(_save);
-        Add(_publish);
     }
 
     public override IReadOnlyList<string> Examples =>
     [
         "cluster learning fit penguins.csv --target species",
         "cluster learning fit penguins.csv --target species --publish penguins",
+        "cluster learning fit houses.csv --target price --model auto",
+        "cluster learning fit orders.csv --target fraud --stratify --dates --set ClassWeight=balanced --set MaxDepth=8 --folds 5",
         "cluster learning fit --table sales --target returned --save store://main/models/returns.onnx",
         "cluster learning fit houses.csv --target price --model ridge --scale --drop address",
         "cluster learning fit 'sales/*.csv' --target returned --model logistic --test-size 0.2 --random-state 42 --json | jq .score",
@@ -92,37 +90,39 @@ internal sealed class FitCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var (name, target) = (context.Arguments.GetRequiredValue(_model), context.Arguments.GetRequiredValue(_target));
+        var (name, target) = (context.Arguments.GetValue(_model), context.Arguments.GetRequiredValue(_target));
         await using var connection = await context.ConnectAsync(cancellationToken);
         var all = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
         target = all.Schema.Find(target).Name;
-        foreach (var warning in all.Warnings)
+        var choice = _pipeline.Choice(context, (uint)context.Arguments.GetValue(_randomState));
+        var encoded = all.Schema.Columns.Where(column => column.IsDate && column.Name != target)
+            .Where(_ => choice.HasDates || name == ModelChoice.Auto);
+        foreach (var warning in all.Drop([.. encoded.Select(column => column.Name)]).Warnings)
         {
             context.WriteNote($"warning: {warning}");
         }
 
         var table = all.DropMissing(target);
-        var (train, test) = Split(context, table);
-        var estimator = Estimator(context, table.Schema, target);
-        var pipeline = new Pipeline([.. ModelPreset.Steps(table.Schema, target, context.Arguments.GetValue(_scale)), estimator]);
-
-        var model = await FitProgress.ShowAsync(context, progress => pipeline.FitAsync(train, target, progress, cancellationToken));
-        var score = await model.ScoreAsync(test, cancellationToken);
-        if (context.Arguments.GetValue(_save) is { } file)
+        var (train, test) = Split(context, table, target);
+        var isClass = context.Arguments.GetValue(_task) is { } task ? task == Classification : ModelPreset.IsClass(all.Schema.Find(target));
+        name ??= ModelPreset.Default(all.Schema, target, isClass);
+        int? folds = context.Arguments.GetValue(_folds) is > 0 and var given ? given : null;
+        var (trials, model) = await FitProgress.ShowAsync(context, async progress =>
         {
-            await model.SaveOnnxAsync(file, cancellationToken);
-        }
-
-        var published = context.Arguments.GetValue(_publish) is { } publishAs
-            ? await connection.Client.Models.PublishAsync(publishAs, model, cancellationToken)
-            : null;
+            var ranked = await choice.RankAsync(name, train, target, isClass, folds, progress, cancellationToken);
+            return (ranked, await ranked[0].Pipeline.FitAsync(train, target, progress, cancellationToken));
+        });
+        var score = await model.ScoreAsync(test, cancellationToken);
+        var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument(FitDocument.From(name, model.Report, score), CliJson.Documents.FitDocument);
+            var document = FitDocument.From(trials[0].Name, model.Report, score) with { Ranking = RankedModel.From(trials) };
+            context.WriteDocument(document, CliJson.Documents.FitDocument);
         }
         else
         {
-            FitReport.Write(context.Terminal, new Fitted(all, table, target, model.Report, score));
+            RankedModel.Write(context.Terminal, RankedModel.From(trials), model.Report.Classes.Count > 0);
+            FitReport.Write(context.Terminal, new Fitted(all, table, model.Report, score));
             if (published is not null)
             {
                 context.WriteNote($"published as version {published.Version} of {published.Name}");
@@ -132,14 +132,10 @@ internal sealed class FitCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    private (LearningTable Train, LearningTable Test) Split(CommandContext context, LearningTable table) =>
-        table.TrainTestSplit(context.Arguments.GetValue(_testSize), (uint)context.Arguments.GetValue(_randomState));
-
-    private Estimator Estimator(CommandContext context, TableSchema schema, string target)
+    private (LearningTable Train, LearningTable Test) Split(CommandContext context, LearningTable table, string target)
     {
-        var state = (uint)context.Arguments.GetValue(_randomState);
-        var isClass = context.Arguments.GetValue(_task) is { } task ? task == Classification : ModelPreset.IsClass(schema.Find(target));
-        return ModelPreset.Estimator(context.Arguments.GetRequiredValue(_model), isClass, state);
+        var (size, state) = (context.Arguments.GetValue(_testSize), (uint)context.Arguments.GetValue(_randomState));
+        return context.Arguments.GetValue(_stratify) ? table.StratifiedSplit(target, size, state) : table.TrainTestSplit(size, state);
     }
 
     private static double ParseTestSize(ArgumentResult result)

@@ -11,6 +11,10 @@ namespace Cluster.Cli.Learning;
 /// <param name="Rounds">How many passes over the table the training took.</param>
 /// <param name="MeanSquaredError">The mean of the squared errors; null for classes.</param>
 /// <param name="MeanAbsoluteError">The mean of the errors' magnitudes; null for classes.</param>
+/// <param name="RocAuc">See <see cref="ModelScore.RocAuc"/>.</param>
+/// <param name="AveragePrecision">See <see cref="ModelScore.AveragePrecision"/>.</param>
+/// <param name="LogLoss">See <see cref="ModelScore.LogLoss"/>.</param>
+/// <param name="Curves">See <see cref="ModelScore.Curves"/>.</param>
 /// <param name="Classes">The scores of each class; empty for numbers.</param>
 /// <param name="ConfusionMatrix">For each true class, how many rows were predicted as each class.</param>
 /// <param name="Features">The names of the features after all preparation.</param>
@@ -27,6 +31,10 @@ internal sealed record FitDocument(
     int Rounds,
     double? MeanSquaredError,
     double? MeanAbsoluteError,
+    double? RocAuc,
+    double? AveragePrecision,
+    double? LogLoss,
+    IReadOnlyList<ClassCurve> Curves,
     IReadOnlyList<ClassScore> Classes,
     IReadOnlyList<IReadOnlyList<long>> ConfusionMatrix,
     IReadOnlyList<string> Features,
@@ -35,6 +43,9 @@ internal sealed record FitDocument(
     IReadOnlyList<double> FeatureImportances,
     IReadOnlyList<string> Warnings)
 {
+    /// <summary>The cross-validated models, the best first; empty without <c>--folds</c> or <c>--model auto</c>.</summary>
+    public IReadOnlyList<RankedModel> Ranking { get; init; } = [];
+
     public static FitDocument From(string model, ModelReport report, ModelScore score) => new(
         model,
         report.Target,
@@ -44,6 +55,10 @@ internal sealed record FitDocument(
         report.Rounds,
         score.MeanSquaredError,
         score.MeanAbsoluteError,
+        score.RocAuc,
+        score.AveragePrecision,
+        score.LogLoss,
+        score.Curves,
         score.Classes,
         score.ConfusionMatrix,
         report.Features,

@@ -10,7 +10,8 @@ namespace Cluster.Cli.Learning;
 internal static class FitProgress
 {
     /// <summary>Runs a training, handing it the place to tell its rounds.</summary>
-    public static async Task<TrainedModel> ShowAsync(CommandContext context, Func<IProgress<TrainingProgress>?, Task<TrainedModel>> fit)
+    public static async Task<T> ShowAsync<T>(
+        CommandContext context, Func<IProgress<TrainingProgress>?, Task<T>> fit, string title = "Training")
     {
         if (context.Json)
         {
@@ -21,7 +22,7 @@ internal static class FitProgress
         if (terminal.IsErrorInteractive)
         {
             return await terminal.ErrorConsole().Status()
-                .StartAsync("Training", status => fit(new Told(now => status.Status = $"Training: {Markup.Escape(Text(now))}")));
+                .StartAsync(title, status => fit(new Told(now => status.Status = $"{title}: {Markup.Escape(Text(now))}")));
         }
 
         var step = "";

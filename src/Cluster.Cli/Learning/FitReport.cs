@@ -8,10 +8,9 @@ namespace Cluster.Cli.Learning;
 /// <summary>All that there is to tell of a training.</summary>
 /// <param name="All">The table as it was read.</param>
 /// <param name="Table">The rows that have a target.</param>
-/// <param name="Target">The predicted column.</param>
 /// <param name="Report">What the training found.</param>
 /// <param name="Score">How good the model is on rows that it has not seen.</param>
-internal sealed record Fitted(LearningTable All, LearningTable Table, string Target, ModelReport Report, ModelScore Score);
+internal sealed record Fitted(LearningTable All, LearningTable Table, ModelReport Report, ModelScore Score);
 
 /// <summary>A trained model for a person: how good it is, what it does wrong, what it goes by.</summary>
 internal static class FitReport
@@ -29,11 +28,15 @@ internal static class FitReport
         terminal.Output.WriteLine(isClassifier
             ? $"accuracy {Number(score.Score)} on {Count(score.Rows, "row")} held out"
             : $"R² {Number(score.Score)} on {Count(score.Rows, "row")} held out; mean error {Number(score.MeanAbsoluteError ?? 0)}");
-        terminal.Output.WriteLine($"trained on {Count(report.Rows, "row")} in {Count(report.Rounds, "round")}");
-        if (Preparation(fitted) is { Length: > 0 } preparation)
+        if (score.LogLoss is { } loss)
         {
-            terminal.Output.WriteLine(preparation);
+            var ofClass = report.Classes is [_, var positive] ? $" for {Short(positive)}" : "";
+            terminal.Output.WriteLine(score is { RocAuc: { } area, AveragePrecision: { } precision }
+                ? $"ROC AUC {Number(area)}; average precision {Number(precision)}{ofClass}; log loss {Number(loss)}"
+                : $"log loss {Number(loss)}; no ROC AUC, which needs rows of two classes and at most 20 million probabilities");
         }
+
+        WriteTraining(terminal, fitted.All, fitted.Table, report);
 
         if (isClassifier)
         {
@@ -52,19 +55,40 @@ internal static class FitReport
         }
     }
 
-    /// <summary>What was done to the table before the training, in a line.</summary>
-    private static string Preparation(Fitted fitted)
+    /// <summary>Writes what the model learned from.</summary>
+    public static void WriteTraining(Terminal terminal, LearningTable all, LearningTable table, ModelReport report)
     {
-        var features = fitted.Table.Schema.Columns.Where(column => column.Name != fitted.Target).ToList();
-        var used = features.Where(column => column.Kind is ColumnKind.Number or ColumnKind.Category).ToList();
-        used.RemoveAll(column => fitted.Report.EmptyColumns.Contains(column.Name));
+        if (report.PCA is { ExplainedVarianceRatio: var shares })
+        {
+            terminal.Output.WriteLine($"{Count(shares.Count, "principal component")}; share of variance {Number(shares.Sum())}");
+        }
+
+        terminal.Output.WriteLine($"trained on {Count(report.Rows, "row")} in {Count(report.Rounds, "round")}");
+        if (Preparation(all, table, report) is { Length: > 0 } preparation)
+        {
+            terminal.Output.WriteLine(preparation);
+        }
+    }
+
+    /// <summary>What was done to the table before the training, in a line.</summary>
+    private static string Preparation(LearningTable all, LearningTable table, ModelReport report)
+    {
+        var features = table.Schema.Columns.Where(column => column.Name != report.Target).ToList();
+        var weights = features.FindAll(column => column.Name == report.SampleWeight);
+        features.RemoveAll(weights.Contains);
+        var used = features.Where(column => column.Kind is ColumnKind.Number or ColumnKind.Category && !column.IsFreeText).ToList();
+        var texts = features.FindAll(column => column.IsFreeText);
+        var terms = report.Features.Count(name => texts.Exists(text => name.StartsWith($"{text.Name}=", StringComparison.Ordinal)));
+        used.RemoveAll(column => report.EmptyColumns.Contains(column.Name));
         return string.Join("; ", new[]
         {
             Part("missing values filled", used.Where(column => column.Missing > 0)),
             Part("one column for each category", used.Where(column => column.Kind == ColumnKind.Category)),
-            Part("not used", features.Except(used)),
-            fitted.All.Rows > fitted.Table.Rows
-                ? $"{Count(fitted.All.Rows - fitted.Table.Rows, "row")} without {Short(fitted.Target)} left out"
+            Part(terms > 0 ? $"TF-IDF of {Count(terms, "term")}" : "TF-IDF", texts),
+            Part("weights", weights),
+            Part("not used", features.Except(used).Except(texts)),
+            all.Rows > table.Rows
+                ? $"{Count(all.Rows - table.Rows, "row")} without {Short(report.Target)} left out"
                 : "",
         }.Where(part => part.Length > 0));
 
@@ -130,13 +154,13 @@ internal static class FitReport
         return table;
     }
 
-    private static string Short(string name) => KeyText.Display(name, NameWidth);
+    public static string Short(string name) => KeyText.Display(name, NameWidth);
 
-    private static string Count(long count, string what) => $"{Whole(count)} {what}{(count == 1 ? "" : "s")}";
+    public static string Count(long count, string what) => $"{Whole(count)} {what}{(count == 1 ? "" : "s")}";
 
-    private static string Whole(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    public static string Whole(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    private static string Number(double number) => number != 0 && Math.Abs(number) is < 1e-3 or >= 1e7
+    public static string Number(double number) => number != 0 && Math.Abs(number) is < 1e-3 or >= 1e7
         ? number.ToString("0.###e+0", CultureInfo.InvariantCulture)
         : number.ToString("#,0.####", CultureInfo.InvariantCulture);
 }

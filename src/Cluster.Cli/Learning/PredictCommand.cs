@@ -3,33 +3,55 @@ using Cluster.Cli.Json;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary><c>cluster learning predict NAME COLUMN=VALUE...</c>: asks a published model.</summary>
+/// <summary><c>cluster learning predict NAME COLUMN=VALUE...</c> or <c>NAME FILE --output FILE</c>: asks a published model.</summary>
 internal sealed class PredictCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();
 
-    private readonly Argument<string[]> _values = new("VALUE")
+    private readonly Option<string?> _output = new("--output", "--out")
     {
-        Description = "The input row: column=value for each column that has a value, "
-            + "or only the numbers for an imported model that takes a list.",
-        Arity = ArgumentArity.OneOrMore,
+        Description = "Predict a whole table, and write it with predictions and probabilities to this .csv, .tsv or .parquet file.",
+        HelpName = "FILE",
     };
 
-    public PredictCommand() : base("predict", "Gets a published model's prediction for one row.")
+    private readonly Option<string[]> _keep =
+        TableArguments.Names("--keep", "A column to copy to the output, such as an ID. Default: all columns.", "COLUMN");
+
+    private readonly TableArguments _table;
+
+    public PredictCommand() : base("predict", "Gets a published model's prediction for one row, or writes those for a table to a file.")
     {
         Add(_name);
-        Add(_values);
+        Add(_output);
+        Add(_keep);
+        _table = new TableArguments { OnlyWith = _output, UnclearAsStrings = true };
+        _table.Paths.HelpName = "VALUE|PATH";
+        _table.Paths.Description = "The input row: column=value for each column that has a value, or only the numbers for an imported "
+            + $"model that takes a list. With --output: {_table.Paths.Description}";
+        _table.AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples =>
         [
             "cluster learning predict penguins island=Dream bill_length_mm=39.1",
             "cluster learning predict iris 5.1 3.5 1.4 0.2 --json | jq .scores",
+            "cluster learning predict churn customers.csv --keep id --output scored.csv",
+            "cluster learning predict churn --table customers --output store://main/scored.parquet",
         ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var values = context.Arguments.GetRequiredValue(_values);
+        if (context.Arguments.GetValue(_output) is { } output)
+        {
+            return await PredictTableAsync(context, output, cancellationToken);
+        }
+
+        var values = context.Arguments.GetValue(_table.Paths) ?? [];
+        if (values.Length == 0 || context.Arguments.GetValue(_keep) is [_, ..] || IsTableFile(values[0], context.Terminal))
+        {
+            throw new CommandFailedException(ExitCode.Usage, "Specify one row as column=value, or a table together with --output FILE.");
+        }
+
         await using var connection = await context.ConnectAsync(cancellationToken);
         var (models, name) = (connection.Client.Models, context.Arguments.GetRequiredValue(_name));
 
@@ -50,6 +72,40 @@ internal sealed class PredictCommand : CliCommand
         else
         {
             context.WriteLine(prediction.ToString());
+        }
+
+        return ExitCode.Ok;
+    }
+
+    // A model for texts would otherwise predict the name of the file.
+    private static bool IsTableFile(string value, Terminal terminal) =>
+        StorePaths.IsStorePath(value) || (Path.GetExtension(value).Any(char.IsAsciiLetter) && File.Exists(terminal.FullPath(value)));
+
+    private async Task<int> PredictTableAsync(CommandContext context, string output, CancellationToken cancellationToken)
+    {
+        output = StorePaths.IsStorePath(output) ? output : context.Terminal.FullPath(output);
+        await using var connection = await context.ConnectAsync(cancellationToken);
+        var (models, name) = (connection.Client.Models, context.Arguments.GetRequiredValue(_name));
+
+        // A wrong name must not wait for a large table to be read.
+        await models.DescribeAsync(name, cancellationToken);
+        var table = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
+        var keep = context.Arguments.GetValue(_keep) is [_, ..] some ? some : null;
+        var file = await FitProgress.ShowAsync(
+            context, progress => models.PredictToFileAsync(name, table, output, keep, progress, cancellationToken), "Predicting");
+        foreach (var warning in file.Warnings)
+        {
+            context.WriteNote($"warning: {warning}");
+        }
+
+        if (context.Json)
+        {
+            context.WriteDocument(file, CliJson.Documents.PredictionFile);
+        }
+        else
+        {
+            context.WriteLine(FormattableString.Invariant(
+                $"Wrote {file.Rows:N0} row{(file.Rows == 1 ? "" : "s")} to {file.Path} with version {file.Version} of {name}."));
         }
 
         return ExitCode.Ok;

@@ -58,6 +58,8 @@ internal sealed class TableArguments
     private readonly Option<string[]> _categories =
         Names("--category", "A numeric column to treat as categorical, such as a postal code.", "COLUMN");
 
+    private readonly Option<string[]> _texts = Names("--text", "A column to treat as free text, such as short titles.", "COLUMN");
+
     private readonly Option<string[]> _drop = Names("--drop", "A column to exclude.", "COLUMN");
 
     private readonly Option<string?> _encoding = new("--encoding")
@@ -72,17 +74,34 @@ internal sealed class TableArguments
         _dateOrder.AcceptOnlyFromAmong("day", "month");
     }
 
+    /// <summary>The argument for the files. A command may give it a second meaning.</summary>
+    public Argument<string[]> Paths => _paths;
+
+    /// <summary>The option without which the command reads no table; null if it always reads one.</summary>
+    public Option? OnlyWith { get; init; }
+
+    /// <inheritdoc cref="TableOptions.UnclearAsStrings"/>
+    public bool UnclearAsStrings { get; init; }
+
+    /// <summary>Whether the command has the options that only concern the features of models.</summary>
+    public bool HasFeatures { get; init; } = true;
+
     public void AddTo(Command command)
     {
         command.Add(_paths);
         command.Add(_table);
         command.Add(_query);
-        command.Add(_drop);
-        command.Add(_categories);
+        if (HasFeatures)
+        {
+            command.Add(_drop);
+            command.Add(_categories);
+            command.Add(_texts);
+            command.Add(_dateOrder);
+        }
+
         command.Add(_missing);
         command.Add(_separator);
         command.Add(_decimal);
-        command.Add(_dateOrder);
         command.Add(_sheet);
         command.Add(_noHeader);
         command.Add(_encoding);
@@ -90,7 +109,14 @@ internal sealed class TableArguments
         {
             var hasPaths = result.GetResult(_paths) is { Tokens.Count: > 0 };
             Option[] ofFiles = [_separator, _decimal, _dateOrder, _sheet, _noHeader, _encoding];
-            if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
+            if (OnlyWith is { } needed && !IsGiven(needed))
+            {
+                if (Array.Find([_table, _query, _drop, _categories, _texts, _missing, .. ofFiles], IsGiven) is { } ofTable)
+                {
+                    result.AddError($"{ofTable.Name} needs {needed.Name}.");
+                }
+            }
+            else if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
             {
                 result.AddError("Specify exactly one of PATH, --table and --query.");
             }
@@ -106,33 +132,46 @@ internal sealed class TableArguments
     /// <summary>Reads what the table holds, without the columns that are left out.</summary>
     public async Task<LearningTable> ReadAsync(CommandContext context, ClusterLearning learning, CancellationToken cancellationToken)
     {
+        var table = await ReadAsync(
+            context, OptionsOf(context.Arguments), learning.ReadQueryAsync, learning.ReadTableAsync, learning.ReadAsync, cancellationToken);
+        return table.Drop(context.Arguments.GetValue(_drop) ?? []);
+    }
+
+    /// <summary>Calls the reader for what the arguments name: a query, a table or files.</summary>
+    public async Task<T> ReadAsync<TOptions, T>(
+        CommandContext context, TOptions options, Func<SqlQuery, TOptions, CancellationToken, Task<T>> readQuery,
+        Func<string, TOptions, CancellationToken, Task<T>> readTable,
+        Func<IReadOnlyList<string>, TOptions, CancellationToken, Task<T>> readFiles, CancellationToken cancellationToken)
+    {
         var arguments = context.Arguments;
-        var options = new TableOptions
-        {
-            Separator = arguments.GetValue(_separator) switch
-            {
-                null => null,
-                "tab" or "\\t" => '\t',
-                { Length: 1 } text => text[0],
-                var text => throw new CommandFailedException(
-                    ExitCode.Usage, $"--separator {text} is more than one character. Use a single character, or 'tab'."),
-            },
-            DecimalSign = arguments.GetValue(_decimal) switch { "comma" => ',', "point" => '.', _ => null },
-            DayFirst = arguments.GetValue(_dateOrder) is { } first ? first == "day" : null,
-            Sheet = arguments.GetValue(_sheet),
-            HasHeader = arguments.GetValue(_noHeader) ? false : null,
-            MissingValues = arguments.GetValue(_missing) ?? [],
-            Categories = arguments.GetValue(_categories) ?? [],
-            Encoding = arguments.GetValue(_encoding),
-        };
         var query = arguments.GetValue(_query) is { } sql
             ? SqlQuery.FromText(await TextOrFile.ReadAsync(_query.Name, sql, context.Terminal, cancellationToken))
             : null;
-        var table = await (query is not null ? learning.ReadQueryAsync(query, options, cancellationToken)
-            : arguments.GetValue(_table) is { } name ? learning.ReadTableAsync(name, options, cancellationToken)
-            : learning.ReadAsync(InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken));
-        return table.Drop(arguments.GetValue(_drop) ?? []);
+        return await (query is not null ? readQuery(query, options, cancellationToken)
+            : arguments.GetValue(_table) is { } name ? readTable(name, options, cancellationToken)
+            : readFiles(InputPaths.Resolve(arguments.GetRequiredValue(_paths), context.Terminal), options, cancellationToken));
     }
+
+    public TableOptions OptionsOf(ParseResult arguments) => new()
+    {
+        Separator = arguments.GetValue(_separator) switch
+        {
+            null => null,
+            "tab" or "\\t" => '\t',
+            { Length: 1 } text => text[0],
+            var text => throw new CommandFailedException(
+                ExitCode.Usage, $"--separator {text} is more than one character. Use a single character, or 'tab'."),
+        },
+        DecimalSign = arguments.GetValue(_decimal) switch { "comma" => ',', "point" => '.', _ => null },
+        DayFirst = arguments.GetValue(_dateOrder) is { } first ? first == "day" : null,
+        Sheet = arguments.GetValue(_sheet),
+        HasHeader = arguments.GetValue(_noHeader) ? false : null,
+        MissingValues = arguments.GetValue(_missing) ?? [],
+        Categories = arguments.GetValue(_categories) ?? [],
+        Texts = arguments.GetValue(_texts) ?? [],
+        Encoding = arguments.GetValue(_encoding),
+        UnclearAsStrings = UnclearAsStrings,
+    };
 
     /// <summary>An option that takes a name each time.</summary>
     public static Option<string[]> Names(string name, string description, string helpName) =>

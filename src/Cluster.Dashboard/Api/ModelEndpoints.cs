@@ -1,8 +1,10 @@
 using System.ComponentModel;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Learning;
+using Cluster.Sql;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
@@ -29,6 +31,10 @@ internal static class ModelEndpoints
         model.MapPost("/predict", PredictAsync)
             .WithName("Predict")
             .WithSummary("Predict some rows, a JSON array of objects with the model's columns by name")
+            .ProducesProblem(StatusCodes.Status400BadRequest);
+        model.MapPost("/predict-file", PredictFileAsync)
+            .WithName("PredictFile")
+            .WithSummary("Predict files, a table or a query, and write the rows to a file; answers when the file is complete")
             .ProducesProblem(StatusCodes.Status400BadRequest);
     }
 
@@ -75,4 +81,34 @@ internal static class ModelEndpoints
         CancellationToken cancellationToken) =>
         TypedResults.Ok(await cluster.Client.Models.PredictManyAsync(
             name, rows.ValueKind == JsonValueKind.Array ? rows.EnumerateArray().Cast<object>() : [rows], cancellationToken));
+
+    private static async Task<Ok<PredictionFile>> PredictFileAsync(
+        [Description("The model.")] string name, PredictFile request, ClusterConnection cluster, CancellationToken cancellationToken)
+    {
+        var (models, learning) = (cluster.Client.Models, cluster.Client.Learning);
+        await models.DescribeAsync(name, cancellationToken);
+        var options = (request.Options ?? new()) with { UnclearAsStrings = true };
+        var table = await ((request.Paths, request.Table, request.Query) switch
+        {
+            ([_, ..] paths, null, null) => learning.ReadAsync(paths, options, cancellationToken),
+            (null, { } named, null) => learning.ReadTableAsync(named, options, cancellationToken),
+            (null, null, { } query) => learning.ReadQueryAsync(SqlQuery.FromText(query), options, cancellationToken),
+            _ => throw new ArgumentException("Specify exactly one of paths, table and query."),
+        });
+        return TypedResults.Ok(
+            await models.PredictToFileAsync(name, table.Drop(request.Drop ?? []), request.Output, request.Keep, null, cancellationToken));
+    }
 }
+
+/// <summary>A table to predict, and where its predictions go.</summary>
+/// <param name="Output">A .csv, .tsv or .parquet file: a path in a store, or an absolute path on the silos.</param>
+/// <param name="Paths">Files, folders and globs.</param>
+/// <param name="Table">A SQL table or view, instead of files.</param>
+/// <param name="Query">A SQL query, instead of files.</param>
+/// <param name="Keep">The columns to copy to the output. The default is all.</param>
+/// <param name="Drop">The columns not to copy.</param>
+/// <param name="Options">How the files are written, where that cannot be detected.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record PredictFile(
+    string Output, string[]? Paths = null, string? Table = null, string? Query = null, string[]? Keep = null, string[]? Drop = null,
+    TableOptions? Options = null);

@@ -7,7 +7,12 @@ internal sealed record LinearModel(double[] Coefficients, double Intercept)
     public double[] Predict(FeatureBlock block)
     {
         var predictions = new double[block.Rows];
-        Combine(block.Columns, 0, Coefficients, Intercept, predictions);
+        Combine(block.Columns, 0, Coefficients.AsSpan(..^(block.Sparse?.Width ?? 0)), Intercept, predictions);
+        for (var row = 0; row < block.Rows && block.Sparse is { } sparse; row++)
+        {
+            for (var i = sparse.Starts[row]; i < sparse.Starts[row + 1]; i++)
+                predictions[row] += sparse.Values[i] * Coefficients[block.Columns.Length + sparse.Indices[i]];
+        }
         return predictions;
     }
 

@@ -17,10 +17,12 @@ internal sealed class OnnxGraph
 {
     private const int Input = 11;
     private const int Output = 12;
+    private const string RuntimeDomain = "com.microsoft";
 
     private readonly ProtoWriter _graph = new ProtoWriter().Text(2, "model");
     private readonly HashSet<string> _names = [];
     private int _last;
+    private bool _hasTexts;
 
     /// <summary>A column that the model is given: one value for each row.</summary>
     public string AddInput(string name, OnnxType type)
@@ -93,14 +95,28 @@ internal sealed class OnnxGraph
         return names[^1];
     }
 
+    /// <summary>Finds the matches of a pattern in each string, padded with empty strings. Only ONNX Runtime has this operation.</summary>
+    public string AddTokenizer(string strings, string pattern)
+    {
+        (var name, _hasTexts) = (NewName(), true);
+        AddNode("Tokenizer", [strings], [name], RuntimeDomain,
+        [
+            OnnxAttribute.Of("tokenexp", pattern), OnnxAttribute.Of("pad_value", ""), OnnxAttribute.Of("mark", 0),
+            OnnxAttribute.Of("mincharnum", 1),
+        ]);
+        return name;
+    }
+
     /// <summary>The file.</summary>
     /// <param name="metadata">What the file says beside the model, by key.</param>
     public byte[] ToFile(IReadOnlyDictionary<string, string> metadata)
     {
-        // Version 8 of the format with operations as of 2022, which ONNX Runtime reads from 1.12 on.
-        var file = new ProtoWriter().Number(1, 8).Text(2, "Cluster").Message(7, _graph)
-            .Message(8, new ProtoWriter().Text(1, "").Number(2, 17))
+        // Version 8 of the format with operations as of 2022, which ONNX Runtime reads from 1.12 on. Joining strings needs 1.17.
+        var file = new ProtoWriter().Number(1, _hasTexts ? 9 : 8).Text(2, "Cluster").Message(7, _graph)
+            .Message(8, new ProtoWriter().Text(1, "").Number(2, _hasTexts ? 20 : 17))
             .Message(8, new ProtoWriter().Text(1, "ai.onnx.ml").Number(2, 3));
+        if (_hasTexts)
+            file.Message(8, new ProtoWriter().Text(1, RuntimeDomain).Number(2, 1));
         foreach (var (key, value) in metadata)
             file.Message(14, new ProtoWriter().Text(1, key).Text(2, value));
         return file.ToArray();
@@ -156,6 +172,8 @@ internal sealed class OnnxGraph
 internal readonly record struct OnnxAttribute(ProtoWriter Content)
 {
     public static OnnxAttribute Of(string name, long value) => new(Begin(name, 2).Number(3, value));
+
+    public static OnnxAttribute Of(string name, string value) => new(Begin(name, 3).Text(4, value));
 
     public static OnnxAttribute OfSingle(string name, double value) => new(Begin(name, 1).Single(2, (float)value));
 

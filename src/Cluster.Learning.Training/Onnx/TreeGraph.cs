@@ -29,7 +29,7 @@ internal static class TreeGraph
             OnnxAttribute.Of("nodes_featureids", nodes.Select(node => node.IsLeaf ? 0L : node.Tree.Features[node.Number])),
             OnnxAttribute.Of("nodes_modes", nodes.Select(node => node.IsLeaf ? "LEAF" : "BRANCH_LEQ")),
             OnnxAttribute.Of("nodes_values_as_tensor", count, nodes.Select(node => node.IsLeaf ? 0 : node.Tree.Thresholds[node.Number])),
-            OnnxAttribute.Of("nodes_hitrates_as_tensor", count, nodes.Select(node => (double)node.Tree.Weights[node.Number])),
+            OnnxAttribute.Of("nodes_hitrates_as_tensor", count, nodes.Select(node => node.Weight(isClassifier))),
             OnnxAttribute.Of("nodes_truenodeids", nodes.Select(node => node.IsLeaf ? 0 : node.Number + 1)),
             OnnxAttribute.Of("nodes_falsenodeids", nodes.Select(node => node.IsLeaf ? 0L : node.Tree.Right[node.Number])),
             OnnxAttribute.Of($"{prefix}_treeids", leaves.Select(leaf => leaf.Node.TreeNumber)),
@@ -71,7 +71,7 @@ internal static class TreeGraph
                 others,
                 new double[count * outputs],
                 new double[count],
-                [.. nodes.Select(node => (long)weights[node])],
+                weights[start..(start + count)],
                 Depth(features, others));
             start += count;
         }
@@ -117,5 +117,10 @@ internal static class TreeGraph
     private readonly record struct Node(DecisionTree Tree, long TreeNumber, long Number)
     {
         public bool IsLeaf => Tree.Features[Number] < 0;
+
+        // A reader multiplies the shares of a leaf's classes by this number to restore its values.
+        public double Weight(bool hasClasses) => hasClasses && IsLeaf
+            ? new ArraySegment<double>(Tree.Values, (int)Number * Tree.Outputs, Tree.Outputs).Sum()
+            : Tree.Weights[Number];
     }
 }

@@ -35,6 +35,9 @@ internal sealed class MersenneTwister
         return bits ^ (bits >> 18);
     }
 
+    /// <summary>A number from 0 up to but not including 1: numpy's <c>random_sample()</c>.</summary>
+    public double NextDouble() => (((long)(NextUInt32() >> 5) << 26) + (NextUInt32() >> 6)) / (double)(1L << 53);
+
     /// <summary>An integer from 0 to <paramref name="bound"/> - 1, each equally likely: numpy's <c>randint(bound)</c>.</summary>
     public long NextBelow(long bound)
     {

@@ -9,8 +9,20 @@ namespace Cluster.Learning.Training;
 /// <param name="Target">The value to predict for each row. A classifier's target holds class numbers: 0, 1, 2 and so on.</param>
 internal sealed record FeatureBlock(long FirstRow, double[][] Columns, double[] Target)
 {
+    /// <summary>The weight of each row, finite and not negative; null in all blocks of a table without weights.</summary>
+    public double[]? Weights { get; init; }
+
     /// <summary>Number of rows in this block.</summary>
     public int Rows => Target.Length;
+
+    /// <summary>The features of text columns, which follow <see cref="Columns"/>; null if there are none.</summary>
+    public SparseRows? Sparse { get; init; }
+
+    /// <summary>Reads the texts whose vocabulary is being found; null otherwise. They are needed once, so no block keeps them.</summary>
+    public Func<string[]>? ReadTexts { get; init; }
+
+    /// <summary>Number of features, dense and sparse.</summary>
+    public int Width => Columns.Length + (Sparse?.Width ?? 0);
 
     /// <summary>
     /// The rows in groups that stay in the processor's cache, or one group in <paramref name="sample"/>. They are counted over the whole

@@ -3,56 +3,65 @@ namespace Cluster.Learning.Training;
 /// <summary>Scores of predicted probabilities.</summary>
 internal static class ProbabilityScores
 {
-    /// <summary>
-    /// The mean of minus the logarithm of the probability that each row's own class was given: scikit-learn's <c>log_loss</c>. A
-    /// probability of zero counts as 2^-52.
-    /// </summary>
-    /// <param name="truth">For each row the place of its class among <paramref name="probabilities"/>.</param>
+    /// <summary>How far the two rates of a curve move together before it gets another point.</summary>
+    private const double CurveStep = 0.005;
+
+    /// <summary>The sum whose mean is scikit-learn's <c>log_loss</c>. A probability of zero counts as 2^-52.</summary>
+    /// <param name="truth">For each row the place of its class. A place beyond the classes has the probability zero.</param>
     /// <param name="probabilities">For each class the probability of each row.</param>
-    public static double LogLoss(ReadOnlySpan<int> truth, double[][] probabilities)
+    public static ExactTotal LogLoss(ReadOnlySpan<int> truth, double[][] probabilities)
     {
         var smallest = Math.ScaleB(1, -52);
         var total = new ExactTotal();
         for (var row = 0; row < truth.Length; row++)
         {
-            var sum = 0.0;
-            foreach (var column in probabilities)
-                sum += Math.Clamp(column[row], smallest, 1 - smallest);
-            total.Add(-Logarithm.Natural(Math.Clamp(probabilities[truth[row]][row], smallest, 1 - smallest) / sum));
+            var own = truth[row] < probabilities.Length ? probabilities[truth[row]][row] : 0;
+            total.Add(-Logarithm.Natural(Math.Clamp(own, smallest, 1 - smallest)));
         }
-        return total.Mean(truth.Length);
+        return total;
     }
 
-    /// <summary>
-    /// The area under the ROC curve: how likely a row of the class has a higher score than a row that is not of it, where equal scores
-    /// count half.
-    /// </summary>
-    /// <param name="isOfClass">Whether each row is of the class.</param>
-    /// <param name="scores">The score of each row: a probability or the value of a decision function.</param>
-    public static double RocAuc(ReadOnlySpan<bool> isOfClass, ReadOnlySpan<double> scores)
+    /// <summary>How well scores tell a class from the others. Null unless there are rows of both kinds. Sorts the arrays.</summary>
+    /// <param name="positives">The scores of the rows of the class.</param>
+    /// <param name="negatives">The scores of the other rows.</param>
+    public static ClassRanking? Rank(double[] positives, double[] negatives)
     {
-        var (sorted, flags) = (scores.ToArray(), isOfClass.ToArray());
-        Array.Sort(sorted, flags);
-        // Counted in halves, which are whole numbers.
-        var (halves, inside, outside) = (Int128.Zero, 0L, 0L);
-        for (var start = 0; start < sorted.Length;)
+        if (positives.Length == 0 || negatives.Length == 0)
+            return null;
+        Array.Sort(positives);
+        Array.Sort(negatives);
+        if (double.IsNaN(positives[0]) || double.IsNaN(negatives[0]))
+            throw new ArithmeticException("The model gives NaN as a probability. Look for extremely large numbers in the table.");
+
+        // A pair with equal scores counts half, so the area is counted in halves.
+        var (halves, precisions, points, shown) = (0L, new ExactTotal(), new List<RankedPoint>(), double.NegativeInfinity);
+        for (var (found, wrong, isLast) = (0, 0, false); !isLast;)
         {
-            var (equalInside, equalOutside) = (0L, 0L);
-            var end = start;
-            for (; end < sorted.Length && sorted[end] == sorted[start]; end++)
+            var threshold = Math.Max(Next(positives, found), Next(negatives, wrong));
+            var (foundBefore, wrongBefore) = (found, wrong);
+            while (Next(positives, found) == threshold)
+                found++;
+            while (Next(negatives, wrong) == threshold)
+                wrong++;
+            var point = new RankedPoint(
+                threshold, (double)wrong / negatives.Length, (double)found / positives.Length, found / ((double)found + wrong));
+            halves += (wrong - wrongBefore) * ((long)found + foundBefore);
+            precisions.AddProduct(found - foundBefore, point.Precision);
+            isLast = found == positives.Length && wrong == negatives.Length;
+            if (isLast || point.FalsePositiveRate + point.Recall - shown >= CurveStep)
             {
-                if (flags[end])
-                    equalInside++;
-                else
-                    equalOutside++;
+                points.Add(point);
+                shown = point.FalsePositiveRate + point.Recall;
             }
-            if (end == start)
-                throw new ArgumentException("A score is not a number.", nameof(scores));
-            halves += (Int128)equalInside * (2 * outside + equalOutside);
-            (inside, outside, start) = (inside + equalInside, outside + equalOutside, end);
         }
-        if (inside == 0 || outside == 0)
-            throw new ArgumentException("The area under the ROC curve needs rows of the class and other rows.", nameof(isOfClass));
-        return (double)halves / (2.0 * inside * outside);
+        return new ClassRanking(halves / (2.0 * positives.Length * negatives.Length), precisions.Mean(positives.Length), points);
+
+        static double Next(double[] sorted, int taken) => taken < sorted.Length ? sorted[^(taken + 1)] : double.NegativeInfinity;
     }
 }
+
+/// <summary>Scikit-learn's <c>roc_auc_score</c> and <c>average_precision_score</c>, and some points of their curves.</summary>
+internal sealed record ClassRanking(double RocAuc, double AveragePrecision, List<RankedPoint> Points);
+
+/// <summary>The outcome of taking all rows from a threshold up for the class.</summary>
+internal readonly record struct RankedPoint(double Threshold, double FalsePositiveRate, double Recall, double Precision);

@@ -11,10 +11,11 @@ internal sealed class ColumnCounter(CsvSettings settings)
 
     private HashSet<string>? _values = [];
     private long _missing;
+    private long _spaces;
 
     public ColumnSurvey Survey { get; } = new();
 
-    public ColumnProfile Profile => new(_missing, _values);
+    public ColumnProfile Profile => new(_missing, _values, _spaces);
 
     public static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
         field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
@@ -23,6 +24,8 @@ internal sealed class ColumnCounter(CsvSettings settings)
     {
         var isMissing = settings.IsMissing(field);
         Survey.See(isMissing ? default : field, line);
+        if (!isMissing && field.Contains((byte)' '))
+            _spaces += ColumnProfile.SpacesOf(field, (byte)' ');
         if (isMissing)
             _missing++;
         else if (_values is not null)

@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
@@ -48,6 +49,15 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
             }
         }
         return values;
+    }
+
+    /// <summary>Loads the fields of a column as they are written.</summary>
+    public string[] LoadTexts(int column)
+    {
+        var (texts, reader) = (new string[Rows], Open());
+        for (var row = 0; row < Rows; row++)
+            texts[row] = !reader.Read() ? throw Changed() : column < reader.Count ? Encoding.UTF8.GetString(reader[column]) : "";
+        return texts;
     }
 
     private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine, Path);

@@ -15,6 +15,9 @@ internal sealed class SourceColumns
     // So many different numbers for each different text: then the texts are taken for faults of the file, not for categories.
     private const int ManyNumbers = 5;
     private const int ManyCategories = 20;
+
+    // Names of people and products have fewer on average.
+    private const int SentenceWords = 6;
     private const string AsCategories = "declare the column as categories (TableOptions.Categories, --category)";
     private const string GiveSign = "Give the decimal sign (TableOptions.DecimalSign, --decimal)";
 
@@ -87,6 +90,8 @@ internal sealed class SourceColumns
 
         if (profile.Values is { Count: 0 })
             return new SourceColumn(name, SourceColumnKind.Empty, profile.Missing, [], 0);
+        if (_settings.Texts.Contains(name))
+            return new SourceColumn(name, SourceColumnKind.Text, profile.Missing, [], profile.Values?.Count) { IsFreeText = true };
         if (_settings.Categories?.Contains(name) == true)
         {
             return profile.Values is not null ? Categories(name, profile) : throw new TableException(
@@ -109,13 +114,16 @@ internal sealed class SourceColumns
 
         if (all.Dates > 0 && all.NoDate is null)
         {
-            return Numbers($"Column '{name}' holds dates, which are read as numbers: the days since 1970-01-01.");
+            return Numbers($"Column '{name}' holds dates, which are read as numbers: the days since 1970-01-01. "
+                + "A DateEncoder (--dates) adds their month, weekday and other parts.");
         }
 
         var isRare = profile.Values?.Count is >= ManyCategories and var count && count * 2 > all.Numbers + all.Dates + all.Texts;
+        if ((isRare || profile.Values is null) && profile.Spaces >= (SentenceWords - 1) * (all.Numbers + all.Dates + all.Texts))
+            return Categories(name, profile) with { IsFreeText = true };
         return Categories(name, profile, !isRare ? null
             : $"Column '{name}' has a different string in most rows, and each is a category of its own. A model learns little from that: "
-                + "drop the column, or write its values as numbers.");
+                + "drop the column, write its values as numbers, or declare it as text (TableOptions.Texts, --text).");
 
         SourceColumn Numbers(string? warning)
         {
@@ -157,18 +165,21 @@ internal sealed class SourceColumns
         return null;
     }
 
-    private static SourceColumn Doubtful(string name, ColumnProfile profile, ColumnSurvey all, Doubt doubt, string path)
+    private SourceColumn Doubtful(string name, ColumnProfile profile, ColumnSurvey all, Doubt doubt, string path)
     {
         var cause = doubt.Describe(path, name);
         return doubt.Kind switch
         {
-            DoubtKind.DecimalSign => throw new TableException($"{cause} {GiveSign}, or {AsCategories}."),
-            DoubtKind.DateOrder => throw new TableException($"{cause} Give it (TableOptions.DayFirst, --date-order), or {AsCategories}."),
-            DoubtKind.StrayText when all.Numbers > all.Dates && IsMostlyNumbers(profile.Values) => throw new TableException(
+            DoubtKind.DecimalSign => Unclear($"{cause} {GiveSign}, or {AsCategories}."),
+            DoubtKind.DateOrder => Unclear($"{cause} Give it (TableOptions.DayFirst, --date-order), or {AsCategories}."),
+            DoubtKind.StrayText when all.Numbers > all.Dates && IsMostlyNumbers(profile.Values) => Unclear(
                 $"Column '{name}' holds numbers, but '{doubt.Value}' in line {doubt.Line} of {path}. "
                 + "Correct it, declare it as a missing value, or declare the column as categories."),
             DoubtKind.CommaInValue => Categories(name, profile, $"{cause} {GiveSign} if these are numbers."),
             _ => Categories(name, profile, cause),
         };
+
+        SourceColumn Unclear(string fault) =>
+            _settings.UnclearAsStrings ? Categories(name, profile, fault) : throw new TableException(fault);
     }
 }

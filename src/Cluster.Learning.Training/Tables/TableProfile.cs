@@ -25,16 +25,27 @@ internal sealed record PartSurvey(int Part, int File, ColumnSurvey[] Columns);
 /// <summary>The fields of a column as categories.</summary>
 /// <param name="Missing">How many have no value.</param>
 /// <param name="Values">The distinct values as they are written, or null if there are more than <see cref="MostCategories"/>.</param>
-internal sealed record ColumnProfile(long Missing, HashSet<string>? Values)
+/// <param name="Spaces">How many gaps between words the values have.</param>
+internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long Spaces = 0)
 {
     /// <summary>The most categories of a column. Texts with more values are names or notes.</summary>
     public const int MostCategories = 1000;
+
+    /// <summary>The gaps between the words of a value. Padding does not count.</summary>
+    public static int SpacesOf<T>(ReadOnlySpan<T> value, T space)
+        where T : IEquatable<T>
+    {
+        var count = 0;
+        for (value = value.Trim(space); value.IndexOf(space) is >= 0 and var gap; value = value[gap..].TrimStart(space))
+            count++;
+        return count;
+    }
 
     /// <summary>The fields of both.</summary>
     public ColumnProfile Merge(ColumnProfile other)
     {
         var values = Values is null || other.Values is null ? null : Values.Union(other.Values).ToHashSet();
-        return new ColumnProfile(Missing + other.Missing, values?.Count > MostCategories ? null : values);
+        return new ColumnProfile(Missing + other.Missing, values?.Count > MostCategories ? null : values, Spaces + other.Spaces);
     }
 }
 
@@ -47,7 +58,7 @@ internal enum SourceColumnKind
     /// <summary>One of a few texts; the table holds their places in the sorted list.</summary>
     Category,
 
-    /// <summary>Texts of which there are too many to be categories. Not loaded.</summary>
+    /// <summary>Texts of which there are too many to be categories. Read only to find their terms.</summary>
     Text,
 
     /// <summary>No value in any row. Not loaded.</summary>
@@ -73,6 +84,12 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
 
     /// <summary>What the user should know about how the column is read, if anything.</summary>
     public string? Warning { get; init; }
+
+    /// <summary>Whether the strings are sentences, or the user has declared them as texts.</summary>
+    public bool IsFreeText { get; init; }
+
+    /// <summary>Whether the numbers are days since 1970-01-01.</summary>
+    public bool IsDate => Forms is [{ IsDate: true }, ..];
 
     /// <summary>Whether silos load its values.</summary>
     public bool IsLoaded => Kind is SourceColumnKind.Number or SourceColumnKind.Category;

@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
@@ -63,15 +64,17 @@ internal sealed class ClassSearch : SplitSearch
     }
 
     /// <summary>A search for a target that holds class numbers.</summary>
-    public static ClassSearch For(TreeRows rows, double[] target, ClassCriterion criterion, int smallestLeaf)
+    public static SplitSearch For(TreeRows rows, double[] target, ClassCriterion criterion, int smallestLeaf)
     {
         var classes = ClassNumbers.From(target, out var count);
-        return new ClassSearch(rows, classes, count, criterion, smallestLeaf);
+        return rows.Fractions is null
+            ? new ClassSearch(rows, classes, count, criterion, smallestLeaf)
+            : new WeightedClassSearch(rows, classes, count, criterion, smallestLeaf);
     }
 
     public override int Outputs => _count;
 
-    public override long Weight => _weight;
+    public override double Weight => _weight;
 
     public override double Impurity => ImpurityOf(_node, _weight);
 
@@ -244,22 +247,25 @@ internal sealed class ClassSearch : SplitSearch
                 counts[number] += weight;
     }
 
-    private double ImpurityOf(long[] counts, long weight)
+    private double ImpurityOf(long[] counts, long weight) => ImpurityOf(_criterion, counts, weight);
+
+    /// <summary>The impurity of a node, from the weight of each class and of all.</summary>
+    public static double ImpurityOf<T>(ClassCriterion criterion, T[] counts, double all)
+        where T : struct, INumber<T>
     {
-        double all = weight;
-        if (_criterion == ClassCriterion.Gini)
+        if (criterion == ClassCriterion.Gini)
         {
             var squares = 0.0;
             foreach (var count in counts)
-                squares += (double)count * count;
+                squares += double.CreateTruncating(count) * double.CreateTruncating(count);
             return 1 - squares / (all * all);
         }
         var entropy = 0.0;
         foreach (var count in counts)
         {
-            if (count == 0)
+            if (count <= T.Zero)
                 continue;
-            var share = count / all;
+            var share = double.CreateTruncating(count) / all;
             entropy -= share * Logarithm.OfTwo(share);
         }
         return entropy;

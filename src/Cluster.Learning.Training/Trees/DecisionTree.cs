@@ -7,12 +7,12 @@ namespace Cluster.Learning.Training;
 /// <param name="Features">The feature that each node compares, or -1 for a leaf.</param>
 /// <param name="Thresholds">What it is compared with.</param>
 /// <param name="Right">The right child of each node that is no leaf.</param>
-/// <param name="Values">For each node, the weight of each class among its rows, or the mean of their targets.</param>
+/// <param name="Values">For each node, integers in proportion to the weights of its classes, or the mean of its targets.</param>
 /// <param name="Impurities">How mixed each node's rows are.</param>
 /// <param name="Weights">The sum of weights of each node's rows.</param>
 /// <param name="Depth">The number of comparisons on the longest way to a leaf.</param>
 internal sealed record DecisionTree(
-    int[] Features, double[] Thresholds, int[] Right, double[] Values, double[] Impurities, long[] Weights, int Depth)
+    int[] Features, double[] Thresholds, int[] Right, double[] Values, double[] Impurities, double[] Weights, int Depth)
 {
     /// <summary>How many nodes the tree has, leaves included.</summary>
     public int Nodes => Features.Length;

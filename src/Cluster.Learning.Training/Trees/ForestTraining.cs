@@ -23,11 +23,7 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
     /// <summary>Grows one tree of the forest.</summary>
     public DecisionTree GrowTree(RankedTable table, uint randomState, CancellationToken cancellation = default)
     {
-        var random = new MersenneTwister(randomState);
-        var weights = new int[table.Rows];
-        for (var i = 0; i < table.Rows; i++)
-            weights[random.NextBelow(table.Rows)]++;
-        var rows = new TreeRows(table.Columns, weights);
+        var rows = new TreeRows(table.Columns, Draw(table, new MersenneTwister(randomState)));
         return Grow(rows, Search(rows, table.Target), randomState, cancellation);
     }
 
@@ -48,4 +44,27 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
 
     /// <summary>What finds the splits of a tree.</summary>
     protected abstract SplitSearch Search(TreeRows rows, double[] target);
+
+    // How often each row is drawn. As in scikit-learn 1.9, a row's weight is its chance, and does not count again in the tree.
+    private static int[] Draw(RankedTable table, MersenneTwister random)
+    {
+        var counts = new int[table.Rows];
+        if (table.Weights is not { } weights)
+        {
+            for (var i = 0; i < counts.Length; i++)
+                counts[random.NextBelow(counts.Length)]++;
+            return counts;
+        }
+
+        var total = 0.0;
+        var ends = Array.ConvertAll(weights, weight => total += weight);
+        for (var i = 0; i < counts.Length; i++)
+        {
+            var (point, row) = (random.NextDouble() * total, 0);
+            for (var length = ends.Length; length > 1; length -= length / 2)
+                row += ends[row + length / 2 - 1] <= point ? length / 2 : 0;
+            counts[row]++;
+        }
+        return counts;
+    }
 }

@@ -3,7 +3,8 @@ namespace Cluster.Learning.Training;
 /// <summary>A whole table as trees read it. It takes four bytes a value, and a forest needs it on every silo that grows trees.</summary>
 /// <param name="Columns">The features.</param>
 /// <param name="Target">The value to predict for each row.</param>
-internal sealed record RankedTable(RankedColumn[] Columns, double[] Target) : IKept
+/// <param name="Weights">The weight of each row, if there are weights.</param>
+internal sealed record RankedTable(RankedColumn[] Columns, double[] Target, double[]? Weights = null) : IKept
 {
     /// <summary>How many rows the table has.</summary>
     public int Rows => Target.Length;
@@ -19,7 +20,8 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target) : IK
     /// <param name="rows">For each new place the row that goes there.</param>
     public RankedTable Take(int[] rows) => new(
         [.. Columns.Select(column => column with { Ranks = Array.ConvertAll(rows, row => column.Ranks[row]) })],
-        Array.ConvertAll(rows, row => Target[row]));
+        Array.ConvertAll(rows, row => Target[row]),
+        Weights is null ? null : Array.ConvertAll(rows, row => Weights[row]));
 
     private sealed record TableTraining : RankedTraining<RankedTable>
     {
@@ -70,7 +72,7 @@ internal abstract record RankedTraining<TModel>
         protected override RankedBlocks ComputeBlock(FeatureBlock block)
         {
             var ranks = block.Columns.Zip(Distinct, (column, distinct) => RankedColumn.Rank(RankedColumn.ToSingle(column), distinct));
-            return new RankedBlocks([new RankedBlock(block.FirstRow, [.. ranks], block.Target)]);
+            return new RankedBlocks([new RankedBlock(block.FirstRow, [.. ranks], block.Target, block.Weights)]);
         }
 
         protected override TrainingStep<TModel> Next(RankedBlocks merged)
@@ -78,8 +80,9 @@ internal abstract record RankedTraining<TModel>
             var blocks = merged.Blocks.OrderBy(block => block.FirstRow).ToArray();
             var columns = Distinct.Select(
                 (distinct, column) => new RankedColumn(distinct, [.. blocks.SelectMany(block => block.Ranks[column])]));
-            return new Trained<TModel>(
-                Options.Fit(new RankedTable([.. columns], [.. blocks.SelectMany(block => block.Target)]).Group(Options.MaxBins)));
+            double[]? weights = blocks[0].Weights is null ? null : [.. blocks.SelectMany(block => block.Weights!)];
+            var table = new RankedTable([.. columns], [.. blocks.SelectMany(block => block.Target)], weights);
+            return new Trained<TModel>(Options.Fit(table.Group(Options.MaxBins)));
         }
     }
 
@@ -101,5 +104,5 @@ internal abstract record RankedTraining<TModel>
         }
     }
 
-    private sealed record RankedBlock(long FirstRow, int[][] Ranks, double[] Target);
+    private sealed record RankedBlock(long FirstRow, int[][] Ranks, double[] Target, double[]? Weights);
 }

@@ -15,16 +15,21 @@ internal readonly record struct Split(int Feature, int LeftRank, double Threshol
 }
 
 /// <summary>Both sides of a split.</summary>
-internal readonly record struct Children(long LeftWeight, double LeftImpurity, double RightImpurity);
+internal readonly record struct Children(double LeftWeight, double LeftImpurity, double RightImpurity);
 
 /// <summary>The rows that a tree is grown from. A row with weight 2 counts as two equal rows; rows with weight 0 are left out.</summary>
 /// <param name="Columns">The features.</param>
 /// <param name="Weights">How often each row counts.</param>
 internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights)
 {
-    /// <summary>Every row of a table, once.</summary>
+    /// <summary>Weights that need not be integers. If given, <see cref="Weights"/> only tells which rows take part.</summary>
+    public double[]? Fractions { get; init; }
+
+    /// <summary>Every row of a table, with its weight.</summary>
     public static TreeRows All(RankedTable table)
     {
+        if (table.Weights is { } given)
+            return new TreeRows(table.Columns, Array.ConvertAll(given, Math.Sign)) { Fractions = given };
         var weights = new int[table.Rows];
         Array.Fill(weights, 1);
         return new TreeRows(table.Columns, weights);
@@ -62,7 +67,7 @@ internal abstract class SplitSearch
     public abstract int Outputs { get; }
 
     /// <summary>The sum of the weights of the node's rows.</summary>
-    public abstract long Weight { get; }
+    public abstract double Weight { get; }
 
     /// <summary>How mixed the node's rows are; 0 when all have the same target.</summary>
     public abstract double Impurity { get; }

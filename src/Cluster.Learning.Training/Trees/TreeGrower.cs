@@ -24,7 +24,7 @@ internal sealed class TreeGrower
     private readonly List<int> _right = [];
     private readonly List<double> _values = [];
     private readonly List<double> _impurities = [];
-    private readonly List<long> _weights = [];
+    private readonly List<double> _weights = [];
 
     private TreeGrower(TreeRows table, SplitSearch search, TreeLimits limits, uint seed)
     {

@@ -101,7 +101,8 @@ internal sealed class SupportBlock(FeatureBlock block)
 
         public RowsOfClass(FeatureBlock block, int? number)
         {
-            Positions = [.. Enumerable.Range(0, block.Rows).Where(row => number is null || block.Target[row] == number)];
+            var weighed = Enumerable.Range(0, block.Rows).Where(row => block.Weights?[row] != 0);
+            Positions = [.. weighed.Where(row => number is null || block.Target[row] == number)];
             _block = block;
             _features = new double[Positions.Length][];
             Packed = new KernelRows(block.Columns.Length, Positions.Length, (row, feature) => block.Columns[feature][Positions[row]]);
@@ -132,14 +133,14 @@ internal sealed class SupportBlock(FeatureBlock block)
 
         public int Changes { get; private set; }
 
-        public double Rising(int i, double epsilon) => SupportRow.Rising(Target(i), _outputs[i], _coefficients[i], side.Highest, epsilon);
+        public double Rising(int i, double epsilon) => SupportRow.Rising(Target(i), _outputs[i], _coefficients[i], Highest(i), epsilon);
 
-        public double Falling(int i, double epsilon) => SupportRow.Falling(Target(i), _outputs[i], _coefficients[i], side.Lowest, epsilon);
+        public double Falling(int i, double epsilon) => SupportRow.Falling(Target(i), _outputs[i], _coefficients[i], Lowest(i), epsilon);
 
-        public bool IsFree(int i) => _coefficients[i] != 0 && _coefficients[i] > side.Lowest && _coefficients[i] < side.Highest;
+        public bool IsFree(int i) => _coefficients[i] != 0 && _coefficients[i] > Lowest(i) && _coefficients[i] < Highest(i);
 
         public SupportRow Row(int i) => new(
-            Numbers[i], rows.Features(i), Target(i), side.Lowest, side.Highest, _coefficients[i], _outputs[i]);
+            Numbers[i], rows.Features(i), Target(i), Lowest(i), Highest(i), _coefficients[i], _outputs[i]);
 
         public void Apply(SupportChange change, Kernel kernel)
         {
@@ -168,6 +169,10 @@ internal sealed class SupportBlock(FeatureBlock block)
                     _coefficients[index] = change.Coefficients[i];
             Changes++;
         }
+
+        private double Lowest(int i) => side.Lowest * (block.Weights?[rows.Positions[i]] ?? 1);
+
+        private double Highest(int i) => side.Highest * (block.Weights?[rows.Positions[i]] ?? 1);
 
         private double Target(int i) => side.Target ?? block.Target[rows.Positions[i]];
     }

@@ -5,8 +5,8 @@ namespace Cluster.Learning.Training;
 /// <summary>Rows that take part in a problem in the same way.</summary>
 /// <param name="Class">The class whose rows these are, or null for all rows.</param>
 /// <param name="Target">What the function should give for them, or null for the target of each row.</param>
-/// <param name="Lowest">The lower bound of their coefficients.</param>
-/// <param name="Highest">The upper bound of their coefficients.</param>
+/// <param name="Lowest">The lower bound of their coefficients, at weight 1.</param>
+/// <param name="Highest">The upper bound of their coefficients, at weight 1.</param>
 internal readonly record struct SupportSide(int? Class, double? Target, double Lowest, double Highest);
 
 /// <summary>Coefficients that a driver changed in one round, with what silos need to change their outputs.</summary>
@@ -70,7 +70,7 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
 
         var working = Choose(candidates);
         // In the order of LIBSVM: the positive class first. It decides ties.
-        var rows = working.OrderByDescending(row => row.Highest).ThenBy(row => row.Row).ToArray();
+        var rows = working.OrderByDescending(row => row.Highest > 0).ThenBy(row => row.Row).ToArray();
         var tolerance = rows.Length == Rows ? conditions.Tolerance : Math.Max(violation / 10, conditions.Tolerance / 2);
         var coefficients = WorkingSet.Solve(rows, conditions, tolerance, out var isSettled);
 

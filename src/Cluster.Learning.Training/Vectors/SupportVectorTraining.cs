@@ -85,8 +85,9 @@ internal abstract record SupportVectorTraining<TModel>
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
             var rows = new ExactSum[Math.Max(Classes, 1)];
-            foreach (var target in block.Target)
-                rows[Classes == 0 ? 0 : (int)target] += ExactSum.Shifted(1, 0);
+            for (var row = 0; row < block.Rows; row++)
+                if (block.Weights?[row] != 0)
+                    rows[Classes == 0 ? 0 : (int)block.Target[row]] += ExactSum.Shifted(1, 0);
             return new TableSums([.. rows, .. ColumnMoments.Compute(block, Formats).Sums]);
         }
 

@@ -9,6 +9,7 @@ using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Uploads;
+using Cluster.Silo.Stores.Results;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -47,6 +48,7 @@ public static class ClusterDataSiloBuilderExtensions
         services.AddSingleton<DataTelemetry>();
         services.AddSingleton<SiloCalls<IPartitionHost>>();
         services.AddSingleton<HostServices>();
+        services.AddSingleton<OutputGuard>();
         services.AddSingleton<JobPlanner>();
         services.AddSingleton<PipelineTables>();
         services.AddSingleton<BuildStore>();

@@ -1,8 +1,10 @@
 using Cluster;
 using Cluster.Learning.Running;
+using Cluster.Learning.Serving;
 using Cluster.Learning.Training;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Graphs;
 using Cluster.Silo.Messaging;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -36,6 +38,8 @@ public static class ClusterLearningSiloBuilderExtensions
         builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();
         services.AddSingleton<SiloCalls<ILearningHost>>();
+        services.AddSingleton<ModelLoader>();
+        services.AddSingleton<PregelCode>();
         services.AddSingleton<LearningServices>();
         return builder.AddClusterData().AddGrainService<LearningHost>();
     }

@@ -43,7 +43,9 @@ public sealed class ClusterLearning
         options ??= new TableOptions();
         options.Validate();
         var result = await _work.RunAsync<ReadResult>(new ReadTask([.. paths], options), null, cancellationToken).ConfigureAwait(false);
-        return new LearningTable(_work, new TableRows(result.Source, [], [], string.Join(", ", paths)), result.Schema, result.Rows);
+        var rows = new TableRows(result.Source, [], [], string.Join(", ", paths)) { Revision = result.Revision };
+        rows.Require(options.Texts.Count > 0 ? "text columns" : null);
+        return new LearningTable(_work, rows, result.Schema, result.Rows);
     }
 
     /// <summary>

@@ -113,6 +113,19 @@ public sealed class ClusterModels
             : throw new ArgumentException($"There are {all.Length:N0} rows; one call predicts up to {MostRows:N0}.", nameof(rows));
     }
 
+    /// <summary>
+    /// Predicts a table of any size with the version that is being served now, and writes its rows to a file. See
+    /// <see cref="TrainedModel.PredictToFileAsync"/>.
+    /// </summary>
+    /// <exception cref="ModelNotFoundException">No model has this name.</exception>
+    public async Task<PredictionFile> PredictToFileAsync(
+        string name, LearningTable table, string output, IReadOnlyList<string>? keep = null, IProgress<TrainingProgress>? progress = null,
+        CancellationToken cancellationToken = default)
+    {
+        var version = await FindAsync(name, cancellationToken).ConfigureAwait(false);
+        return await PredictionFile.WriteAsync([], version, table, output, keep, progress, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Describes a model's inputs and outputs.</summary>
     /// <exception cref="ModelNotFoundException">No model has this name.</exception>
     public Task<ModelDescription> DescribeAsync(string name, CancellationToken cancellationToken = default)
@@ -138,5 +151,11 @@ public sealed class ClusterModels
     {
         ModelNames.ThrowIfInvalid(name);
         return Catalog.DeleteAsync(name, cancellationToken);
+    }
+
+    internal Task<ServedVersion> FindAsync(string name, CancellationToken cancellationToken)
+    {
+        ModelNames.ThrowIfInvalid(name);
+        return Catalog.FindAsync(name, cancellationToken);
     }
 }

@@ -21,13 +21,16 @@ public enum Columns
 ///     [Columns.Categories] = [new SimpleImputer(), new OneHotEncoder()],
 /// };
 /// </code>
-/// The resulting features are the numeric columns in entry order, followed by the categorical columns.
+/// The resulting features are the numeric columns in entry order, followed by the categorical columns and the terms of texts.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ColumnTransformer")]
 public sealed record ColumnTransformer : PipelineStep
 {
     [Id(0)]
-    internal ColumnSteps[] Entries { get; private init; } = [];
+    internal ColumnSteps[] Entries { get; init; } = [];
+
+    internal override string? NewFeature =>
+        Entries.SelectMany(entry => entry.Steps).Select(step => step.NewFeature).FirstOrDefault(name => name is not null);
 
     /// <summary>Gets the steps for all columns of one kind.</summary>
     /// <exception cref="ArgumentException">
@@ -51,10 +54,20 @@ public sealed record ColumnTransformer : PipelineStep
 
     private ColumnSteps[] With(ColumnSteps added)
     {
+        if (added.Steps.Length > 1 && added.Steps.Any(step => step is TfidfVectorizer))
+        {
+            throw new ArgumentException("A TfidfVectorizer is the only step of its entry. It treats a missing value as an empty text.");
+        }
+
+        if (added.Steps.Any(step => step is UnsupervisedEstimator))
+        {
+            throw new ArgumentException("PCA and KMeans take all features. Put them into the pipeline, after the ColumnTransformer.");
+        }
+
         if (added.Steps.Any(step => step is Estimator or ColumnTransformer)
             || added.Steps.DistinctBy(step => step.GetType()).Count() < added.Steps.Length)
         {
-            throw new ArgumentException("An entry takes a SimpleImputer, a StandardScaler and a OneHotEncoder, each at most once.");
+            throw new ArgumentException("An entry takes preprocessing steps such as SimpleImputer, each at most once.");
         }
 
         if (added.Kind is { } kind && Entries.Any(entry => entry.Kind == kind))

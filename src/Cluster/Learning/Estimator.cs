@@ -1,3 +1,5 @@
+using Cluster.Learning.Protocol;
+
 namespace Cluster.Learning;
 
 /// <summary>
@@ -29,6 +31,22 @@ public abstract record Estimator : PipelineStep
         return TrainedModel.FitAsync(WithRandomState((uint)Random.Shared.Next()), train, target, progress, cancellationToken);
     }
 
+    /// <summary>Fits <see cref="KMeans"/>, <see cref="PCA"/> or a pipeline that ends with one. Every column is a feature.</summary>
+    /// <param name="train">The training rows.</param>
+    /// <param name="progress">Receives a report for each pass over the table.</param>
+    /// <param name="cancellationToken">Cancels the training.</param>
+    /// <exception cref="ArgumentException">The estimator needs a target.</exception>
+    /// <exception cref="LearningFailedException">
+    /// The table is not suitable for the estimator. The message gives the cause and a fix.
+    /// </exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public Task<TrainedModel> FitAsync(
+        LearningTable train, IProgress<TrainingProgress>? progress = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(train);
+        return TrainedModel.FitAsync(WithRandomState((uint)Random.Shared.Next()), train, "", progress, cancellationToken);
+    }
+
     /// <summary>
     /// Cross-validates the estimator: for each fold, trains on the other folds and scores on that one. The folds and scores match
     /// scikit-learn's <c>cross_val_score</c>, so a classifier gets stratified folds.
@@ -57,10 +75,23 @@ public abstract record Estimator : PipelineStep
             async (fold, token) =>
             {
                 var model = await fixedState.FitAsync(parts[fold].Train, target, null, token).ConfigureAwait(false);
-                scores[fold] = (await model.ScoreAsync(parts[fold].Test, token).ConfigureAwait(false)).Score;
+                var task = new ScoreTask(parts[fold].Test.Selected, model.Bytes);
+                scores[fold] = (await table.Work.RunAsync<ScoreResult>(task, null, token).ConfigureAwait(false)).Score.Score;
             }).ConfigureAwait(false);
         return scores;
     }
+
+    /// <summary>Returns a copy with one setting changed, like scikit-learn's <c>set_params</c>.</summary>
+    /// <param name="setting">
+    /// A property of the estimator or of a step of the pipeline, such as <c>MaxDepth</c> or <c>SimpleImputer.Strategy</c>. Case and
+    /// underscores are ignored. A name without a step refers to the last step that has it.
+    /// </param>
+    /// <param name="value">The value, or its text: <c>0.5</c>, <c>median</c>, <c>none</c>.</param>
+    /// <exception cref="ArgumentException">The setting does not exist, or the value is not of its type.</exception>
+    public Estimator WithSetting(string setting, object? value) => NamedSettings.With(this, setting, value);
+
+    /// <summary>Returns whether <see cref="WithSetting"/> knows a setting.</summary>
+    public bool HasSetting(string setting) => NamedSettings.Find(this, setting) is not null;
 
     /// <summary>Whether it predicts classes.</summary>
     internal virtual bool IsClassifier =>
@@ -136,7 +167,7 @@ public enum SupportVectorKernel
 
 /// <summary>The base class of support vector machines. Their training time grows with the square of the number of rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SupportVectorEstimator")]
-public abstract record SupportVectorEstimator : Estimator
+public abstract record SupportVectorEstimator : Estimator, IWeighted
 {
     private protected SupportVectorEstimator()
     {
@@ -168,11 +199,20 @@ public abstract record SupportVectorEstimator : Estimator
     /// <summary>Gets the stopping tolerance: how far the result may violate the optimality conditions.</summary>
     [Id(5)]
     public double Tol { get; init; } = 0.001;
+
+    /// <summary>Gets the name of the column that holds each row's weight in training. That column is not a feature.</summary>
+    [Id(6)]
+    public string? SampleWeight { get; init; }
 }
 
 /// <summary>A support vector classifier.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SVC")]
-public sealed record SVC : SupportVectorEstimator;
+public sealed record SVC : SupportVectorEstimator, IWeighted
+{
+    /// <summary>Gets the weights of the classes, which multiply those of the rows. Null gives each class the weight 1.</summary>
+    [Id(0)]
+    public ClassWeight? ClassWeight { get; init; }
+}
 
 /// <summary>Support vector regression.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SVR")]
@@ -189,7 +229,7 @@ public sealed record SVR : SupportVectorEstimator
 /// numbers.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TreeEstimator")]
-public abstract record TreeEstimator : Estimator
+public abstract record TreeEstimator : Estimator, IWeighted
 {
     private protected TreeEstimator()
     {
@@ -235,6 +275,10 @@ public abstract record TreeEstimator : Estimator
     [Id(5)]
     public int? MaxBins { get; init; }
 
+    /// <summary>Gets the name of the column that holds each row's weight in training. That column is not a feature.</summary>
+    [Id(6)]
+    public string? SampleWeight { get; init; }
+
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 
@@ -250,7 +294,7 @@ public enum SplitCriterion
 
 /// <summary>A decision tree classifier.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.DecisionTreeClassifier")]
-public sealed record DecisionTreeClassifier : TreeEstimator
+public sealed record DecisionTreeClassifier : TreeEstimator, IWeighted
 {
     /// <summary>
     /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means all.
@@ -260,6 +304,10 @@ public sealed record DecisionTreeClassifier : TreeEstimator
     /// <summary>Gets the measure of split quality.</summary>
     [Id(0)]
     public SplitCriterion Criterion { get; init; }
+
+    /// <summary>Gets the weights of the classes, which multiply those of the rows. Null gives each class the weight 1.</summary>
+    [Id(1)]
+    public ClassWeight? ClassWeight { get; init; }
 }
 
 /// <summary>A decision tree regressor.</summary>
@@ -274,7 +322,7 @@ public sealed record DecisionTreeRegressor : TreeEstimator
 
 /// <summary>A random forest classifier. Each tree is grown from rows sampled with replacement.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RandomForestClassifier")]
-public sealed record RandomForestClassifier : TreeEstimator
+public sealed record RandomForestClassifier : TreeEstimator, IWeighted
 {
     /// <summary>
     /// Gets how many features are considered at each node: <c>1</c> is one, <c>0.5</c> is half, and <c>1.0</c> is all. Null means the
@@ -289,6 +337,10 @@ public sealed record RandomForestClassifier : TreeEstimator
     /// <summary>Gets the measure of split quality.</summary>
     [Id(1)]
     public SplitCriterion Criterion { get; init; }
+
+    /// <summary>Gets the weights of the classes, which multiply those of the rows. Null gives each class the weight 1.</summary>
+    [Id(2)]
+    public ClassWeight? ClassWeight { get; init; }
 }
 
 /// <summary>A random forest regressor. Each tree is grown from rows sampled with replacement.</summary>

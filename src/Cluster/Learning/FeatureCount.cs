@@ -4,7 +4,8 @@ namespace Cluster.Learning;
 
 /// <summary>
 /// The <c>MaxFeatures</c> value of a tree or forest. As in scikit-learn, an integer is a number of features and a floating-point number up
-/// to 1.0 is a fraction of them: <c>1</c> is one feature, and <c>1.0</c> is all.
+/// to 1.0 is a fraction of them: <c>1</c> is one feature, and <c>1.0</c> is all. <see cref="TfidfVectorizer"/> counts texts this way.
+/// It is also the type of <see cref="PCA.NComponents"/>.
 /// </summary>
 public readonly record struct FeatureCount
 {

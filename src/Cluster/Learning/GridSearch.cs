@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Reflection;
 
 namespace Cluster.Learning;
 
@@ -17,10 +16,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
     // In the order of their names, as scikit-learn tries them: of equally good combinations the first is taken.
     private readonly SortedDictionary<string, IReadOnlyList<object?>> _values = new(StringComparer.Ordinal);
 
-    /// <summary>
-    /// Gets or sets the values to try for a setting. A setting is the name of a property of the estimator or of a preprocessing step, such
-    /// as <c>SimpleImputer.Strategy</c>. Enum values may be given by name, and null may be given as scikit-learn's "scale".
-    /// </summary>
+    /// <summary>Gets or sets the values to try for a setting. See <see cref="Estimator.WithSetting"/> for names and values.</summary>
     /// <exception cref="ArgumentException">The setting does not exist, or one of the values is not valid for it.</exception>
     public IReadOnlyList<object?> this[string setting]
     {
@@ -35,7 +31,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
 
             foreach (var one in value)
             {
-                With(estimator, setting, one);
+                estimator.WithSetting(setting, one);
             }
 
             _values[setting] = [.. value];
@@ -58,7 +54,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         var trials = new List<GridSearchTrial>();
         foreach (var settings in Combinations())
         {
-            var candidate = settings.Aggregate(estimator, (changed, setting) => With(changed, setting.Key, setting.Value));
+            var candidate = settings.Aggregate(estimator, (changed, setting) => changed.WithSetting(setting.Key, setting.Value));
             var trial = new GridSearchTrial(settings, await candidate.CrossValidateAsync(train, target, folds, cancellationToken)
                 .ConfigureAwait(false))
             {
@@ -77,64 +73,6 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         (IEnumerable<IReadOnlyDictionary<string, object?>>)[new Dictionary<string, object?>()],
         (all, setting) =>
             all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
-
-    private static Estimator With(Estimator estimator, string setting, object? value)
-    {
-        var steps = estimator is Pipeline pipeline ? pipeline.Steps : [estimator];
-        var (stepName, name) = setting.Split('.') is [var first, var second] ? (first, second) : (null, setting);
-        // The estimator's own settings come first.
-        var adjustable = steps.Reverse().Where(step => step is not ColumnTransformer).ToList();
-        foreach (var step in adjustable.Where(step => stepName is null || step.GetType().Name == stepName))
-        {
-            if (Settings(step).FirstOrDefault(found => found.Name == name) is { } property)
-            {
-                var changed = step with { };
-                property.SetValue(changed, Convert(property, setting, value));
-                return estimator is Pipeline
-                    ? new Pipeline([.. steps.Select(other => ReferenceEquals(other, step) ? changed : other)])
-                    : (Estimator)changed;
-            }
-        }
-
-        var known = adjustable.SelectMany(step =>
-            Settings(step).Select(property => step is Estimator ? property.Name : $"{step.GetType().Name}.{property.Name}"));
-        throw new ArgumentException($"There is no setting '{setting}'. The settings are {string.Join(", ", known)}.");
-    }
-
-    // A step's own property comes before the one that it hides.
-    private static IEnumerable<PropertyInfo> Settings(PipelineStep step) => step.GetType().GetProperties()
-        .Where(property => property.CanWrite).OrderBy(property => property.DeclaringType != step.GetType())
-        .DistinctBy(property => property.Name);
-
-    private static FeatureCount ToFeatureCount(object? value)
-    {
-        var number = System.Convert.ToDouble(value, CultureInfo.InvariantCulture);
-        return value is double or float or decimal or "1.0" ? (FeatureCount)number : new FeatureCount(number);
-    }
-
-    private static object? Convert(PropertyInfo property, string setting, object? value)
-    {
-        var type = Nullable.GetUnderlyingType(property.PropertyType);
-        if (type is not null && value is null or "scale")
-        {
-            return null;
-        }
-
-        type ??= property.PropertyType;
-        try
-        {
-            return type.IsEnum && value is string name ? Enum.Parse(type, name, ignoreCase: true)
-                : type.IsInstanceOfType(value) ? value
-                : type == typeof(FeatureCount) ? ToFeatureCount(value)
-                : System.Convert.ChangeType(value, type, CultureInfo.InvariantCulture) ?? throw new InvalidCastException();
-        }
-        catch (Exception e) when (e is InvalidCastException or FormatException or OverflowException or ArgumentException)
-        {
-            throw new ArgumentException(
-                $"{setting} cannot be '{value}'. It is {(type.IsEnum ? string.Join(", ", Enum.GetNames(type)) : $"of type {type.Name}")}.",
-                e);
-        }
-    }
 }
 
 /// <summary>The result of a grid search.</summary>

@@ -76,30 +76,23 @@ public sealed class LearningTable
     /// <param name="randomState">The random seed. The same seed gives the same split. The default is a new seed each time.</param>
     /// <param name="shuffle">Whether to choose rows at random. If false, the last rows form the test table.</param>
     /// <exception cref="ArgumentException">One of the tables would be empty.</exception>
-    public (LearningTable Train, LearningTable Test) TrainTestSplit(double testSize = 0.25, uint? randomState = null, bool shuffle = true)
+    public (LearningTable Train, LearningTable Test) TrainTestSplit(
+        double testSize = 0.25, uint? randomState = null, bool shuffle = true) => Split(testSize, randomState, shuffle, null);
+
+    /// <summary>
+    /// Splits the rows at random so that each class has the same share in both tables. The same arguments select exactly the same rows as
+    /// scikit-learn's <c>train_test_split</c> with <c>stratify</c>.
+    /// </summary>
+    /// <param name="classes">The class column. Using the tables fails if a row has no class, or a class has only one row.</param>
+    /// <param name="testSize">The fraction of rows to test on if below 1; otherwise, the number of rows.</param>
+    /// <param name="randomState">The random seed. The same seed gives the same split. The default is a new seed each time.</param>
+    /// <exception cref="ArgumentException">The column does not exist or holds no classes, or one of the tables would be empty.</exception>
+    public (LearningTable Train, LearningTable Test) StratifiedSplit(string classes, double testSize = 0.25, uint? randomState = null)
     {
-        if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or an integer count of rows.");
-        }
-
-        var test = testSize < 1 ? (long)Math.Ceiling(testSize * Rows) : (long)testSize;
-        if (test >= Rows)
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(testSize), testSize, $"The table has {Rows} rows, of which none would be left to train on.");
-        }
-
-        var state = randomState ?? (uint)Random.Shared.Next();
-        return (Part(false, Rows - test), Part(true, test));
-
-        LearningTable Part(bool isTest, long count) =>
-            new(
-                Work,
-                _rows with { Selections = [.. _rows.Selections, new RowSelection(state, testSize, isTest, IsInOrder: !shuffle)] },
-                Schema,
-                count);
+        _rows.Require("stratified splits");
+        return Schema.Find(classes) is { Kind: ColumnKind.Number or ColumnKind.Category } column
+            ? Split(testSize, randomState, true, column.Name)
+            : throw new ArgumentException($"Column '{classes}' holds no classes to stratify by.", nameof(classes));
     }
 
     /// <summary>
@@ -127,6 +120,32 @@ public sealed class LearningTable
             new(
                 Work,
                 _rows with { Selections = [.. _rows.Selections, new RowSelection(0, 0, isTest, column, folds, fold)] },
+                Schema,
+                count);
+    }
+
+    private (LearningTable Train, LearningTable Test) Split(double testSize, uint? randomState, bool shuffle, string? classes)
+    {
+        if (!(testSize > 0) || (testSize >= 1 && testSize != Math.Floor(testSize)))
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(testSize), testSize, "Give a share of the rows between 0 and 1, or an integer count of rows.");
+        }
+
+        var test = testSize < 1 ? (long)Math.Ceiling(testSize * Rows) : (long)testSize;
+        if (test >= Rows)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(testSize), testSize, $"The table has {Rows} rows, of which none would be left to train on.");
+        }
+
+        var state = randomState ?? (uint)Random.Shared.Next();
+        return (Part(false, Rows - test), Part(true, test));
+
+        LearningTable Part(bool isTest, long count) =>
+            new(
+                Work,
+                _rows with { Selections = [.. _rows.Selections, new RowSelection(state, testSize, isTest, classes, IsInOrder: !shuffle)] },
                 Schema,
                 count);
     }

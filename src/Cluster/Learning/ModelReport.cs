@@ -11,7 +11,7 @@ public sealed record ModelReport
     [Id(13)]
     private readonly IReadOnlyList<string>? _warnings;
 
-    /// <summary>Gets the name of the target column.</summary>
+    /// <summary>Gets the name of the target column. Empty for an <see cref="UnsupervisedEstimator"/>.</summary>
     [Id(0)]
     public required string Target { get; init; }
 
@@ -22,7 +22,7 @@ public sealed record ModelReport
     [Id(1)]
     public required IReadOnlyList<string> Features { get; init; }
 
-    /// <summary>Gets the sorted classes of a classifier. Empty for other models.</summary>
+    /// <summary>Gets the sorted classes of a classifier, or the numbers of the clusters. Empty for other models.</summary>
     [Id(2)]
     public IReadOnlyList<string> Classes { get; init; } = [];
 
@@ -68,9 +68,21 @@ public sealed record ModelReport
     [Id(11)]
     public string? LayerWithoutOnnx { get; init; }
 
+    /// <summary>Gets the clusters, or null if the model has no <see cref="Learning.KMeans"/> step.</summary>
+    [Id(40)]
+    public KMeansReport? KMeans { get; init; }
+
+    /// <summary>Gets the principal components, or null if the model has no <see cref="Learning.PCA"/> step.</summary>
+    [Id(41)]
+    public PCAReport? PCA { get; init; }
+
     /// <summary>Gets the columns that had no value in any training row. The model ignores them.</summary>
     public IReadOnlyList<string> EmptyColumns { get => _emptyColumns ?? []; init => _emptyColumns = value; }
 
-    /// <summary>Gets the <see cref="LearningTable.Warnings"/> of the training table.</summary>
+    /// <summary>Gets the <see cref="LearningTable.Warnings"/> of the training table, followed by those of the training.</summary>
     public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
+
+    /// <summary>Gets the name of the column that held the weights of the training rows, or null.</summary>
+    [Id(45)]
+    public string? SampleWeight { get; init; }
 }

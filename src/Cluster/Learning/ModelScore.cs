@@ -4,7 +4,11 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelScore")]
 public sealed record ModelScore
 {
-    /// <summary>Gets scikit-learn's <c>score</c>: accuracy for a classifier, otherwise the coefficient of determination, R².</summary>
+    // Null from a silo of an earlier version.
+    [Id(9)]
+    private readonly IReadOnlyList<ClassCurve>? _curves;
+
+    /// <summary>Gets scikit-learn's <c>score</c>: accuracy for a classifier, R² for a regressor, negative inertia for clusters.</summary>
     [Id(0)]
     public required double Score { get; init; }
 
@@ -30,6 +34,27 @@ public sealed record ModelScore
     /// <summary>Gets the mean absolute error of a regressor, or null for a classifier.</summary>
     [Id(5)]
     public double? MeanAbsoluteError { get; init; }
+
+    /// <summary>
+    /// Gets the area under the ROC curve: that of the second class if there are two, otherwise the mean over <see cref="Curves"/>. Null
+    /// without these curves.
+    /// </summary>
+    [Id(6)]
+    public double? RocAuc { get; init; }
+
+    /// <summary>Gets the average precision, of the same classes as <see cref="RocAuc"/>.</summary>
+    [Id(7)]
+    public double? AveragePrecision { get; init; }
+
+    /// <summary>Gets scikit-learn's <c>log_loss</c>, or null if the model gives no probabilities.</summary>
+    [Id(8)]
+    public double? LogLoss { get; init; }
+
+    /// <summary>
+    /// Gets a curve for each class that some but not all rows belong to. Empty if the model gives no probabilities, or if rows times
+    /// classes exceed 20 million.
+    /// </summary>
+    public IReadOnlyList<ClassCurve> Curves { get => _curves ?? []; init => _curves = value; }
 }
 
 /// <summary>A classifier's scores for one class.</summary>
@@ -42,3 +67,23 @@ public sealed record ModelScore
 public sealed record ClassScore(
     [property: Id(0)] string Name, [property: Id(1)] double Precision, [property: Id(2)] double Recall, [property: Id(3)] double F1,
     [property: Id(4)] long Rows);
+
+/// <summary>Shows how well the probability of one class separates its rows from all others.</summary>
+/// <param name="Name">The class.</param>
+/// <param name="RocAuc">Scikit-learn's <c>roc_auc_score</c>, over all thresholds.</param>
+/// <param name="AveragePrecision">Scikit-learn's <c>average_precision_score</c>, over all thresholds.</param>
+/// <param name="Points">Up to about 400 points of the ROC and precision-recall curves, by descending threshold.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.ClassCurve")]
+public sealed record ClassCurve(
+    [property: Id(0)] string Name, [property: Id(1)] double RocAuc, [property: Id(2)] double AveragePrecision,
+    [property: Id(3)] IReadOnlyList<CurvePoint> Points);
+
+/// <summary>The outcome of selecting the rows whose probability of a class is at least a threshold.</summary>
+/// <param name="Threshold">The lowest selected probability.</param>
+/// <param name="FalsePositiveRate">The fraction of the rows of other classes that are selected.</param>
+/// <param name="Recall">The fraction of the rows of the class that are selected: the true positive rate.</param>
+/// <param name="Precision">The fraction of the selected rows that belong to the class.</param>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.CurvePoint")]
+public sealed record CurvePoint(
+    [property: Id(0)] double Threshold, [property: Id(1)] double FalsePositiveRate, [property: Id(2)] double Recall,
+    [property: Id(3)] double Precision);

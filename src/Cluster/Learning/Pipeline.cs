@@ -7,6 +7,11 @@ public abstract record PipelineStep
     private protected PipelineStep()
     {
     }
+
+    /// <summary>The name of this step, or of a setting in use, if silos of an earlier revision do not know it; otherwise null.</summary>
+    internal virtual string? NewFeature => this is IWeighted { SampleWeight: not null } or IWeighted { ClassWeight: not null }
+        ? "weights"
+        : null;
 }
 
 /// <summary>Specifies the value with which <see cref="SimpleImputer"/> fills missing numbers.</summary>
@@ -59,19 +64,20 @@ public sealed record OneHotEncoder : PipelineStep
 /// <summary>
 /// A sequence of preprocessing steps followed by an estimator: <c>new Pipeline(new SimpleImputer(), new StandardScaler(), new SVC())</c>.
 /// Missing values are filled first, regardless of the order of the steps. A pipeline can have one step of each type.
+/// <see cref="PCA"/> and <see cref="KMeans"/> can stand between the preprocessing steps and the estimator, and run in their order.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Pipeline")]
 public sealed record Pipeline : Estimator
 {
     /// <summary>Creates a pipeline.</summary>
     /// <exception cref="ArgumentException">
-    /// The last step is not an estimator, an earlier step is an estimator, two steps have the same type, or a
+    /// The last step is not an estimator, an earlier step needs a target or is out of order, two steps have the same type, or a
     /// <see cref="ColumnTransformer"/> is combined with other preprocessing steps.
     /// </exception>
     public Pipeline(params IReadOnlyList<PipelineStep> steps)
     {
         ArgumentNullException.ThrowIfNull(steps);
-        if (steps is not [.., Estimator last] || last is Pipeline || steps.Count(step => step is Estimator) > 1)
+        if (steps is not [.., Estimator last] || last is Pipeline || steps.SkipLast(1).Any(IsSupervised))
         {
             throw new ArgumentException(
                 "The last step of a pipeline, and no other, is an estimator such as LogisticRegression.", nameof(steps));
@@ -82,21 +88,30 @@ public sealed record Pipeline : Estimator
             throw new ArgumentException($"There are two steps of type {twice.Key.Name}; a pipeline takes one.", nameof(steps));
         }
 
-        if (steps.Count > 2 && steps.Any(step => step is ColumnTransformer))
+        if (steps.SkipWhile(step => step is not Estimator).FirstOrDefault(step => step is not Estimator) is { } late)
+        {
+            throw new ArgumentException($"{late.GetType().Name} works on columns. Put it before PCA and KMeans.", nameof(steps));
+        }
+
+        if (steps.Count(step => step is not Estimator) > 1 && steps.Any(step => step is ColumnTransformer))
         {
             throw new ArgumentException(
                 "A ColumnTransformer is the only step before the estimator. Put the other steps into its entries.", nameof(steps));
         }
 
         Steps = [.. steps];
+
+        static bool IsSupervised(PipelineStep step) => step is Estimator and not UnsupervisedEstimator;
     }
 
     /// <summary>Gets the steps in order. The last one is the estimator.</summary>
     [Id(0)]
     public IReadOnlyList<PipelineStep> Steps { get; private init; }
 
+    internal override string? NewFeature => Steps.Select(step => step.NewFeature).FirstOrDefault(name => name is not null);
+
     internal override bool IsClassifier => ((Estimator)Steps[^1]).IsClassifier;
 
     internal override Estimator WithRandomState(uint randomState) =>
-        this with { Steps = [.. Steps.SkipLast(1), ((Estimator)Steps[^1]).WithRandomState(randomState)] };
+        this with { Steps = [.. Steps.Select(step => (step as Estimator)?.WithRandomState(randomState) ?? step)] };
 }

@@ -4,6 +4,10 @@ namespace Cluster.Learning;
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableOptions")]
 public sealed record TableOptions
 {
+    // Null from a client of an earlier version.
+    [Id(20)]
+    private readonly IReadOnlyList<string>? _texts = [];
+
     /// <summary>
     /// Gets the field separator, an ASCII character such as <c>;</c>. By default, it is detected among comma, semicolon, tab and <c>|</c>.
     /// </summary>
@@ -46,8 +50,23 @@ public sealed record TableOptions
     [Id(7)]
     public string? Sheet { get; init; }
 
+    /// <summary>
+    /// Gets whether a column without one clear meaning, such as the IDs 1, 2 and A3 or ambiguous dates, is read as strings with a warning.
+    /// By default it fails the read. Set this for a table to predict: a model that needs numbers in such a column still rejects it.
+    /// </summary>
+    [Id(15)]
+    public bool UnclearAsStrings { get; init; }
+
+    /// <summary>Gets the names of columns to treat as <see cref="TableColumn.IsFreeText">free text</see>, such as short titles.</summary>
+    public IReadOnlyList<string> Texts { get => _texts ?? []; init => _texts = value; }
+
     internal void Validate()
     {
+        if (Texts.Intersect(Categories).FirstOrDefault() is { } both)
+        {
+            throw new ArgumentException($"Column '{both}' is declared both as text and as categories. Choose one.");
+        }
+
         if (Separator is { } separator && (!char.IsAscii(separator) || separator is '"' or '\n' or '\r'))
         {
             throw new ArgumentException(

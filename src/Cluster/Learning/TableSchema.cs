@@ -39,6 +39,17 @@ public sealed record TableColumn(
     [Id(5)]
     public bool HasFractions { get; init; }
 
+    /// <summary>
+    /// Gets whether the column is text for a <see cref="TfidfVectorizer"/>: it has many distinct strings of at least six words on average,
+    /// or it is named in <see cref="TableOptions.Texts"/>.
+    /// </summary>
+    [Id(20)]
+    public bool IsFreeText { get; init; }
+
+    /// <summary>Gets whether the numbers of the column are dates. See <see cref="DateEncoder"/>.</summary>
+    [Id(10)]
+    public bool IsDate { get; init; }
+
     [Id(6)]
     internal string? Warning { get; init; }
 
@@ -47,6 +58,7 @@ public sealed record TableColumn(
     {
         var kind = Kind switch
         {
+            _ when IsFreeText => "free text",
             ColumnKind.Category => $"{Categories.Count} categories",
             ColumnKind.Text => "text, not used",
             ColumnKind.Empty => "no values, not used",
@@ -70,8 +82,8 @@ public enum ColumnKind
     Category,
 
     /// <summary>
-    /// Strings with too many distinct values to be categories. In Parquet files, also times of day, lists and records. The column cannot be
-    /// used.
+    /// Strings with too many distinct values to be categories. In Parquet files, also times of day, lists and records. Only a
+    /// <see cref="TfidfVectorizer"/> can use such strings.
     /// </summary>
     Text,
 

@@ -34,8 +34,8 @@ public sealed class TrainedModel
     public async Task<ModelScore> ScoreAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        return (await _work.RunAsync<ScoreResult>(new ScoreTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false))
-            .Score;
+        var task = new ScoreTask(table.Selected, _model) { WithProbabilities = true };
+        return (await _work.RunAsync<ScoreResult>(task, null, cancellationToken).ConfigureAwait(false)).Score;
     }
 
     /// <summary>Predicts the target of each row, in row order. Each prediction is a number or, for a classifier, a class name.</summary>
@@ -63,6 +63,45 @@ public sealed class TrainedModel
         return (await _work.RunAsync<PredictResult>(new PredictTask(table.Selected, _model), null, cancellationToken).ConfigureAwait(false))
             .Values;
     }
+
+    /// <summary>Returns each row's probabilities in the order of <see cref="ModelReport.Classes"/>, like <c>predict_proba</c>.</summary>
+    /// <param name="table">A table with the model's features. Rows times classes may be at most 5 million.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">The table does not match the model, or the model gives no probabilities.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public async Task<IReadOnlyList<IReadOnlyList<double>>> PredictProbabilitiesAsync(
+        LearningTable table, CancellationToken cancellationToken = default) => Report.Classes.Count > 0 && Report.Target.Length > 0
+        ? await PredictScoresAsync(table, cancellationToken).ConfigureAwait(false)
+        : throw new LearningFailedException($"{Report.Estimator} has no classes, and so no probabilities. Train a classifier.");
+
+    /// <summary>
+    /// Returns each row's coordinates if the last step is <see cref="PCA"/>, or its distance to each center if it is <see cref="KMeans"/>.
+    /// </summary>
+    /// <param name="table">A table with the model's features. The result may have at most 5 million numbers.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">The table does not match the model, or the model has a target.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public async Task<IReadOnlyList<IReadOnlyList<double>>> TransformAsync(
+        LearningTable table, CancellationToken cancellationToken = default) => Report.Target.Length == 0
+        ? await PredictScoresAsync(table, cancellationToken).ConfigureAwait(false)
+        : throw new LearningFailedException($"{Report.Estimator} does not transform rows. Fit a pipeline that ends with PCA or KMeans.");
+
+    /// <summary>
+    /// Predicts a table of any size on all silos, and writes its rows in file order with a column <c>prediction</c> and a column
+    /// <c>probability_NAME</c> for each class. The file appears atomically and replaces any existing file.
+    /// </summary>
+    /// <param name="table">A table with the model's features.</param>
+    /// <param name="output">A .csv, .tsv or .parquet file: a path in a store, or an absolute path that all silos can write to.</param>
+    /// <param name="keep">The columns to copy to the output, such as IDs. The default is all columns of the table.</param>
+    /// <param name="progress">Receives a report for each round.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="LearningFailedException">The table does not match the model, or the output cannot be written.</exception>
+    /// <exception cref="AccessDeniedException">The silos have access rules, and this program may not write the output.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public Task<PredictionFile> PredictToFileAsync(
+        LearningTable table, string output, IReadOnlyList<string>? keep = null, IProgress<TrainingProgress>? progress = null,
+        CancellationToken cancellationToken = default) =>
+        PredictionFile.WriteAsync(_model, null, table, output, keep, progress, cancellationToken);
 
     /// <summary>
     /// Saves the model and its preprocessing as an ONNX file that any ONNX runtime can use. The file has one named input per column.
@@ -92,8 +131,27 @@ public sealed class TrainedModel
     internal static async Task<TrainedModel> FitAsync(
         Estimator estimator, LearningTable train, string target, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
     {
+        var last = estimator is Pipeline pipeline ? pipeline.Steps[^1] : estimator;
+        target = (last, target) switch
+        {
+            (UnsupervisedEstimator, "") => "",
+            (UnsupervisedEstimator, _) => throw new ArgumentException(
+                $"{last.GetType().Name} takes no target. Drop '{target}' from the table, and call FitAsync without it."),
+            (_, "") => throw new ArgumentException($"{last.GetType().Name} needs a target. Name the column to predict."),
+            _ => train.Schema.Find(target).Name,
+        };
+        train.Selected.Require(estimator.NewFeature);
         var result = await train.Work.RunAsync<FitResult>(
-            new FitTask(train.Selected, train.Schema.Find(target).Name, estimator), progress, cancellationToken).ConfigureAwait(false);
+            new FitTask(train.Selected, target, estimator), progress, cancellationToken).ConfigureAwait(false);
         return new TrainedModel(train.Work, result);
+    }
+
+    private async Task<IReadOnlyList<IReadOnlyList<double>>> PredictScoresAsync(LearningTable table, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        table.Selected.Require("probabilities");
+        var task = new PredictTask(table.Selected, _model) { WantsScores = true };
+        var result = await _work.RunAsync<PredictResult>(task, null, cancellationToken).ConfigureAwait(false);
+        return [.. result.Values.Chunk(result.Width)];
     }
 }

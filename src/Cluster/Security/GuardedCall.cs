@@ -3,6 +3,7 @@ using Cluster.Backup;
 using Cluster.Data;
 using Cluster.Data.Uploads;
 using Cluster.Files;
+using Cluster.Graphs;
 using Cluster.Learning.Protocol;
 using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
@@ -88,6 +89,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<ISagaGrain>(nameof(ISagaGrain.TerminateAsync))] = new("terminate sagas", Operators),
             [Of<ILearningGrain>(nameof(ILearningGrain.RunAsync))] = new("read tables and train models", Developers, "learning"),
             [Of<ILearningGrain>(nameof(ILearningGrain.WriteModelAsync))] = new("read tables and train models", Developers, "learning"),
+            [Of<IGraphFilesGrain>(nameof(IGraphFilesGrain.DeleteAsync))] = new("delete graphs", Developers, "learning"),
             [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.BeginAsync))] = new("publish models", Developers, "learning"),
             [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.PublishAsync))] = new("publish models", Developers, "learning"),
             [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.UseVersionAsync))] = new("change a model's version", Developers, "learning"),

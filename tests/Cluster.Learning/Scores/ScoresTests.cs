@@ -43,18 +43,29 @@ public sealed class ScoresTests
         var expected = Tables.Reference("scores", name);
         var rows = expected.GetProperty("probabilities").EnumerateArray().Select(row => row.Numbers()).ToArray();
         double[][] columns = [.. Enumerable.Range(0, rows[0].Length).Select(column => rows.Select(row => row[column]).ToArray())];
-        Assert.Equal(expected.GetProperty("log_loss").GetDouble(), ProbabilityScores.LogLoss(Whole(expected, "truth"), columns), 1e-12);
+        var truth = Whole(expected, "truth");
+        Assert.Equal(expected.GetProperty("log_loss").GetDouble(), ProbabilityScores.LogLoss(truth, columns).Mean(truth.Length), 1e-12);
         if (name == "breast_cancer")
-            Assert.Equal(
-                expected.GetProperty("roc_auc").GetDouble(),
-                ProbabilityScores.RocAuc([.. Whole(expected, "truth").Select(label => label == 1)], columns[1]),
-                1e-12);
+            Assert.Equal(expected.GetProperty("roc_auc").GetDouble(), ProbabilityScores.Rank(Of(1), Of(0))!.RocAuc, 1e-12);
+
+        double[] Of(int label) => [.. columns[1].Where((_, row) => truth[row] == label)];
+    }
+
+    [Fact]
+    public void Rank_EqualScores_ShareOneThreshold()
+    {
+        var ranking = ProbabilityScores.Rank([0.5, 0.9], [0.1, 0.5])!;
+
+        Assert.Equal(3.5 / 4, ranking.RocAuc);
+        Assert.Equal((1 + 2 / 3.0) / 2, ranking.AveragePrecision, 1e-15);
+        Assert.Equal([new(0.9, 0, 0.5, 1), new(0.5, 0.5, 1, 2 / 3.0), new(0.1, 1, 1, 0.5)], ranking.Points);
+        Assert.Null(ProbabilityScores.Rank([0.5], []));
     }
 
     [Fact]
     public void LogLoss_ProbabilityOfZero_IsFinite() =>
         // scikit-learn 1.2.1: log_loss([0, 1], [[1, 0], [1, 0]]).
-        Assert.Equal(18.021826694558577, ProbabilityScores.LogLoss([0, 1], [[1, 1], [0, 0]]), 1e-12);
+        Assert.Equal(18.021826694558577, ProbabilityScores.LogLoss([0, 1], [[1, 1], [0, 0]]).Mean(2), 1e-12);
 
     [Fact]
     public void RegressionScore_MergedParts_HasScikitLearnsScoresAndOneResult()

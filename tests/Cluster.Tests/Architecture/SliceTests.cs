@@ -7,7 +7,8 @@ namespace Cluster.Tests.Architecture;
 /// <summary>Slices see each other along declared edges only, and the foundation sees none of them.</summary>
 public sealed class SliceTests
 {
-    private static readonly string[] Slices = ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams"];
+    private static readonly string[] Slices =
+        ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams", "Graphs"];
 
     private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
 
@@ -21,14 +22,16 @@ public sealed class SliceTests
         ("Transactions", "Sagas"),
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
-        ("Streams", "Learning"), // Predict asks published models.
+        ("Streams", "Learning"), ("Data", "Learning"), // Predict asks published models.
         ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
+        ("Graphs", "Learning"), ("Learning", "Graphs"), // The driver and the workers of trainings run the rounds of graphs.
+        ("Graphs", "Data"), ("Graphs", "Sql"), // Pregel ships functions as pipelines do, and edges may come from a query.
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
         ("Files", "Stores"), ("Stores", "Files"), ("Stores", "Compute"), ("Tables", "Stores"), // Both kinds of path have the same rules.
         ("Stores", "Tables"), // Uploads and deletions stay out of the folders of tables.
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
-        .. new[] { "Data", "Sql", "Streams", "Learning" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
+        .. new[] { "Data", "Sql", "Streams", "Learning", "Graphs" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 
     public static TheoryData<string> Rooms() => [.. Slices, .. DataHelpers, .. Foundation];

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Tests.Data;
 

@@ -148,6 +148,65 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Single(json.Document.GetProperty("warnings").EnumerateArray());
     }
 
+    [LongFact]
+    public async Task Fit_WithSettingsAndFolds_HasScikitLearnsScores()
+    {
+        var expected = await Python.RunAsync("""
+            import json, sys, pandas
+            from sklearn.model_selection import cross_val_score, train_test_split
+            from sklearn.tree import DecisionTreeClassifier
+            x = pandas.read_csv(sys.argv[1])
+            y = x.pop('target')
+            x, x_test, y, y_test = train_test_split(x, y, test_size=0.2, random_state=42, stratify=y)
+            tree = DecisionTreeClassifier(random_state=42, max_depth=2, class_weight='balanced')
+            print(json.dumps([*cross_val_score(tree, x, y, cv=3), tree.fit(x, y).score(x_test, y_test)]))
+            """, LearningCluster.File("breast_cancer.csv"));
+
+        var fitted = await FitAsync("breast_cancer", "tree --stratify --folds 3 --set max_depth=2 --set ClassWeight=balanced");
+
+        var scores = fitted.GetProperty("ranking")[0].GetProperty("scores").EnumerateArray().Append(fitted.GetProperty("score"));
+        Assert.Equal(expected.Deserialize<double[]>(), scores.Select(score => score.GetDouble()));
+    }
+
+    [LongFact]
+    public async Task Auto_RanksTheModels_NamesThoseThatFail_AndTrainsTheBest()
+    {
+        var fitted = await FitAsync("penguins", "auto --folds 2 --set NEstimators=0", "body_mass_g");
+
+        var ranking = fitted.GetProperty("ranking").EnumerateArray().ToList();
+        var scores = ranking[..^1].ConvertAll(model => model.GetProperty("score").GetDouble());
+        Assert.Equal(scores.OrderDescending(), scores);
+        Assert.Contains("a forest needs at least one tree", ranking[^1].GetProperty("error").GetString());
+        var best = ranking[0].GetProperty("model").GetString();
+        var alone = await FitAsync("penguins", best + (ranking[0].GetProperty("scale").GetBoolean() ? " --scale" : ""), "body_mass_g");
+        Assert.Equal(best, fitted.GetProperty("model").GetString());
+        Assert.Equal(alone.GetProperty("score").GetDouble(), fitted.GetProperty("score").GetDouble());
+    }
+
+    [Theory]
+    [InlineData("--set Depth=3", "RandomForestClassifier has no setting 'Depth'")]
+    [InlineData("--set MaxDepth", "Write Name=Value")]
+    [InlineData("--model ridge --set ClassWeight=balanced", "Ridge has no setting 'ClassWeight'")]
+    [InlineData("--model auto --set Depth=3", "No model for this table has a setting 'Depth'")]
+    [InlineData("--folds 100", "too few for 100 folds")]
+    public async Task Fit_InvalidChoice_IsRefused(string options, string words) => Assert.Contains(
+        words, (await RunAsync(["learning", "fit", LearningCluster.File("iris.csv"), "--target", "target", .. options.Split(' ')])).Error);
+
+    [Fact]
+    public async Task KMeansAndPca_Iris_HaveScikitLearnsFigures()
+    {
+        var iris = LearningCluster.File("iris.csv");
+
+        var clusters = await RunAsync("learning", "kmeans", iris, "--drop", "target", "--clusters", "3", "--set", "n_init=10");
+        var pca = await RunAsync("learning", "pca", iris, "--drop", "target", "--components", "0.95", "--json");
+        var fit = await RunAsync("learning", "fit", iris, "--target", "target", "--model", "tree", "--components", "1");
+
+        Assert.StartsWith("3 clusters; silhouette 0.5528; inertia 78.8514", clusters.Output, StringComparison.Ordinal);
+        var shares = pca.Document.GetProperty("pca").GetProperty("explainedVarianceRatio");
+        Assert.Equal([0.9246, 0.0531], shares.EnumerateArray().Select(share => Math.Round(share.GetDouble(), 4)));
+        Assert.Contains("1 principal component;", fit.Output, StringComparison.Ordinal);
+    }
+
     private async Task<JsonElement> FitAsync(string table, string options, string target = "target") => (await RunAsync(
         [
             "learning", "fit", LearningCluster.File(table + ".csv"), "--target", target, "--test-size", "0.2", "--random-state", "42",

@@ -1,3 +1,4 @@
+using Cluster.Learning.Serving;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
@@ -24,8 +25,12 @@ internal sealed class HostServices(
     SiloUploads uploads,
     IOptions<ClusterDataOptions> options,
     TimeProvider time,
-    ILogger<PartitionHost> logger)
+    ILogger<PartitionHost> logger,
+    ModelLoader? models = null)
 {
+    /// <summary>Null on a silo without machine learning.</summary>
+    public ModelLoader? Models { get; } = models;
+
     public WorkerSet Workers { get; } = workers;
 
     public BlockStore Blocks { get; } = blocks;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Cluster.Formats;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
+using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
@@ -25,6 +26,7 @@ internal sealed class HostedJob : IDisposable
         Plan = plan;
         Epoch = epoch;
         Services = services;
+        Models = new JobModels(services.Models);
         var stores = new StoreInputs(services.Stores, _stopping.Token);
         Splits = SplitPlanner.Plan([.. plan.Files.Select(file => file.ReadWith(stores))], plan.SplitBytes);
         _code = new Lazy<JobCode>(() =>
@@ -48,6 +50,8 @@ internal sealed class HostedJob : IDisposable
     public long Epoch { get; set; }
 
     public HostServices Services { get; }
+
+    public JobModels Models { get; }
 
     public IReadOnlyList<Split> Splits { get; }
 

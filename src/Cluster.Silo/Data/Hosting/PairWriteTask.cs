@@ -2,6 +2,7 @@ using Cluster.Data;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
 using Cluster.Silo.Data.Results;
+using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Hosting;
 

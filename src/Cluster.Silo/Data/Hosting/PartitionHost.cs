@@ -1,6 +1,6 @@
 using Cluster.Data.Uploads;
 using Cluster.Silo.Data.Messages;
-using Cluster.Silo.Data.Results;
+using Cluster.Silo.Stores.Results;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Hosting;

@@ -1,5 +1,4 @@
 using Cluster.Data;
-using Cluster.Silo.Security;
 using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Data.Jobs;
@@ -10,20 +9,9 @@ internal sealed partial class JobGrain
     /// <exception cref="AccessDeniedException">The calling program may not write the output.</exception>
     private void CheckAccess(string? output)
     {
-        if (WriteRules.Caller is not { } program || output is null || !StorePaths.IsStorePath(output))
+        if (output is not null && StorePaths.IsStorePath(output))
         {
-            return;
-        }
-
-        try
-        {
-            var (store, key) = stores.Resolve(output);
-            rules.Check(program, store.Name, key);
-        }
-        catch (StoreException e)
-        {
-            // Another silo may know the store, so the job must not be accepted unchecked.
-            throw new ArgumentException(e.Message, nameof(output));
+            outputs.CheckCaller(output);
         }
     }
 

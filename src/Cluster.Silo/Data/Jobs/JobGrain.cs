@@ -8,9 +8,9 @@ using Cluster.Silo.Data.Pipelines;
 using Cluster.Silo.Data.Planning;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Messaging;
-using Cluster.Silo.Security;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Stores.Results;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -31,7 +31,7 @@ internal sealed partial class JobGrain(
     JobPlanner planner,
     PipelineTables tables,
     FileStores stores,
-    WriteRules rules,
+    OutputGuard outputs,
     BuildStore builds,
     SiloUploads uploads,
     SiloCalls<IPartitionHost> hosts,

@@ -2,18 +2,17 @@ using Cluster.Data;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pipelines;
-using Cluster.Silo.Data.Results;
 using Cluster.Silo.Data.Uploads;
 using Cluster.Silo.Files;
 using Cluster.Silo.Stores;
-using Cluster.Silo.Tables;
+using Cluster.Silo.Stores.Results;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
 internal sealed class JobPlanner(
-    IOptions<ClusterDataOptions> options, FileGuard guard, TargetGuard targets, FileStores stores, PipelineTables tables,
+    IOptions<ClusterDataOptions> options, FileGuard guard, OutputGuard outputs, FileStores stores, PipelineTables tables,
     SiloUploads uploads)
 {
     private const int PartitionsASilo = 2;
@@ -26,7 +25,7 @@ internal sealed class JobPlanner(
     {
         var spec = job.Spec;
         using var code = JobCode.Load(spec, build, options.Value);
-        var output = CheckOutputAsync(spec.Output, cancellationToken).GetAwaiter().GetResult();
+        var output = outputs.CheckAsync(spec.Output, cancellationToken).GetAwaiter().GetResult();
         guard.CheckInputs(spec.Paths, cancellationToken);
         var (files, planned) = code.ListInputs(new StoreInputs(stores, cancellationToken), tables, cancellationToken);
         if (files.Any(file => file.Path == output))
@@ -53,7 +52,7 @@ internal sealed class JobPlanner(
         try
         {
             JobCode.Load(spec, await uploads.FetchAsync(spec.Assembly), options.Value).Dispose();
-            await CheckOutputAsync(spec.Output, cancellationToken);
+            await outputs.CheckAsync(spec.Output, cancellationToken);
             guard.CheckRead(spec.Paths);
             InputListing.Check(spec.Paths.Where(Path.IsPathFullyQualified), cancellationToken);
             InputListing.List([.. spec.Paths.Where(StorePaths.IsStorePath)], new StoreInputs(stores, cancellationToken), cancellationToken);
@@ -93,44 +92,4 @@ internal sealed class JobPlanner(
         Shuffles = job.Shuffles,
         TraceParent = traceParent,
     };
-
-    /// <summary>Returns the output's path as a listing would spell it.</summary>
-    private async Task<string?> CheckOutputAsync(string? output, CancellationToken cancellationToken)
-    {
-        if (output is null)
-        {
-            return null;
-        }
-
-        if (!StorePaths.IsStorePath(output))
-        {
-            CheckLocalOutput(output);
-            return output;
-        }
-
-        try
-        {
-            var (store, key) = stores.Resolve(output);
-            await targets.CheckWriteAsync(store, key, cancellationToken);
-            return store.PathOf(key);
-        }
-        catch (StoreException e)
-        {
-            throw ResultFile.Unwritable(output, e);
-        }
-    }
-
-    private void CheckLocalOutput(string output)
-    {
-        guard.CheckWrite(output);
-        if (Directory.Exists(output))
-        {
-            throw new ResultException($"The output {output} is a folder; give the name of a file in it.");
-        }
-
-        if (!Directory.Exists(Path.GetDirectoryName(output)))
-        {
-            throw new ResultException($"The folder of the output {output} does not exist. Create it first.");
-        }
-    }
 }

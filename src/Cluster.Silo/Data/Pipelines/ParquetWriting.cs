@@ -1,5 +1,6 @@
 using System.Text;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Stores.Results;
 using Parquet;
 using Parquet.Schema;
 

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Blocks;
 using Cluster.Silo.Data.Messages;
-using Cluster.Silo.Data.Results;
 using Cluster.Silo.Files;
+using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Pipelines;
 

@@ -3,7 +3,7 @@ using Cluster.Data.Pipelines;
 using Cluster.Silo.Data.Hosting;
 using Cluster.Silo.Data.Messages;
 using Cluster.Silo.Data.Pairs;
-using Cluster.Silo.Data.Results;
+using Cluster.Silo.Stores.Results;
 using Cluster.Silo.Tables;
 
 namespace Cluster.Silo.Data.Pipelines;

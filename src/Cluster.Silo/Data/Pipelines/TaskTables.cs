@@ -7,10 +7,12 @@ using Cluster.Silo.Tables;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>Gives one task the schemas of the tables that it reads, and a writer of data files. For one thread at a time.</summary>
+/// <summary>Gives one task its models, the schemas of its tables, and a writer of data files. For one thread at a time.</summary>
 internal sealed class TaskTables(HostedJob job, CancellationToken cancellationToken) : IDisposable
 {
     private IDisposable? _writer;
+
+    public JobModels Models => job.Models;
 
     public BindColumn BindingOf(int source) => new TableBinding(job.Tables.Read[source]).Bind;
 

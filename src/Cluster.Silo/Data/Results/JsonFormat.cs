@@ -1,5 +1,6 @@
 using System.Text.Unicode;
 using Cluster.Silo.Data.Words;
+using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Results;
 

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Results;
 

@@ -1,3 +1,5 @@
+using Cluster.Silo.Stores.Results;
+
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>

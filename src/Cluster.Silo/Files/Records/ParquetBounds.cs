@@ -26,6 +26,9 @@ internal static class ParquetBounds
         }
     }
 
+    /// <summary>Removes the bounds of the column that was just written.</summary>
+    public static void Omit(ParquetRowGroupWriter group) => Set(Footer(group).Columns[^1].MetaData!.Statistics!, null, null);
+
     private static bool AreUsable<TStored>(TStored?[] values)
         where TStored : struct => values switch
         {

@@ -10,6 +10,11 @@ namespace Cluster.Learning.Running;
 /// <param name="Start">Where its rows begin.</param>
 internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart Start) : TableFile(File, Dialect.Names)
 {
+    /// <summary>Some rows that another silo has read. They take the place of the file's text.</summary>
+    public byte[]? Lines { get; init; }
+
+    public bool IsOnePart => IsJson || !CanSeek(File);
+
     private bool IsJson => JsonText.IsJson(File.Path);
 
     /// <summary>Finds out how a file is written.</summary>
@@ -40,7 +45,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         using var text = OpenRows(Start.Offset);
         warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
         // What is compressed or decoded can only be read from its beginning, and is one part.
-        return CsvPart.Cut(text, File.Path, Dialect, Start, CanSeek(File) && !IsJson ? bytes : null, warnings, cancellationToken)
+        return CsvPart.Cut(text, File.Path, Dialect, Start, IsOnePart ? null : bytes, warnings, cancellationToken)
             .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
     }
 
@@ -54,6 +59,12 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     {
         using var text = OpenRows(part.Range.Position);
         return Block(part, settings, text).Load(columns);
+    }
+
+    public override string[] LoadTexts(TablePart part, CsvSettings settings, int column)
+    {
+        using var text = OpenRows(part.Range.Position);
+        return Block(part, settings, text).LoadTexts(column);
     }
 
     public override string PlaceOf(RowRange range, long row)
@@ -86,7 +97,8 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         return bytes;
     }
 
-    private Stream OpenRows(long offset) => IsJson ? new JsonText(() => OpenText(File, 0), File.Path, Names) : OpenText(File, offset);
+    public Stream OpenRows(long offset) => Lines is not null ? new MemoryStream(Lines)
+        : IsJson ? new JsonText(() => OpenText(File, 0), File.Path, Names) : OpenText(File, offset);
 
     private CsvBlock Block(TablePart part, CsvSettings settings, Stream text) =>
         new(text, File.Path, Dialect, settings, part.File, part.Range.Line, part.Range.Rows);

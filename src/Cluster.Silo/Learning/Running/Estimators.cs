@@ -13,6 +13,7 @@ internal static class Estimators
         Ridge => "ridge",
         LogisticRegression => "logistic regression",
         LinearSVC or SVC or SVR => "support vectors",
+        MultinomialNB => "naive Bayes",
         NeuralNet => "network",
         _ => "trees",
     };
@@ -28,6 +29,7 @@ internal static class Estimators
             await trainer.RunAsync(new LogisticRegressionTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
         LinearSVC options => new LinearClassPredictor(
             await trainer.RunAsync(new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        MultinomialNB options => await NaiveBayesTraining.TrainAsync(options, trainer),
         SVC options => new SupportClassPredictor(await trainer.RunAsync(With(new SvcTrainer(), options).Start())),
         SVR options => new SupportPredictor(await trainer.RunAsync(With(new SvrTrainer { Epsilon = options.Epsilon }, options).Start())),
         DecisionTreeClassifier options => new TreeClassPredictor(

@@ -1,3 +1,4 @@
+using Cluster.Graphs;
 using Cluster.Learning.Protocol;
 
 namespace Cluster.Learning.Running;
@@ -32,6 +33,10 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
                 task = _upload?.Length == _uploaded ? ((IModelTask)large.Task).With(_upload!) : null;
             if (task is null)
                 return new LearningAnswer(-1, IsUnknown: true);
+            if (task is IOutputTask { Output: { } output })
+                services.Outputs.CheckCaller(output);
+            if (task is RunGraphTask graph)
+                services.Pregel.CheckCaller(graph);
             _leaving?.Dispose();
             _answer = new LearningAnswer(0);
             // Who has seen an answer asks again: the driver before this one is gone.

@@ -139,7 +139,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         /// <summary>The driver holds the result in one array.</summary>
         private const int MostBytes = 1 << 30;
 
-        private readonly TrainingMemory _memory = new(id, services.Blocks, services.Networks, services.Stores);
+        private readonly TrainingMemory _memory = new(id, services);
         private CancellationTokenSource _stop = new();
 
         public long LastCall { get; set; }

@@ -1,10 +1,13 @@
 using Cluster.Formats;
+using Cluster.Learning.Serving;
 using Cluster.Learning.Training;
 using Cluster.Messaging.Hosting;
 using Cluster.Silo;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Files;
+using Cluster.Silo.Graphs;
 using Cluster.Silo.Stores;
+using Cluster.Silo.Stores.Results;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -14,12 +17,14 @@ namespace Cluster.Learning.Running;
 internal sealed partial class LearningServices(
     WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
     IOptions<ClusterLearningOptions> options,
-    MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files, FileStores stores, FileCache cache)
+    MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files, FileStores stores, FileCache cache,
+    OutputGuard outputs, ModelLoader models, PregelCode pregel)
 {
     private int _driven;
 
     /// <summary>Serializes what the driver of a training exchanges with silos and clients.</summary>
-    public static Packer Packer { get; } = new(typeof(Work).Assembly, typeof(Work).Namespace!, typeof(FileGuard).Namespace!);
+    public static Packer Packer { get; } =
+        new(typeof(Work).Assembly, typeof(Work).Namespace!, typeof(FileGuard).Namespace!, typeof(GraphRun).Namespace!);
 
     public SiloCalls<ILearningHost> Hosts { get; } = hosts;
 
@@ -34,6 +39,12 @@ internal sealed partial class LearningServices(
     public ClusterLearningOptions Options { get; } = options.Value;
 
     public FileGuard Files { get; } = files;
+
+    public OutputGuard Outputs { get; } = outputs;
+
+    public ModelLoader Models { get; } = models;
+
+    public PregelCode Pregel { get; } = pregel;
 
     public CachedStoreInputs Stores { get; } = new(stores, cache);
 
@@ -90,9 +101,9 @@ internal sealed partial class LearningServices(
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.
-        if (failure is MessageTooLargeException)
+        if (failure is ResultException or LearningFailedException or MessageTooLargeException)
             return failure.Message;
-        if (failure is InputException)
+        if (failure is InputException or StoreException)
             return $"{failure.Message} (on silo {silo.Name})";
         if (failure is TableException or InvalidCellException or InvalidOperationException or ArgumentException or ArithmeticException)
             return failure.Message;

@@ -41,13 +41,15 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
 
         // Lists, records and the like count as texts that are all different: the user is asked to drop the column.
         return Texts(group, field, settings) is { } texts
-            ? Describe(ValueKind.Text, texts.Count(text => text is not null), Few(texts.OfType<string>().Distinct()))
+            ? Describe(
+                ValueKind.Text, texts.Count(text => text is not null), Few(texts.OfType<string>().Distinct()),
+                texts.Sum(text => (long)ColumnProfile.SpacesOf(text.AsSpan(), ' ')))
             : Describe(ValueKind.Text, part.Range.Rows, null);
 
-        (ColumnProfile, ColumnSurvey) Describe(ValueKind kind, int count, HashSet<string>? values)
+        (ColumnProfile, ColumnSurvey) Describe(ValueKind kind, int count, HashSet<string>? values, long spaces = 0)
         {
             var (missing, example) = (part.Range.Rows - count, new Example(part.Range.Line, values?.FirstOrDefault() ?? "text"));
-            return (new ColumnProfile(missing, values), ColumnSurvey.OfTyped(kind, count, missing, example));
+            return (new ColumnProfile(missing, values, spaces), ColumnSurvey.OfTyped(kind, count, missing, example));
         }
     });
 
@@ -64,6 +66,14 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
             var places = columns[index].Categories.Index().ToDictionary(category => category.Item, category => category.Index);
             return texts.Select(text => text is null ? double.NaN : places[text]).ToArray();
         });
+
+    public override string[] LoadTexts(TablePart part, CsvSettings settings, int column)
+    {
+        var texts = ReadColumns(part, (group, field, index) => index != column ? null
+            : Numbers(group, field, settings) is { } numbers ? [.. Texts(group, field, numbers)]
+            : Texts(group, field, settings))[column];
+        return texts is null ? base.LoadTexts(part, settings, column) : Array.ConvertAll(texts, text => text ?? "");
+    }
 
     public override SurveyedFile Surveyed(CsvSettings settings) => new(File.Path, 0, false);
 

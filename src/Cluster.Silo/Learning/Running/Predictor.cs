@@ -6,6 +6,9 @@ namespace Cluster.Learning.Running;
 /// <summary>A trained model of any kind.</summary>
 internal abstract record Predictor
 {
+    /// <summary>The names of the scores of a model without classes.</summary>
+    public virtual string[] Outputs => [];
+
     /// <summary>The prediction for each row: a number, or the number of a class.</summary>
     public abstract double[] Predict(FeatureBlock block);
 
@@ -36,7 +39,8 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
 {
     public override double[] Predict(FeatureBlock block)
     {
-        TableRange.Of(block).CheckFeatures();
+        if (block.Columns.Length > 0)
+            TableRange.Of(block).CheckFeatures();
         return Numbers(Model.Predict(block));
     }
 

@@ -20,27 +20,36 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         _empty.AddRange(OfKind(offered, SourceColumnKind.Empty));
         var groups = steps[0] is ColumnTransformer transformer ? Groups(transformer, offered) : [(offered, steps)];
         var (numbers, categories) = (new List<Preparation>(), new List<Preparation>());
-        foreach (var (columns, own) in groups)
+        var dates = new List<Preparation>();
+        var texts = new TextPreparer(source, steps, trainer);
+        foreach (var (all, own) in groups)
         {
+            var columns = await texts.FitAsync(all, own);
             if (OfKind(columns, SourceColumnKind.Text) is [var text, ..])
                 throw new TableException(
                     $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different "
-                    + $"strings, and cannot be a feature. Drop this column.");
+                    + "strings, and cannot be a feature. Drop this column. To learn from its words, "
+                    + (source.Columns[text].IsFreeText ? "add a TfidfVectorizer." : "declare it as text (TableOptions.Texts, --text)."));
             if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)
-                numbers.Add(await FitNumbersAsync(some, own));
+                numbers.Add(await FitNumbersAsync(new Preparation(some, []), own));
+            if (own.OfType<DateEncoder>().FirstOrDefault() is { } calendar)
+                dates.Add(await FitNumbersAsync(DateFeature.Of(calendar, source, DatesAmong(columns)), own));
             if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others)
                 categories.Add(await FitCategoriesAsync(others, own));
         }
 
+        numbers.AddRange(dates);
         numbers.RemoveAll(group => group.Width == 0);
         categories.RemoveAll(group => group.Width == 0);
         string[] empty = [.. _empty.Order().Select(column => source.Columns[column].Name)];
-        if (numbers.Count + categories.Count == 0 && empty.Length > 0)
+        if (numbers.Count + categories.Count == 0 && texts.Features is null && empty.Length > 0)
             throw new TableException($"No training row has a value in {string.Join(", ", empty)}, and there is no other feature.");
 
         var features = new Preparation(
             [.. numbers.SelectMany(group => group.Numbers)], [.. categories.SelectMany(group => group.Categories)])
         {
+            Dates = [.. dates.SelectMany(group => group.Dates)],
+            Texts = texts.Features,
             NumberFill = Join(numbers, group => group.NumberFill?.Values, double.NaN) is { } values ? new FittedImputer(values) : null,
             Scaler = Join(numbers, group => group.Scaler?.Means, 0) is { } means
                 ? new FittedScaler(means, Join(numbers, group => group.Scaler?.Deviations, 1)!)
@@ -91,9 +100,12 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
     private int[] OfKind(IEnumerable<int> columns, SourceColumnKind kind) =>
         [.. columns.Where(column => source.Columns[column].Kind == kind)];
 
-    private async Task<Preparation> FitNumbersAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
+    private int[] DatesAmong(int[] columns) => Array.FindAll(columns, column => source.Columns[column].IsDate) is [_, ..] dates
+        ? [.. dates.Except(_empty)]
+        : throw new TableException("The DateEncoder (--dates) finds no column of dates. Write dates as 2025-01-31, or remove the step.");
+
+    private async Task<Preparation> FitNumbersAsync(Preparation numbers, IReadOnlyList<PipelineStep> steps)
     {
-        var numbers = new Preparation(columns, []);
         if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer)
             numbers = await FillAsync(numbers, imputer.Strategy);
         if (numbers.Width > 0 && steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)

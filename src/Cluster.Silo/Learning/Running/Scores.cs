@@ -30,10 +30,18 @@ internal static class Scores
         // The last class stands for those that were not seen in training, and is shown where rows have one.
         var shown = all.Where(truth => truth < classes.Length || all.Any(predicted => counts[truth, predicted] > 0)).ToArray();
         var matrix = shown.Select(truth => shown.Select(predicted => counts[truth, predicted]).ToArray()).ToArray();
+        var rows = matrix.Sum(row => row.Sum());
+        var curves = classes.Select((name, number) => CurveOf(comparison.Rows, name, number)).ToArray();
+        // Of two classes, scikit-learn takes the second for the positive one.
+        var averaged = curves.Length == 2 ? curves[1..] : curves;
         return new ModelScore
         {
             Score = counts.Accuracy,
-            Rows = matrix.Sum(row => row.Sum()),
+            Rows = rows,
+            RocAuc = averaged.Average(curve => curve?.RocAuc),
+            AveragePrecision = averaged.Average(curve => curve?.AveragePrecision),
+            LogLoss = comparison.Loss?.Mean(rows),
+            Curves = curves.OfType<ClassCurve>().ToArray(),
             Classes = [.. shown.Select((number, i) =>
             {
                 var scores = counts.Score(number);
@@ -42,5 +50,16 @@ internal static class Scores
             })],
             ConfusionMatrix = matrix,
         };
+    }
+
+    private static ClassCurve? CurveOf(List<ScoredRows> parts, string name, int number)
+    {
+        if (ProbabilityScores.Rank(Probabilities(true), Probabilities(false)) is not { } ranking)
+            return null;
+        var points = ranking.Points.ConvertAll(at => new CurvePoint(at.Threshold, at.FalsePositiveRate, at.Recall, at.Precision));
+        return new ClassCurve(name, ranking.RocAuc, ranking.AveragePrecision, points);
+
+        double[] Probabilities(bool ofClass) =>
+            [.. parts.SelectMany(part => part.Probabilities[number].Where((_, row) => (part.Truth[row] == number) == ofClass))];
     }
 }

@@ -18,8 +18,9 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     /// <exception cref="TableException">The table lacks a column, or has values in it that the model cannot use.</exception>
     public Preparation FeaturesOf(TableSource source) => Features with
     {
-        Numbers = Array.ConvertAll(Names.Numbers, name => Find(source, name)),
-        NumberCodes = Array.ConvertAll(Names.Numbers, name => AsNumbers(source.Columns[Find(source, name)])),
+        Numbers = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => Find(source, name)),
+        NumberCodes = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => AsNumbers(source.Columns[Find(source, name)])),
+        Texts = Features.Texts is { } texts ? texts with { Columns = Array.ConvertAll(Names.Texts!, name => FindAny(source, name)) } : null,
         Categories = Array.ConvertAll(Names.Categories, category =>
         {
             var index = Find(source, category.Name);
@@ -45,15 +46,18 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             : new TargetColumn(index, NumbersOf(Target, Classes), null, Classes.Length);
     }
 
+    private static int FindAny(TableSource source, string name) => source.IndexOf(name) is >= 0 and var index
+        ? index
+        : throw new TableException($"The model needs a column '{name}', which the table does not have.");
+
     private static int Find(TableSource source, string name)
     {
-        var index = source.IndexOf(name);
-        if (index < 0)
-            throw new TableException($"The model needs a column '{name}', which the table does not have.");
+        var index = FindAny(source, name);
         return source.Columns[index].Kind is not (SourceColumnKind.Text or SourceColumnKind.RowNames)
             ? index
             : throw new TableException(
-                $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different strings in this table.");
+                source.Columns[index].Warning
+                ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different strings in this table.");
     }
 
     // The number that each category of a column is; null for a column of another kind.
@@ -84,12 +88,20 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
 /// <summary>The columns that a model was trained on.</summary>
 internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories)
 {
+    /// <summary>The column that each numeric feature is made from.</summary>
+    public string[] NumbersWith(DateFeature[] dates) => [.. Numbers, .. dates.Select(date => date.Column)];
+
+    /// <summary>The text columns; null if there are none.</summary>
+    public string[]? Texts { get; init; }
+
     /// <summary>The names of the features: for a category column one for each category that was seen.</summary>
-    public string[] Of(Preparation features) =>
+    public string[] Of(Preparation features) => features.Reducers.LastOrDefault()?.Names ??
         [
             .. Numbers,
+            .. features.Dates.Select(date => date.ToString()),
             .. Categories.SelectMany(
                 (category, i) => features.Encoder!.Categories[i].Select(code => $"{category.Name}={category.Categories[(int)code]}")),
+            .. features.Texts?.Names(Texts!) ?? [],
         ];
 }
 

@@ -39,7 +39,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         var settings = new CsvSettings(
             (byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues],
             [.. options.Categories]);
-        settings = settings with { DayFirst = options.DayFirst };
+        settings = settings with { DayFirst = options.DayFirst, Texts = [.. options.Texts], UnclearAsStrings = options.UnclearAsStrings };
         var warnings = new List<string>();
         var files = new List<TableFile>();
         var parts = new List<TablePart>();
@@ -69,7 +69,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             Partitions = PartitionsOf(files, task.Paths),
             Warnings = [.. warnings],
         };
-        return settings.Categories!.Except(source.Names).FirstOrDefault() is { } unknown
+        return settings.Categories!.Concat(settings.Texts).Except(source.Names).FirstOrDefault() is { } unknown
             ? throw new TableException($"The table has no column '{unknown}'. Its columns are {string.Join(", ", source.Names)}.")
             : source;
     }
@@ -84,6 +84,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         new TableColumn(column.Name, (ColumnKind)column.Kind, column.Missing, column.Categories, column.Distinct)
         {
             HasFractions = column.HasFractions,
+            IsDate = column.IsDate,
+            IsFreeText = column.IsFreeText,
             Warning = column.Warning,
         })])
     {
@@ -129,6 +131,16 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
                 ? Enumerable.Repeat(value, place.Range.Rows).ToArray()
                 : []);
         return [.. file.Places.Select(column => own[column]), .. partitions];
+    }
+
+    /// <summary>Loads a column of a part as texts. Only the user's own markers mean a missing value: "None" is a word.</summary>
+    public string[] LoadTexts(int part, int column)
+    {
+        var (place, file) = (Parts[part], Files[Parts[part].File]);
+        var texts = column < file.Places.Length
+            ? file.LoadTexts(place, Settings, file.Places[column])
+            : [.. Enumerable.Repeat(Encoding.UTF8.GetString(file.Partition(Columns[column].Name)), place.Range.Rows)];
+        return Settings.Missing is [_, ..] markers ? Array.ConvertAll(texts, text => markers.Contains(text) ? "" : text) : texts;
     }
 
     /// <summary>The number of the part that holds a row.</summary>
@@ -210,6 +222,10 @@ internal abstract record TableFile(InputFile File, string[] Names)
     /// Loads the columns of a part: numbers as they are, a category as its place in the sorted list, a missing value as NaN.
     /// </summary>
     public abstract double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns);
+
+    /// <summary>Loads one column of a part as texts.</summary>
+    public virtual string[] LoadTexts(TablePart part, CsvSettings settings, int column) =>
+        throw new TableException($"Column '{Names[column]}' of {File.Path} does not hold strings, so it cannot be read as text.");
 
     /// <summary>Where a row of a range stands, for errors.</summary>
     public abstract string PlaceOf(RowRange range, long row);

@@ -14,6 +14,9 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
 {
     private const string FillThem = "Fill missing values: put a SimpleImputer into the pipeline.";
 
+    /// <summary>The weights of the rows; null where all count alike.</summary>
+    public RowWeights? Weights { get; init; }
+
     /// <summary>Makes the features of a part's rows.</summary>
     /// <param name="part">The number of the part.</param>
     /// <param name="columns">All columns of the part.</param>
@@ -24,9 +27,13 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
         try
         {
             if (selected is null)
-                return Make(place.FirstRow, columns, place.Range.Rows, null);
+                return Make(place.FirstRow, columns, place.Range.Rows, null, part);
             var (from, to) = (IndexOf(selected, place.FirstRow), IndexOf(selected, place.FirstRow + place.Range.Rows));
-            return Make(from, columns, to - from, Array.ConvertAll(selected[from..to], row => (int)(row - place.FirstRow)));
+            return Make(from, columns, to - from, Array.ConvertAll(selected[from..to], row => (int)(row - place.FirstRow)), part);
+        }
+        catch (InvalidCellException e)
+        {
+            throw Explain(e, selected);
         }
         catch (UnknownCategoryException e)
         {
@@ -62,15 +69,18 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
             invalid);
     }
 
-    private FeatureBlock Make(long firstRow, double[][] columns, int count, int[]? rows)
+    private FeatureBlock Make(long firstRow, double[][] columns, int count, int[]? rows, int part)
     {
         var target = Target is { } wanted ? Array.ConvertAll(Take(wanted.Index), wanted.Read) : new double[count];
-        return Features.Make(firstRow, column => Take(column), target);
+        return Features.Make(firstRow, Take, target, TextsOf(part, rows)) with { Weights = Weights?.Read(Take, target) };
 
         double[] Take(int column) => columns[column].Length == 0 ? [.. Enumerable.Repeat(double.NaN, count)]
             : rows is null ? columns[column]
             : Array.ConvertAll(rows, row => columns[column][row]);
     }
+
+    private Func<int, string[]> TextsOf(int part, int[]? rows) => column =>
+        Source.LoadTexts(part, column) is var texts && rows is not null ? Array.ConvertAll(rows, row => texts[row]) : texts;
 
     // Where a row stands in the list, or would stand.
     private static int IndexOf(int[] sorted, long row)
@@ -156,6 +166,9 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>For each number column that the table has as categories, the number that each of them is.</summary>
     public double[]?[]? NumberCodes { get; init; }
 
+    /// <summary>The parts of dates. They are the last of <see cref="Numbers"/>, which repeats the column for each of them.</summary>
+    public DateFeature[] Dates { get; init; } = [];
+
     /// <summary>Fills missing numbers. A column that is not filled has NaN for its value.</summary>
     public FittedImputer? NumberFill { get; init; }
 
@@ -168,13 +181,29 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>Makes a column for each category.</summary>
     public FittedEncoder? Encoder { get; init; }
 
+    /// <summary>Makes a feature for each term of the text columns. These features come last.</summary>
+    public TextFeatures? Texts { get; init; }
+
+    /// <summary>The steps that then replace all features, in order.</summary>
+    public Reducer[] Reducers { get; init; } = [];
+
     /// <summary>How many features are made.</summary>
-    public int Width => Numbers.Length + (Encoder?.Categories.Sum(categories => categories.Length) ?? Categories.Length);
+    public int Width => Reducers is [.., var last]
+        ? last.Names.Length
+        : Numbers.Length + (Encoder?.Categories.Sum(categories => categories.Length) ?? Categories.Length) + (Texts?.Width ?? 0);
 
     /// <summary>Makes the features of some rows.</summary>
-    public FeatureBlock Make(long firstRow, Func<int, double[]> column, double[] target)
+    public FeatureBlock Make(long firstRow, Func<int, double[]> column, double[] target, Func<int, string[]> texts)
+    {
+        var block = MakeColumns(firstRow, column, target);
+        return Reducers.Aggregate(Texts?.AddTo(block, texts) ?? block, (features, step) => step.Transform(features));
+    }
+
+    private FeatureBlock MakeColumns(long firstRow, Func<int, double[]> column, double[] target)
     {
         double[][] values = [.. Numbers.Select((index, i) => new CategoryColumn(index, NumberCodes?[i]).Read(column(index)))];
+        for (var i = 1; i <= Dates.Length; i++)
+            values[^i] = Array.ConvertAll(values[^i], Dates[^i].Read);
         var numbers = new FeatureBlock(firstRow, values, target);
         if (NumberFill is not null)
             numbers = NumberFill.Transform(numbers);

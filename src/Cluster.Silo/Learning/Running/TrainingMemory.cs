@@ -5,14 +5,18 @@ using Cluster.Silo.Files;
 namespace Cluster.Learning.Running;
 
 /// <summary>What a silo keeps of one training between rounds. All of it can be made again.</summary>
-internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRegistry networks, CachedStoreInputs stores) : IDisposable
+internal sealed class TrainingMemory(Guid training, LearningServices services) : IDisposable
 {
     private readonly ConcurrentDictionary<Type, object> _locals =
-        new() { [typeof(NetworkRegistry)] = networks, [typeof(IStoreInputs)] = stores };
+        new() { [typeof(NetworkRegistry)] = services.Networks, [typeof(IStoreInputs)] = services.Stores };
 
     private readonly ConcurrentDictionary<int, Lazy<int[]?>> _rows = [];
 
-    public NetworkRegistry Networks { get; } = networks;
+    public Guid Id => training;
+
+    public LearningServices Services => services;
+
+    public NetworkRegistry Networks => services.Networks;
 
     /// <summary>The objects that orders refer to again and again, by number.</summary>
     public Dictionary<int, object> Kept { get; } = [];
@@ -21,10 +25,10 @@ internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRe
     public object Local(Type type) => _locals.GetOrAdd(type, static type => Activator.CreateInstance(type)!);
 
     /// <summary>The features of a part of a table.</summary>
-    public FeatureBlock Features(TableView view, int part) => blocks.Get(
+    public FeatureBlock Features(TableView view, int part) => services.Blocks.Get(
         new BlockKey(training, view.Number, part),
-        () => view.Make(part, blocks.Get(new BlockKey(view.Source.Id, 0, part), () => view.Source.Load(part), Bytes), Rows(view)),
-        block => Bytes(block.Columns));
+        () => view.Make(part, services.Blocks.Get(new BlockKey(view.Source.Id, 0, part), () => view.Source.Load(part), Bytes), Rows(view)),
+        block => Bytes(block.Columns) + (block.Sparse?.Bytes ?? 0));
 
     /// <summary>The numbers of a view's rows in ascending order; null for all rows of the table.</summary>
     /// <remarks>All views of a training have the same selections, or the first ones of them.</remarks>
@@ -36,7 +40,7 @@ internal sealed class TrainingMemory(Guid training, BlockCache blocks, NetworkRe
         return rows;
     })).Value;
 
-    public void Dispose() => blocks.Remove(training);
+    public void Dispose() => services.Blocks.Remove(training);
 
     private static long Bytes(double[][] columns) => 64 + columns.Sum(column => 32 + sizeof(double) * (long)column.Length);
 }

@@ -48,7 +48,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
             var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
             if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
             {
-                _here ??= new TrainingMemory(Guid.NewGuid(), services.Blocks, services.Networks, services.Stores);
+                _here ??= new TrainingMemory(Guid.NewGuid(), services);
                 var here = await services.ComputeAsync(work, open, _here, cancellationToken);
                 return merged is null ? here : here is null ? merged : merged.Merge(here);
             }
@@ -81,6 +81,10 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
         }
         return merged;
     }
+
+    /// <summary>Does units of some work on the driver's silo, without a message.</summary>
+    public Task<Partial?> ComputeHereAsync(Work work, IReadOnlyList<int> numbers, CancellationToken cancellationToken) =>
+        services.ComputeAsync(work, numbers, _here ??= new TrainingMemory(Guid.NewGuid(), services), cancellationToken);
 
     /// <summary>Lets the silos forget the training. What does not arrive, they do by themselves after some minutes.</summary>
     public async ValueTask DisposeAsync()

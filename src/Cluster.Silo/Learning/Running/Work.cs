@@ -1,3 +1,4 @@
+using Cluster.Formats;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
@@ -70,6 +71,20 @@ internal sealed record PredictWork(TableView View, Predictor Model) : ViewWork(V
     protected override Partial Compute(FeatureBlock block) => new Predictions([new Prediction(block.FirstRow, Model.Predict(block))]);
 }
 
+/// <summary>Computes the probabilities or outputs of all rows, one row after the other.</summary>
+internal sealed record PredictScoresWork(TableView View, Predictor Model, int Classes) : ViewWork(View)
+{
+    protected override Partial Compute(FeatureBlock block)
+    {
+        var scores = Model.PredictWithScores(block, Classes).Scores ?? throw new TableException(
+            "This model gives no probabilities. Train one that does, such as LogisticRegression or RandomForestClassifier.");
+        var values = new double[block.Rows * scores.Length];
+        for (var i = 0; i < values.Length; i++)
+            values[i] = scores[i % scores.Length][i / scores.Length];
+        return new Predictions([new Prediction(block.FirstRow, values)]);
+    }
+}
+
 /// <summary>What was predicted for some consecutive rows.</summary>
 internal sealed record Prediction(long FirstRow, double[] Values);
 
@@ -85,26 +100,46 @@ internal sealed record Predictions(List<Prediction> Parts) : Partial
 /// <param name="Classes">How many classes there are, one for unknown ones included; 0 for numbers.</param>
 internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) : ViewWork(View)
 {
+    public bool WithLoss { get; init; }
+
+    /// <summary>Whether the driver gets all probabilities.</summary>
+    public bool WithCurves { get; init; }
+
     protected override Partial Compute(FeatureBlock block)
     {
         var missing = ColumnRange.Of(block.Target, block.FirstRow).FirstMissing;
         if (missing != long.MaxValue)
             throw new InvalidCellException(null, missing, true);
-        var predicted = Model.Predict(block);
-        return Classes == 0
-            ? new Comparison(null, new RegressionScore().Add(block.Target, predicted))
-            : new Comparison(ConfusionMatrix.Of(Whole(block.Target), Whole(predicted), Classes), null);
+        if (Classes == 0)
+            return new Comparison(null, new RegressionScore().Add(block.Target, Model.Predict(block)));
+        var (predicted, scores) = WithLoss ? Model.PredictWithScores(block, Classes - 1) : (Model.Predict(block), null);
+        var truth = Whole(block.Target);
+        return new Comparison(ConfusionMatrix.Of(truth, Whole(predicted), Classes), null)
+        {
+            Loss = scores is null ? null : ProbabilityScores.LogLoss(truth, scores),
+            Rows = scores is not null && WithCurves ? [new ScoredRows(truth, scores)] : [],
+        };
     }
 
     private static int[] Whole(double[] values) => Array.ConvertAll(values, value => (int)value);
 }
 
+/// <summary>The classes of some rows, and for each class their probabilities.</summary>
+internal sealed record ScoredRows(int[] Truth, double[][] Probabilities);
+
 /// <summary>How predictions compare with the target.</summary>
 internal sealed record Comparison(ConfusionMatrix? Classes, RegressionScore? Numbers) : Partial
 {
+    /// <summary>The sum of the rows' log losses.</summary>
+    public ExactTotal? Loss { get; init; }
+
+    public List<ScoredRows> Rows { get; init; } = [];
+
     public override Partial Merge(Partial other)
     {
         var comparison = (Comparison)other;
-        return new Comparison(Classes?.Merge(comparison.Classes!), Numbers?.Add(comparison.Numbers!));
+        Loss?.Add(comparison.Loss!);
+        Rows.AddRange(comparison.Rows);
+        return this with { Classes = Classes?.Merge(comparison.Classes!), Numbers = Numbers?.Add(comparison.Numbers!) };
     }
 }

@@ -16,9 +16,6 @@ internal static class ModelFile
     private const string Key = "cluster.model";
     private const string State = "network state";
 
-    /// <summary>Grows when earlier versions could not read what is written now.</summary>
-    private const int Format = 1;
-
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
         Converters = { new JsonStringEnumConverter() },
@@ -30,9 +27,16 @@ internal static class ModelFile
     public static byte[] Write(StoredModel model, ModelReport report)
     {
         var graph = new OnnxGraph();
-        var features = AddPreparation(graph, model);
-        var document = new ModelDocument { Format = Format, Kind = model.Model.GetType().Name, Report = report, Columns = model.Names }
-            .With(model.Features);
+        var features = PreparationGraph.Add(graph, model);
+        foreach (var reducer in model.Features.Reducers)
+            features = ReducerGraph.Add(graph, features, reducer);
+        var document = new ModelDocument
+        {
+            Format = ModelDocument.FormatOf(model),
+            Kind = model.Model.GetType().Name,
+            Report = report,
+            Columns = model.Names,
+        }.With(model.Features);
         switch (model.Model)
         {
             case LinearPredictor linear:
@@ -62,6 +66,14 @@ internal static class ModelFile
             case NetworkPredictor network:
                 AddNetwork(network);
                 document = document with { Network = network.Shape, Layout = network.State.Layout, Weights = network.State.Weights.Length };
+                break;
+            case ClusterPredictor clusters:
+                (places, var distances) = ReducerGraph.AddClusters(graph, features, clusters.Model);
+                AddClasses(places, null, [.. Enumerable.Range(0, model.Classes.Length)]);
+                graph.AddOutput("distances", distances, OnnxType.Double, model.Classes.Length);
+                break;
+            case TransformPredictor pca:
+                graph.AddOutput("components", ReducerGraph.Add(graph, features, pca.Model), OnnxType.Double, pca.Outputs.Length);
                 break;
             default:
                 throw new NotSupportedException($"{model.Model.GetType().Name} has no form in ONNX.");
@@ -119,7 +131,7 @@ internal static class ModelFile
             if (!file.Metadata.TryGetValue(Key, out var json))
                 return null;
             var document = JsonSerializer.Deserialize<ModelDocument>(json, Options)!;
-            if (document.Format > Format)
+            if (document.Format > ModelDocument.NewestFormat)
                 throw new TableException("A later version of Cluster saved this model. Update the silos to use it.");
             var report = document.Report;
             return (
@@ -148,6 +160,8 @@ internal static class ModelFile
                 new SupportClassPredictor(SupportGraph.ReadClassifier(file, document.Kernel, width, document.Rows!, document.Order!)),
             nameof(TreePredictor) => new TreePredictor(new TreeRegressor(TreeGraph.Read(file, 0), width)),
             nameof(TreeClassPredictor) => new TreeClassPredictor(new TreeClassifier(TreeGraph.Read(file, document.Outputs), width)),
+            nameof(ClusterPredictor) => new ClusterPredictor((Centroids)ReducerFitting.Read(nameof(Centroids), report)),
+            nameof(TransformPredictor) => new TransformPredictor(ReducerFitting.Read(nameof(Projection), report)),
             nameof(NetworkPredictor) when file.Singles(State) is var state =>
                 new NetworkPredictor(
                     networks,
@@ -158,116 +172,4 @@ internal static class ModelFile
                 $"This version of Cluster does not know models of type {document.Kind}. Update the silos to use it."),
         };
     }
-
-    // One input for each column, by its name.
-    private static string AddPreparation(OnnxGraph graph, StoredModel model)
-    {
-        var (names, features, parts) = (model.Names, model.Features, new List<string>());
-        string[] numbers = [.. names.Numbers.Select(name => graph.AddInput(name, OnnxType.Double))];
-        string[] categories = [.. names.Categories.Select(category => graph.AddInput(category.Name, OnnxType.Text))];
-        if (numbers.Length > 0)
-        {
-            var all = graph.Add("Concat", numbers, OnnxAttribute.Of("axis", 1));
-            if (features.NumberFill is { } fill)
-                all = graph.Add("Where", [graph.Add("IsNaN", [all]), graph.AddConstant(fill.Values, fill.Values.Length), all]);
-            if (features.Scaler is { } scaler)
-            {
-                all = graph.Add("Sub", [all, graph.AddConstant(scaler.Means, scaler.Means.Length)]);
-                all = graph.Add("Div", [all, graph.AddConstant(scaler.Deviations, scaler.Deviations.Length)]);
-            }
-            parts.Add(all);
-        }
-
-        for (var i = 0; i < categories.Length; i++)
-        {
-            // What was not seen in the training, and the empty text where it is not filled, is none of the columns.
-            var known = features.Encoder!.Categories[i];
-            List<string> texts = [.. known.Select(code => names.Categories[i].Categories[(int)code])];
-            List<long> places = [.. Enumerable.Range(0, known.Length)];
-            if (features.CategoryFill is { } fill && Array.IndexOf(known, fill.Values[i]) is var filled and >= 0)
-            {
-                texts.Add("");
-                places.Add(filled);
-            }
-            var codes = graph.AddLearned(
-                "LabelEncoder", categories[i], 1, OnnxAttribute.Of("keys_strings", texts),
-                OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
-            var isOne = graph.Add(
-                "Equal", [codes, graph.AddConstant([.. Enumerable.Range(0, known.Length).Select(place => (long)place)], 1, known.Length)]);
-            parts.Add(graph.Cast(isOne, OnnxType.Double));
-        }
-        return parts.Count == 1 ? parts[0] : graph.Add("Concat", [.. parts], OnnxAttribute.Of("axis", 1));
-    }
-}
-
-/// <summary>What the metadata of a model's file say.</summary>
-internal sealed record ModelDocument
-{
-    public required int Format { get; init; }
-
-    /// <summary>The type of the predictor.</summary>
-    public required string Kind { get; init; }
-
-    public required ModelReport Report { get; init; }
-
-    public required FeatureNames Columns { get; init; }
-
-    public double[]? NumberFill { get; init; }
-
-    public double[]? Means { get; init; }
-
-    public double[]? Deviations { get; init; }
-
-    public double[]? CategoryFill { get; init; }
-
-    public double[][]? Encoded { get; init; }
-
-    public bool IgnoreUnknown { get; init; }
-
-    /// <summary>What a linear classifier was trained with.</summary>
-    public ClassifierLoss Loss { get; init; }
-
-    /// <summary>The classes of a linear classifier that had rows.</summary>
-    public int[]? Present { get; init; }
-
-    /// <summary>How many classes the trees of a classifier tell apart.</summary>
-    public int Outputs { get; init; }
-
-    /// <summary>The kernel of support vectors.</summary>
-    public Kernel Kernel { get; init; }
-
-    /// <summary>How many rows each class of a support vector classifier had.</summary>
-    public long[]? Rows { get; init; }
-
-    /// <summary>For each support vector in the file its place in the training.</summary>
-    public int[]? Order { get; init; }
-
-    public NetworkShape? Network { get; init; }
-
-    /// <summary>The names and sizes of a network's tensors.</summary>
-    public string? Layout { get; init; }
-
-    /// <summary>How many of a network's numbers are weights. Its buffers follow them.</summary>
-    public int Weights { get; init; }
-
-    public ModelDocument With(Preparation features) => this with
-    {
-        NumberFill = features.NumberFill?.Values,
-        Means = features.Scaler?.Means,
-        Deviations = features.Scaler?.Deviations,
-        CategoryFill = features.CategoryFill?.Values,
-        Encoded = features.Encoder?.Categories,
-        IgnoreUnknown = features.Encoder?.IgnoreUnknown ?? false,
-    };
-
-    /// <summary>How features are made of a table that has the model's columns in order.</summary>
-    public Preparation Preparation() => new(
-        [.. Enumerable.Range(0, Columns.Numbers.Length)],
-        [.. Enumerable.Range(Columns.Numbers.Length, Columns.Categories.Length).Select(index => new CategoryColumn(index))])
-    {
-        NumberFill = NumberFill is null ? null : new FittedImputer(NumberFill),
-        Scaler = Means is null ? null : new FittedScaler(Means, Deviations!),
-        CategoryFill = CategoryFill is null ? null : new FittedImputer(CategoryFill),
-        Encoder = Encoded is null ? null : new FittedEncoder(Encoded, IgnoreUnknown),
-    };
 }

@@ -1,7 +1,5 @@
 using System.Text.Json;
 using Cluster.Learning.Protocol;
-using Cluster.Learning.Training;
-using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
 
 namespace Cluster.Learning.Serving;
@@ -12,9 +10,8 @@ namespace Cluster.Learning.Serving;
 /// </summary>
 [StatelessWorker(1), Reentrant]
 [GrainType("modelserver")]
-internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistry networks) : Grain, IModelServerGrain
+internal sealed class ModelServerGrain(ModelLoader loader) : Grain, IModelServerGrain
 {
-    private readonly IOnnxRuntime? _runtime = services.GetService<IOnnxRuntime>();
     private ServedVersion? _version;
     private Task<ServedModel>? _model;
 
@@ -40,13 +37,13 @@ internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistr
     }
 
     public async Task<ModelDescription> CheckAsync(ModelUpload upload, CancellationToken cancellationToken) =>
-        (await LoadAsync(upload)).Description;
+        (await loader.LoadAsync(upload)).Description;
 
     private async Task<(int Version, ServedModel Model)> FindAsync(CancellationToken cancellationToken)
     {
         var current = await FindVersionAsync(cancellationToken);
         if (_model is null || _model.IsFaulted || _version?.File.Id != current.File.Id)
-            _model = LoadAsync(current.File);
+            _model = loader.LoadAsync(current.File);
         _version = current;
         return (current.Number, await _model);
     }
@@ -62,16 +59,5 @@ internal sealed class ModelServerGrain(IServiceProvider services, NetworkRegistr
             // The catalog's silo has died or its storage is away: what answered last goes on.
             return _version!;
         }
-    }
-
-    private async Task<ServedModel> LoadAsync(ModelUpload file)
-    {
-        var bytes = new MemoryStream((int)file.Bytes);
-        for (var piece = 0; piece < file.Pieces; piece++)
-        {
-            bytes.Write(await GrainFactory.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).ReadAsync(CancellationToken.None)
-                ?? throw new LearningFailedException("The model was deleted."));
-        }
-        return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, _runtime, networks));
     }
 }

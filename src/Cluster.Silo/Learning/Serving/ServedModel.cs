@@ -45,6 +45,21 @@ internal abstract class ServedModel
     /// <summary>Predicts some rows.</summary>
     /// <exception cref="LearningFailedException">A row does not fit the model.</exception>
     public abstract IEnumerable<ModelPrediction> Predict(JsonElement[] rows);
+
+    /// <summary>Predicts some rows, or throws what <paramref name="blame"/> makes of the first one that fails by itself.</summary>
+    public ModelPrediction[] PredictOrBlame(JsonElement[] rows, Func<int, LearningFailedException, Exception> blame)
+    {
+        try
+        {
+            return [.. Predict(rows)];
+        }
+        catch (LearningFailedException e)
+        {
+            return rows.Length > 1
+                ? [.. rows.SelectMany((row, place) => PredictOrBlame([row], (_, failure) => blame(place, failure)))]
+                : throw blame(0, e);
+        }
+    }
 }
 
 /// <summary>Runs ONNX models of other programs.</summary>

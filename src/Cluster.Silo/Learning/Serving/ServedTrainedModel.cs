@@ -23,9 +23,9 @@ internal sealed class ServedTrainedModel : ServedModel
     public ServedTrainedModel(StoredModel model, ModelReport report, ServedModel? onnx = null)
     {
         (_model, _onnx) = (model, onnx);
-        _ignored = new([model.Target, .. report.EmptyColumns], StringComparer.OrdinalIgnoreCase);
+        _ignored = new([model.Target, report.SampleWeight ?? model.Target, .. report.EmptyColumns], StringComparer.OrdinalIgnoreCase);
         var (numbers, categories) = (model.Names.Numbers, model.Names.Categories);
-        string[] names = [.. numbers, .. categories.Select(category => category.Name)];
+        string[] names = [.. numbers, .. categories.Select(category => category.Name), .. model.Names.Texts ?? []];
         foreach (var (index, name) in names.Index())
             _columns[name] = index;
         // As in tables, upper and lower case count only where names differ in nothing else.
@@ -42,6 +42,7 @@ internal sealed class ServedTrainedModel : ServedModel
             [
                 .. numbers.Select(name => new ModelInput(name, [])),
                 .. categories.Select((category, i) => new ModelInput(category.Name, known[i], true)),
+                .. (model.Names.Texts ?? []).Select(name => new ModelInput(name, [], true)),
             ],
             Classes = model.Classes,
             Report = report,
@@ -49,6 +50,11 @@ internal sealed class ServedTrainedModel : ServedModel
     }
 
     public override ModelDescription Description { get; }
+
+    public StoredModel Stored => _model;
+
+    /// <summary>Whether this silo lacks the model's network, and runs its file instead.</summary>
+    public bool NeedsRuntime => _onnx is not null;
 
     public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows)
     {
@@ -60,6 +66,7 @@ internal sealed class ServedTrainedModel : ServedModel
             Array.Fill(column, double.NaN);
         }
 
+        var texts = Array.ConvertAll(_model.Names.Texts ?? [], _ => Array.ConvertAll(rows, _ => ""));
         var warnings = new List<string>?[rows.Length];
         for (var row = 0; row < rows.Length; row++)
         {
@@ -77,14 +84,19 @@ internal sealed class ServedTrainedModel : ServedModel
                         $"The model has no column '{field.Name}'. "
                         + $"Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
                 }
-                columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers, ref warnings[row]);
+                if (column >= columns.Length)
+                    texts[column - columns.Length][row] = Text(field);
+                else
+                    columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers, ref warnings[row]);
             }
         }
 
         ThrowIfMissing(columns);
+        WarnOfUnknownTexts(texts, warnings);
         try
         {
-            var predictions = _onnx?.Predict([.. rows.Select((_, row) => Spell(columns, row))]) ?? Predict(columns, rows.Length);
+            var predictions = _onnx?.Predict([.. rows.Select((_, row) => Spell(columns, texts, row))])
+                ?? Predict(columns, texts, rows.Length);
             return predictions.Select((prediction, row) => warnings[row] is { } some ? prediction with { Warnings = some } : prediction);
         }
         catch (InvalidCellException e) when (e.Column is { } feature)
@@ -98,25 +110,25 @@ internal sealed class ServedTrainedModel : ServedModel
         }
     }
 
-    private IEnumerable<ModelPrediction> Predict(double[][] columns, int rows)
+    private IEnumerable<ModelPrediction> Predict(double[][] columns, string[][] texts, int rows)
     {
-        var features = _model.Features.Make(0, column => columns[column], new double[rows]);
+        var features = _model.Features.Make(0, column => columns[column], new double[rows], column => texts[column - columns.Length]);
         var (values, scores) = _model.Model.PredictWithScores(features, _model.Classes.Length);
         return values.Select((value, row) => new ModelPrediction
         {
             Label = _model.Classes.Length > 0 ? _model.Classes[(int)value] : null,
-            Number = _model.Classes.Length > 0 ? null : value,
+            Number = _model.Classes.Length > 0 || _model.Model is TransformPredictor ? null : value,
             Scores = scores is null ? [] : [.. scores.Select(column => column[row])],
         });
     }
 
     // A row as the file takes it, with the categories spelled as in training. NUL stands for an unknown one.
-    private JsonElement Spell(double[][] columns, int row)
+    private JsonElement Spell(double[][] columns, string[][] texts, int row)
     {
         var fields = new Dictionary<string, string?>();
         foreach (var (column, input) in _onnx!.Description.Inputs.Index())
         {
-            fields[input.Name] = columns[column][row] switch
+            fields[input.Name] = column >= columns.Length ? texts[column - columns.Length][row] : columns[column][row] switch
             {
                 double.NaN => null,
                 var number when !input.IsText => number.ToString("r", CultureInfo.InvariantCulture),
@@ -155,6 +167,23 @@ internal sealed class ServedTrainedModel : ServedModel
         throw new LearningFailedException(
             $"{unknown} Known are {string.Join(", ", names.Take(MostNamed))}{(names.Count > MostNamed ? " and more" : "")}. "
             + "Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
+    }
+
+    private static string Text(JsonProperty field) => field.Value.ValueKind is JsonValueKind.Array or JsonValueKind.Object
+        ? throw new LearningFailedException($"Column '{field.Name}' takes one string per row, not an array or object.")
+        : field.Value.ToString();
+
+    private void WarnOfUnknownTexts(string[][] texts, List<string>?[] warnings)
+    {
+        foreach (var (column, name) in (_model.Names.Texts ?? []).Index())
+        {
+            var terms = _model.Features.Texts!.Vocabularies[column].Transform(texts[column]);
+            for (var row = 0; row < warnings.Length; row++)
+            {
+                if (terms.IndicesOf(row).IsEmpty)
+                    (warnings[row] ??= []).Add($"Column '{name}' has no term that the model knows. The prediction treats it as empty.");
+            }
+        }
     }
 
     private void ThrowIfMissing(double[][] columns)

@@ -33,6 +33,20 @@ public sealed class Dataset<T>
     /// <summary>Filters the items by a predicate.</summary>
     public Dataset<T> Where(Func<T, bool> predicate) => Then(new WhereNode<T>(Parts(predicate)));
 
+    /// <summary>
+    /// Makes a prediction for each item, with the version of a published model that is being served when the job starts. Each of the
+    /// model's columns needs a property of the same name, ignoring case and underscores. An item that the model rejects fails the job.
+    /// </summary>
+    /// <param name="model">The name of the model.</param>
+    public Dataset<PredictedItem<T>> Predict(string model) =>
+        Then(new PredictItemsNode<T, T>(Parts() with { Settings = new PinnedModel(model).Write() }));
+
+    /// <summary>Makes a prediction for a row that is computed from each item. See <see cref="Predict(string)"/>.</summary>
+    /// <param name="model">The name of the model.</param>
+    /// <param name="row">Returns an object with the model's columns or, for a model from another tool, an array of its inputs.</param>
+    public Dataset<PredictedItem<T>> Predict<TRow>(string model, Func<T, TRow> row) =>
+        Then(new PredictItemsNode<T, TRow>(Parts(row) with { Settings = new PinnedModel(model).Write() }));
+
     /// <summary>Concatenates two datasets.</summary>
     public Dataset<T> Concat(Dataset<T> other)
     {

@@ -70,7 +70,9 @@ internal static class PipelineJob
         {
             var queries = new QuerySources(new ClusterSql(data.Grains));
             await using var disposal = queries.ConfigureAwait(false);
-            var root = await queries.ResolveAsync(counted ?? node, plan.Root, cancellationToken).ConfigureAwait(false);
+            var root = await new ModelVersions(new(data.Grains)).PinAsync(counted ?? node, plan.Root, cancellationToken)
+                .ConfigureAwait(false);
+            root = await queries.ResolveAsync(counted ?? node, root, cancellationToken).ConfigureAwait(false);
 
             // An older silo would ignore a format that it does not know.
             root = format == ItemFormats.Pages ? root with { Operator = root.Name + PlanNames.Extended } : root;

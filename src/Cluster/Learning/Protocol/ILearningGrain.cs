@@ -57,6 +57,12 @@ internal interface IModelTask
     LearningTask With(byte[] model);
 }
 
+/// <summary>A task that writes a file, for which its caller needs the right.</summary>
+internal interface IOutputTask
+{
+    string? Output { get; }
+}
+
 /// <summary>An <see cref="IModelTask"/> without its model, which the client has sent in pieces.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LargeModelTask")]
 internal sealed record LargeModelTask([property: Id(0)] LearningTask Task) : LearningTask;
@@ -88,6 +94,10 @@ internal sealed record StateDictTask([property: Id(0)] byte[] Model) : LearningT
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreTask")]
 internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
 {
+    /// <summary>Whether to score the probabilities as well.</summary>
+    [Id(2)]
+    public bool WithProbabilities { get; init; }
+
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
@@ -95,6 +105,10 @@ internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictTask")]
 internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
 {
+    /// <summary>Whether the result holds all probabilities or outputs of each row, one row after the other.</summary>
+    [Id(2)]
+    public bool WantsScores { get; init; }
+
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
@@ -108,13 +122,26 @@ internal sealed record TableRows(
     [property: Id(0)] byte[] Source,
     [property: Id(1)] IReadOnlyList<RowSelection> Selections,
     [property: Id(2)] IReadOnlyList<string> Dropped,
-    [property: Id(3)] string Name);
+    [property: Id(3)] string Name)
+{
+    /// <summary>The <see cref="ReadResult.Revision"/> of the silo that read the table.</summary>
+    [Id(4)]
+    public int Revision { get; init; }
+
+    /// <summary>Refuses a feature that the table's silos would ignore. Null passes.</summary>
+    public void Require(string? feature)
+    {
+        if (feature is not null && Revision < ReadResult.Newest)
+            throw new LearningFailedException(
+                $"The silo that read this table does not support {feature}. Update all silos, and read the table again.");
+    }
+}
 
 /// <summary>One part of a division of rows, or the rows that have a value in a column.</summary>
 /// <param name="RandomState">Scikit-learn's <c>random_state</c>, for a division at random.</param>
 /// <param name="TestSize">Below 1 the share of rows to test with, else their number.</param>
 /// <param name="IsTest">Whether this is the part to test with.</param>
-/// <param name="Column">The column that must have a value, or of a division into folds the one with the classes.</param>
+/// <param name="Column">The column that must have a value, or of a division the one with the classes.</param>
 /// <param name="Folds">Into how many folds the rows are divided; 0 for other selections.</param>
 /// <param name="Fold">The fold to test with.</param>
 /// <param name="IsInOrder">Whether the last rows are tested with, in place of some at random.</param>
@@ -147,9 +174,17 @@ internal sealed record LearningAnswer(
 internal abstract record LearningResult;
 
 /// <summary>The result of a <see cref="ReadTask"/>.</summary>
+/// <remarks>
+/// Only the build that wrote <c>Source</c> can open it, so <c>Revision</c> tells which settings a task on this table may have.
+/// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadResult")]
-internal sealed record ReadResult([property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows)
-    : LearningResult;
+internal sealed record ReadResult(
+    [property: Id(0)] byte[] Source, [property: Id(1)] TableSchema Schema, [property: Id(2)] long Rows, [property: Id(3)] int Revision)
+    : LearningResult
+{
+    /// <summary>The revision of this build.</summary>
+    public const int Newest = 1;
+}
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>
 /// <param name="Model">The model as an ONNX file.</param>
@@ -173,4 +208,4 @@ internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : Learnin
 /// The result of a <see cref="PredictTask"/>: a number for each row in order, which is a place among the classes for a classifier.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
-internal sealed record PredictResult([property: Id(0)] double[] Values) : LearningResult;
+internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult;

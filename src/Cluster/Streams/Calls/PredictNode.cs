@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Cluster.Data.Pipelines;
 using Cluster.Learning;
 
@@ -8,7 +6,7 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Asks the silo's server of a published model about batches of events. The settings are the model's name.</summary>
 internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predicted<T>>(parts)
 {
-    private readonly JsonSerializerOptions _json = EventJson.Create();
+    private readonly ModelRows<T, TRow> _rows = new(parts.Settings!, parts.Functions, EventJson.Create());
 
     public override string Title => $"Predict with {Model}";
 
@@ -17,16 +15,17 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
 
     private string Model => Parts.Settings!;
 
-    public override async Task CheckAsync(StreamCall call) => _ = ColumnsOf(await DescribeAsync(call).ConfigureAwait(false));
+    public override async Task CheckAsync(StreamCall call) => _ = _rows.ColumnsOf(await DescribeAsync(call).ConfigureAwait(false));
 
     public override async Task<CallOutcome<Predicted<T>>[]> CallAsync(T[] events, StreamCall call)
     {
         var model = await DescribeAsync(call).ConfigureAwait(false);
-        var columns = ColumnsOf(model);
+        var columns = _rows.ColumnsOf(model);
         try
         {
             var predictions = await call.Cluster.Models
-                .PredictManyAsync(Model, events.Select(item => RowOf(item, columns)), call.CancellationToken).ConfigureAwait(false);
+                .PredictManyAsync(Model, events.Select(item => (object)_rows.RowOf(item, columns)), call.CancellationToken)
+                .ConfigureAwait(false);
 
             // A version that was published in between may have more columns, and would fill these in as missing values.
             if (predictions[0].Version == model.Version)
@@ -57,46 +56,5 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
     /// <summary>What <see cref="CallAsync"/> throws concerns the model, whatever the exception: its storage may be down.</summary>
     public override bool IsTransient(Exception failure) => true;
 
-    private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
-
-    /// <summary>JSON would make one base64 string of pixels.</summary>
-    private static object? AsNumbers(object? value) => value is byte[] bytes ? bytes.ToList() : value;
-
     private Task<ModelDescription> DescribeAsync(StreamCall call) => call.Cluster.Models.DescribeAsync(Model, call.CancellationToken);
-
-    private object RowOf(T item, Dictionary<string, JsonPropertyInfo>? columns)
-    {
-        var row = (Parts.Functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
-            ?? throw new InvalidOperationException("The row for the model is null.");
-        var values = columns?.ToDictionary(column => column.Key, column => AsNumbers(column.Value.Get!(row)));
-        return JsonSerializer.SerializeToElement(values ?? AsNumbers(row), _json);
-    }
-
-    /// <summary>The property for each of the model's columns. Null if the model takes the row as it is.</summary>
-    /// <exception cref="ClusterException">The rows do not fit the model.</exception>
-    private Dictionary<string, JsonPropertyInfo>? ColumnsOf(ModelDescription model)
-    {
-        _json.MakeReadOnly();
-        var row = _json.GetTypeInfo(typeof(TRow));
-        if (model.Report is null
-            && (row.Kind == JsonTypeInfoKind.Enumerable || typeof(TRow) == typeof(byte[])
-                || (row.Kind, model.Inputs.Count) is (JsonTypeInfoKind.None, 1)))
-        {
-            return null;
-        }
-
-        var properties = row.Properties.Where(property => property.Get is not null).ToLookup(property => Plain(property.Name));
-        var names = model.Inputs.Select(input => input.Name).ToLookup(Plain);
-        var missing = model.Inputs.Select(input => input.Name).Where(name => Find(name) is null).ToList();
-        return missing.Count == 0
-            ? model.Inputs.ToDictionary(input => input.Name, input => Find(input.Name)!)
-            : throw new ClusterException(
-                $"Version {model.Version} of the model {Model} needs columns that {TypeNames.Of(typeof(TRow))} has no property for: "
-                + $"{string.Join(", ", missing)}. Give Predict a function with all columns, or use another version.");
-
-        // Names that differ only in case or underscores must match exactly.
-        JsonPropertyInfo? Find(string name) => properties[Plain(name)].ToList() is [var only] && names[Plain(name)].Count() == 1
-            ? only
-            : properties[Plain(name)].FirstOrDefault(property => property.Name == name);
-    }
 }

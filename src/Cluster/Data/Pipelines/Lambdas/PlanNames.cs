@@ -33,6 +33,7 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         ["join"] = typeof(JoinNode<,,,>),
         ["leftJoin"] = typeof(LeftJoinNode<,,,>),
         ["distinctBy"] = typeof(DistinctByNode<,>),
+        ["predictItems"] = typeof(PredictItemsNode<,>),
     };
 
     private static readonly Dictionary<string, Type> TypesOfDatasets = new[]
@@ -91,6 +92,7 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         typeof(Func<,,>),
         typeof(Group<,>),
         typeof(Utf8Selector),
+        typeof(PredictedItem<>),
     }.ToDictionary(type => type.FullName!, StringComparer.Ordinal);
 
     /// <summary>What the pipelines of datasets are made of.</summary>

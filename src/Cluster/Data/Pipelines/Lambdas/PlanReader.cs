@@ -51,7 +51,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
         return type.Arguments is { Count: > 0 } arguments ? definition.MakeGenericType([.. arguments.Select(ReadType)]) : definition;
     }
 
-    private Delegate ReadFunction(PlanFunction function)
+    public Delegate ReadFunction(PlanFunction function)
     {
         var declaring = ReadType(function.Declaring);
         var named = assemblies[function.Assembly].ManifestModule.ResolveMethod(function.Number)!;

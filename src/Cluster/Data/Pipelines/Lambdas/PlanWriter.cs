@@ -15,12 +15,13 @@ internal sealed class PlanWriter(PlanNames? names = null)
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
 
     /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
-    public PipelinePlan Write(Node root)
-    {
-        var node = WriteNode(root);
-        return new PipelinePlan(
-            [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))], node);
-    }
+    public PipelinePlan Write(Node root) => PlanOf(WriteNode(root));
+
+    /// <summary>Writes functions that are no part of a pipeline, as those of the plan's root.</summary>
+    public PipelinePlan WriteFunctions(params Delegate[] functions) => PlanOf(new("", [], [.. functions.Select(WriteFunction)], null, []));
+
+    private PipelinePlan PlanOf(PlanNode node) => new(
+        [.. _assemblies.Select(assembly => new PlanAssembly(assembly.GetName().Name!, assembly.ManifestModule.ModuleVersionId))], node);
 
     private PlanNode WriteNode(Node node)
     {

@@ -68,6 +68,9 @@ internal abstract class Flow
     /// <summary>Which of the pipeline's sources or shuffles the items come from that are at work, in the order of the datasets.</summary>
     public byte Origin { get; set; }
 
+    /// <summary>What <see cref="Begin"/> was last given.</summary>
+    public ReadOnlySpan<byte> Part => _origin.Written;
+
     /// <summary>How many positions were written since <see cref="Begin"/>.</summary>
     public ulong Positions { get; set; }
 
@@ -94,6 +97,9 @@ internal abstract class Flow
 
     /// <summary>Returns a receiver that writes items to a table's data files, and emits a description of each file.</summary>
     public virtual Receiver<T> WriteTable<T>(MapOutput files) => throw new NotSupportedException("This flow writes no table.");
+
+    /// <summary>Loads a published model, once for each job and silo.</summary>
+    public virtual TaskModel OpenModel(PinnedModel model) => throw new NotSupportedException("This flow has no models.");
 
     /// <summary>
     /// Says what the next items are made of: a part of the input, or what a shuffle brought together. It sorts as the items do, and no

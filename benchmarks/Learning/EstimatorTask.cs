@@ -1,0 +1,76 @@
+using Cluster.Learning.Training;
+
+namespace Cluster.Benchmarks.Learning;
+
+/// <summary>Linear models, support vector machines and forests, with their default settings.</summary>
+internal sealed record EstimatorTask(string Name, int Rows, int Columns) : TrainingTask(Name, Rows, Columns)
+{
+    /// <summary>Whether classes are predicted.</summary>
+    public bool IsClassifier => Name != "least squares";
+
+    public override PeerProgram[] Peers =>
+    [
+        Model switch
+        {
+            "least squares" => PeerProgram.ScikitLearn("linear_model", "LinearRegression()"),
+            "logistic regression" => PeerProgram.ScikitLearn("linear_model", "LogisticRegression()"),
+            "SVC" => PeerProgram.ScikitLearn("svm", "SVC()"),
+            _ => PeerProgram.ScikitLearn("ensemble", "RandomForestClassifier(random_state=1)"),
+        },
+    ];
+
+    private string Model => Name.Split(',')[0];
+
+    public override Func<double> Train() => Model switch
+    {
+        "least squares" => R2(Run(new LinearRegressionTrainer().Start()).Predict),
+        "logistic regression" => Accuracy(Run(new LogisticRegressionTrainer().Start()).Predict),
+        "SVC" => Accuracy(Run(new SvcTrainer().Start()).Predict),
+        _ => Accuracy(Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start()).Predict),
+    };
+
+    protected override void Fill(Random random)
+    {
+        if (Name == "SVC, 26 classes")
+            MakeClusters(random, 26, 1.5);
+        else if (Name == "logistic regression, 10 classes")
+            MakeClusters(random, 10, 0.15);
+        else
+            MakeShapes(random);
+    }
+
+    private void MakeShapes(Random random)
+    {
+        var weights = Enumerable.Range(0, Columns).Select(_ => Normal(random)).ToArray();
+        for (var row = 0; row < Target.Length; row++)
+        {
+            double sum = 0, squares = 0;
+            for (var column = 0; column < Columns; column++)
+            {
+                var value = Features[column][row] = Normal(random);
+                sum += weights[column] * value;
+                squares += column < 5 ? value * value : 0;
+            }
+
+            // A plane for linear models, a ball for the others, with noise at the border.
+            Target[row] = !IsClassifier ? sum + Normal(random)
+                : Name == "logistic regression" ? sum + Normal(random) > 0 ? 1 : 0
+                : squares + 0.5 * Normal(random) > 4.35 ? 1 : 0;
+        }
+    }
+
+    // As letters: every class has a few forms, which overlap with those of others.
+    private void MakeClusters(Random random, int classes, double spread)
+    {
+        var centres = Enumerable.Range(0, classes * 3)
+            .Select(_ => Enumerable.Range(0, Columns).Select(_ => spread * Normal(random)).ToArray())
+            .ToArray();
+        for (var row = 0; row < Target.Length; row++)
+        {
+            var form = random.Next(centres.Length);
+            Target[row] = form % classes;
+            for (var column = 0; column < Columns; column++)
+                Features[column][row] = centres[form][column] + Normal(random);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using System.Globalization;
+using Cluster.Benchmarks.Measuring;
+using Cluster.Learning;
+using Cluster.TestKit.Silos;
+
+namespace Cluster.Benchmarks.Learning;
+
+/// <summary>From a CSV file to one with IDs, classes and probabilities. The score is the mean probability of the second class.</summary>
+internal static class FileScoring
+{
+    private const int TrainRows = 2000;
+    private const int WarmUpRows = 1_000_000;
+
+    public static async Task RunAsync(int rows, int runs, CancellationToken cancellationToken)
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken);
+        var cluster = await silos.ConnectAsync(cancellationToken);
+        var (input, output) = (Path.Combine(silos.Folder, "in.csv"), Path.Combine(silos.Folder, "out.csv"));
+        var task = new EstimatorTask("logistic regression", TrainRows, 10);
+        task.Make();
+        task.Write(silos.Folder);
+        var lines = Enumerable.Range(0, TrainRows).Select(row => string.Join(
+            ',', task.Features.Append(task.Target).Select(column => column[row].ToString("0.#####", CultureInfo.InvariantCulture))))
+            .ToList();
+        await WriteAsync(TrainRows);
+        var model = await new LogisticRegression().FitAsync((await ReadAsync()).Drop("id"), "y", null, cancellationToken);
+        var program = new PeerProgram(
+            "scikit-learn",
+            "import pandas as pd; from sklearn.linear_model import LogisticRegression; fitted = LogisticRegression().fit(x, y)",
+            "(t := pd.read_csv('in.csv', dtype={'id': str}), p := fitted.predict_proba(t.iloc[:, 1:-1].to_numpy()), "
+                + "t[['id']].assign(prediction=p.argmax(1), p0=p[:, 0], p1=p[:, 1]).to_csv('peer.csv', index=False))",
+            "p[:, 1].mean()");
+        using var peer = await PythonPeer.StartAsync(program, task, silos.Folder, cancellationToken);
+
+        foreach (var count in new[] { rows / 10, rows })
+        {
+            await WriteAsync(count);
+            List<Contender> contenders = [new("Cluster, 1 silo", PredictAsync)];
+            if (peer is not null)
+                contenders.Add(new($"pandas, {peer.Name}", () => peer.TrainAsync(cancellationToken)));
+            for (var done = count; done < WarmUpRows; done += count)
+                await PredictAsync();
+            foreach (var (contender, process) in contenders.Zip([silos.Silos[0].Id, peer?.ProcessId ?? 0]))
+            {
+                PeakMemory.Begin();
+                await contender.Train();
+                contender.Bytes = PeakMemory.Total([process]);
+            }
+            await Contender.CompareAsync(task with { Name = "predictions to a file", Rows = count }, contenders, runs);
+        }
+
+        Task<LearningTable> ReadAsync() => cluster.Learning.ReadAsync(input, null, cancellationToken);
+
+        Task WriteAsync(int count) => File.WriteAllLinesAsync(
+            input,
+            Enumerable.Range(0, count).Select(row => $"c{row:D9},{lines[row % TrainRows]}")
+                .Prepend($"id,{string.Concat(task.Features.Select((_, i) => $"x{i},"))}y"),
+            cancellationToken);
+
+        async Task<(double, double)> PredictAsync()
+        {
+            var before = FileTraining.SecondsOf(silos);
+            await model.PredictToFileAsync(await ReadAsync(), output, ["id"], null, cancellationToken);
+            return (
+                FileTraining.SecondsOf(silos) - before,
+                File.ReadLines(output).Skip(1).Average(line => double.Parse(line.Split(',')[^1], CultureInfo.InvariantCulture)));
+        }
+    }
+}

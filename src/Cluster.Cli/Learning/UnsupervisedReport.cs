@@ -1,0 +1,59 @@
+using Cluster.Learning;
+using Spectre.Console;
+using static Cluster.Cli.Learning.FitReport;
+
+namespace Cluster.Cli.Learning;
+
+/// <summary>Clusters or principal components for a person: one column for each, and one row for each feature.</summary>
+internal static class UnsupervisedReport
+{
+    private const int MostColumns = 8;
+    private const int MostFeatures = 15;
+
+    public static void Write(Terminal terminal, LearningTable table, ModelReport report)
+    {
+        if (report.KMeans is { } found)
+        {
+            var silhouette = found.Silhouette is { } value ? $"; silhouette {Number(value)}" : "";
+            terminal.Output.WriteLine($"{Count(found.Sizes.Count, "cluster")}{silhouette}; inertia {Number(found.Inertia)}");
+        }
+
+        WriteTraining(terminal, table, table, report);
+        terminal.Output.WriteLine();
+        if (report.KMeans is { } clusters)
+        {
+            Write(terminal, "CLUSTER", ["(rows)", .. clusters.Sizes.Select(Whole)], clusters.Features, clusters.ClusterCenters);
+        }
+        else if (report.PCA is { } pca)
+        {
+            Write(terminal, "COMPONENT", ["(variance share)", .. pca.ExplainedVarianceRatio.Select(Number)], pca.Features, pca.Components);
+        }
+    }
+
+    private static void Write(
+        Terminal terminal, string title, string[] firstRow, IReadOnlyList<string> features, IReadOnlyList<IReadOnlyList<double>> vectors)
+    {
+        var console = terminal.OutputConsole();
+        var shown = vectors.Take(MostColumns).ToList();
+        var table = PlainTable.Create(title);
+        foreach (var (number, _) in shown.Index())
+        {
+            table.AddColumn(PlainTable.Column(Whole(number), right: true));
+        }
+
+        table.AddTexts(firstRow[..(shown.Count + 1)]);
+        foreach (var feature in Enumerable.Range(0, features.Count).OrderByDescending(Spread).Take(MostFeatures).Order())
+        {
+            table.AddTexts([Short(features[feature]), .. shown.Select(vector => Number(vector[feature]))]);
+        }
+
+        console.Write(table);
+        if (vectors.Count > shown.Count || features.Count > MostFeatures)
+        {
+            terminal.Output.WriteLine($"--json has all {Whole(vectors.Count)}, with all {Count(features.Count, "feature")}");
+        }
+
+        double Spread(int feature) =>
+            shown is [var only] ? Math.Abs(only[feature]) : shown.Max(vector => vector[feature]) - shown.Min(vector => vector[feature]);
+    }
+}

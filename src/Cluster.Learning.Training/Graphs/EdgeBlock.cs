@@ -1,0 +1,49 @@
+using System.Runtime.InteropServices;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>
+/// All edges into a range of vertices, sorted by source, target and weight. A vertex therefore receives its messages in the same order
+/// however the graph is cut, and the edges of a few sources are found without a scan.
+/// </summary>
+/// <param name="First">The first vertex of the range.</param>
+/// <param name="Count">How many vertices the range has.</param>
+/// <param name="From">The source of each edge.</param>
+/// <param name="To">Its target, counted from <paramref name="First"/>.</param>
+/// <param name="Weights">Its weight; null if the graph has none.</param>
+internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, double[]? Weights)
+{
+    public const int MostVertices = 1 << 16;
+
+    public long Bytes => 128 + From.Length * (Weights is null ? 6L : 14L);
+
+    /// <summary>Makes a block of its shares of <see cref="EdgeRows.Group"/>.</summary>
+    public static EdgeBlock Sort(int first, int count, Span<byte> edges, bool hasWeights)
+    {
+        var pairs = MemoryMarshal.Cast<byte, long>(edges);
+        var weights = hasWeights ? new double[pairs.Length / 2] : null;
+        if (weights is null)
+        {
+            pairs.Sort();
+        }
+        else
+        {
+            // Adding 0 turns -0 into 0, which sorting cannot tell apart.
+            for (var i = 0; i < weights.Length; i++)
+                (pairs[i], weights[i]) = (pairs[2 * i], BitConverter.Int64BitsToDouble(pairs[2 * i + 1]) + 0.0);
+            pairs = pairs[..weights.Length];
+            pairs.Sort(weights.AsSpan());
+            for (int start = 0, end = 0; start < pairs.Length; start = end)
+            {
+                while (end < pairs.Length && pairs[end] == pairs[start])
+                    end++;
+                weights.AsSpan(start..end).Sort();
+            }
+        }
+
+        var (from, to) = (new int[pairs.Length], new ushort[pairs.Length]);
+        for (var i = 0; i < pairs.Length; i++)
+            (from[i], to[i]) = ((int)(pairs[i] >> 32), checked((ushort)((int)pairs[i] - first)));
+        return new EdgeBlock(first, count, from, to, weights);
+    }
+}

@@ -1,0 +1,91 @@
+using System.Text;
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Onnx;
+
+/// <summary>A <see cref="Vocabulary"/> as operations of ONNX, with the rules of <see cref="WordReader"/>.</summary>
+internal static class TextGraph
+{
+    /// <summary>Occurs in no term.</summary>
+    private const string Unknown = "?";
+
+    private static readonly ILookup<Rune, Rune> Capitals = Enumerable.Range(0, 0x20000).Where(Rune.IsValid).Select(code => new Rune(code))
+        .Where(letter => WordReader.Lower(letter) != letter).ToLookup(WordReader.Lower);
+
+    /// <summary>The features of a column of texts.</summary>
+    public static string Add(OnnxGraph graph, string texts, Vocabulary vocabulary)
+    {
+        var rules = vocabulary.Rules;
+        var terms = Array.ConvertAll(vocabulary.Terms, term => term.Split(' '));
+
+        // The second branch takes the words that end in a dotted capital I. RE2 subtracts from a class by a double negation.
+        var pattern = rules.Lowercase ? @"(?:[^\PLİ]|[\pN_]){2,}|(?:[^\PLİ]|[\pN_])+İ" : @"[\pL\pN_]{2,}";
+        var words = Pad(graph, graph.AddTokenizer(Flatten(graph, texts), pattern));
+        if (rules.Lowercase)
+            words = Lower(graph, words, [.. terms.SelectMany(term => term)]);
+
+        var values = graph.Cast(Count(graph, words, terms, rules), OnnxType.Double);
+        var one = graph.AddConstant([1.0]);
+        if (rules.Binary)
+            values = graph.Add("Min", [values, one]);
+        else if (rules.SublinearTf)
+            values = graph.Add("Add", [graph.Add("Log", [graph.Add("Max", [values, one])]), graph.Add("Min", [values, one])]);
+        values = graph.Add("Mul", [values, graph.AddConstant(vocabulary.Idf, vocabulary.Idf.Length)]);
+        if (rules.Norm == RowNorm.None)
+            return values;
+
+        // A text with any known term has a length of at least 1, and the others must not be divided by 0.
+        var sum = graph.Add("ReduceSum", [rules.Norm == RowNorm.L2 ? graph.Add("Mul", [values, values]) : values, Integer(graph, 1)]);
+        return graph.Add("Div", [values, graph.Add("Max", [rules.Norm == RowNorm.L2 ? graph.Add("Sqrt", [sum]) : sum, one])]);
+    }
+
+    private static string Count(OnnxGraph graph, string words, string[][] terms, TermRules rules)
+    {
+        int[] order = [.. Enumerable.Range(0, terms.Length).OrderBy(term => terms[term].Length)];
+        var most = terms[order[^1]].Length;
+        var starts = Enumerable.Range(1, most).Select(length => terms.Sum(term => term.Length < length ? term.Length : 0L));
+        return graph.Add(
+            "TfIdfVectorizer", [words], OnnxAttribute.Of("mode", "TF"), OnnxAttribute.Of("max_skip_count", 0),
+            OnnxAttribute.Of("min_gram_length", rules.FewestWords), OnnxAttribute.Of("max_gram_length", most),
+            OnnxAttribute.Of("pool_strings", order.SelectMany(term => terms[term])), OnnxAttribute.Of("ngram_counts", starts),
+            OnnxAttribute.Of("ngram_indexes", order.Select(term => (long)term)));
+    }
+
+    // StringNormalizer depends on the locales of the machine. So each distinct word is split into letters, mapped and joined again.
+    private static string Lower(OnnxGraph graph, string words, HashSet<string> known)
+    {
+        var distinct = graph.AddMany("Unique", [Flatten(graph, words)], 3);
+        var letters = Pad(graph, graph.AddTokenizer(distinct[0], "."));
+        var withNext = graph.Add("StringConcat", [letters, Slice(graph, Pad(graph, letters), 1, long.MaxValue, 1)]);
+        letters = graph.Add("Where", [graph.Add("Equal", [withNext, graph.AddConstant(["Σ"])]), graph.AddConstant(["ς"]), letters]);
+
+        Rune[] alphabet = [.. known.SelectMany(word => word.EnumerateRunes()).Distinct().Order().SelectMany(x => Capitals[x].Prepend(x))];
+        letters = graph.AddLearned(
+            "LabelEncoder", letters, 1, OnnxAttribute.Of("default_string", Unknown),
+            OnnxAttribute.Of("keys_strings", alphabet.Select(letter => letter.ToString()).Append("")),
+            OnnxAttribute.Of("values_strings", alphabet.Select(letter => WordReader.Lower(letter).ToString()).Append("")));
+
+        // Each step joins neighbors. A word that is still in pieces at the end begins with a piece longer than any known word.
+        for (var longest = known.Max(word => word.Length); longest > 0; longest /= 2)
+        {
+            letters = graph.Add(
+                "StringConcat", [Slice(graph, letters, 0, long.MaxValue, 2), Slice(graph, Pad(graph, letters), 1, long.MaxValue, 2)]);
+        }
+        return graph.Add("Reshape", [graph.Add("Gather", [Slice(graph, letters, 0, 1, 1), distinct[2]]), graph.Add("Shape", [words])]);
+    }
+
+    // Appends an empty string to each row.
+    private static string Pad(OnnxGraph graph, string matrix)
+    {
+        var rows = graph.Add("Shape", [matrix], OnnxAttribute.Of("end", 1));
+        var column = graph.Add("Unsqueeze", [graph.Add("Expand", [graph.AddConstant([""]), rows]), Integer(graph, 1)]);
+        return graph.Add("Concat", [matrix, column], OnnxAttribute.Of("axis", 1));
+    }
+
+    private static string Slice(OnnxGraph graph, string matrix, long from, long to, long step) =>
+        graph.Add("Slice", [matrix, Integer(graph, from), Integer(graph, to), Integer(graph, 1), Integer(graph, step)]);
+
+    private static string Flatten(OnnxGraph graph, string matrix) => graph.Add("Reshape", [matrix, Integer(graph, -1)]);
+
+    private static string Integer(OnnxGraph graph, long value) => graph.AddConstant([value], 1);
+}

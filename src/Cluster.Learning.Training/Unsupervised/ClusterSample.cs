@@ -1,0 +1,63 @@
+namespace Cluster.Learning.Training;
+
+/// <summary>What a sample of the rows shows about their clusters.</summary>
+/// <param name="Silhouette">The mean silhouette coefficient; null unless there are at least two clusters, and more rows than that.</param>
+/// <param name="Rows">Some of the sampled rows, for a picture.</param>
+/// <param name="Centers">The centers in the same picture.</param>
+internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, PlanePoint[] Centers)
+{
+    /// <summary>The silhouette compares each sampled row with all others.</summary>
+    public const int MostRows = 2000;
+
+    private const int MostPoints = 500;
+
+    /// <summary>For a picture, the axes of a wider table need not be exact.</summary>
+    private const int MostRank = 100;
+
+    public static TrainingStep<ClusterSample> Start(Clustering clustering) =>
+        new SamplePass(clustering.Model, PickedRows.Sample(clustering.Totals.Sizes.Sum(), MostRows));
+
+    private static double? SilhouetteOf(FeatureBlock sample, int[] labels)
+    {
+        var sizes = labels.CountBy(label => label).ToDictionary();
+        if (sizes.Count < 2 || sizes.Count == labels.Length)
+            return null;
+        var (distances, sums, total) = (new double[labels.Length], new double[labels.Max() + 1], 0.0);
+        foreach (var (row, label) in labels.Index().Where(row => sizes[row.Item] > 1))
+        {
+            Distances.To(PickedRow.Of(sample, row).Values, sample.Columns, 0, distances);
+            Array.Clear(sums);
+            for (var other = 0; other < labels.Length; other++)
+                sums[labels[other]] += Math.Sqrt(distances[other]);
+            var own = sums[label] / (sizes[label] - 1);
+            var next = sizes.Where(size => size.Key != label).Min(size => sums[size.Key] / size.Value);
+            total += next == own ? 0 : (next - own) / Math.Max(own, next);
+        }
+        return total / labels.Length;
+    }
+
+    private sealed record SamplePass(Centroids Model, long[] Numbers) : Pass<ClusterSample, PickedRows>
+    {
+        protected override PickedRows ComputeBlock(FeatureBlock block) => PickedRows.Of(block, Numbers);
+
+        protected override TrainingStep<ClusterSample> Next(PickedRows merged)
+        {
+            var sample = merged.ToBlock();
+            var (labels, scatter) = (Model.Assign(sample).Labels, ScatterTree.Of(sample).Finish());
+            var plane = new Projection(scatter.Means, [.. PrincipalAxes.Of(scatter, MostRank).Take(2).Select(axis => axis.Axis)]);
+            var points = Place(sample, row => labels[row]);
+            return new Trained<ClusterSample>(new ClusterSample(
+                SilhouetteOf(sample, labels),
+                Array.ConvertAll(PickedRows.Sample(points.Length, MostPoints), row => points[row]),
+                Place(new PickedRows([.. Model.Centers.Select((center, i) => new PickedRow(i, center))]).ToBlock(), row => row)));
+
+            PlanePoint[] Place(FeatureBlock rows, Func<int, int> cluster)
+            {
+                var axes = rows.Columns.Length > 2 ? plane.Transform(rows).Columns : rows.Columns;
+                return [.. axes[0].Select((x, row) => new PlanePoint(x, axes.Length > 1 ? axes[1][row] : 0, cluster(row)))];
+            }
+        }
+    }
+}
+
+internal readonly record struct PlanePoint(double X, double Y, int Cluster);

@@ -1,0 +1,126 @@
+using Cluster.Formats;
+using Cluster.Graphs;
+using Cluster.Learning.Protocol;
+using Cluster.Learning.Running;
+using Cluster.Learning.Training;
+
+namespace Cluster.Silo.Graphs;
+
+/// <summary>A table of edges, cut into chunks that one thread reads at a time.</summary>
+/// <param name="Source">The files. Its ID becomes that of the graph.</param>
+/// <param name="Chunks">The numbers of each chunk's parts.</param>
+/// <param name="From">The position of the column of sources.</param>
+/// <param name="To">The position of the column of targets.</param>
+/// <param name="Weight">The position of the column of weights, or null.</param>
+/// <param name="IsUndirected">Whether edges lead in both directions.</param>
+internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, int To, int? Weight, bool IsUndirected)
+{
+    /// <summary>The most rows of a part, and the most edges into a vertex. Either must fit into one array.</summary>
+    public const int MostTogether = 50_000_000;
+
+    private const int MostRows = 1_000_000_000;
+    private const int MostChunks = 64;
+
+    private static readonly string[] UsualFrom = ["source", "src", "from", "# FromNodeId"];
+    private static readonly string[] UsualTo = ["target", "dst", "to", "ToNodeId"];
+
+    /// <summary>Whether IDs are read as strings, because one is not an integer.</summary>
+    public bool HasStrings { get; init; }
+
+    /// <summary>The least size of a chunk. The sizes of blocks and of small graphs follow from it.</summary>
+    public static int ChunkRows(LearningServices services) => Math.Min(services.Options.BlockBytes, MostRows / MostChunks);
+
+    public static EdgeTable Find(ReadGraphTask task, LearningServices services, CancellationToken cancellationToken)
+    {
+        services.Files.CheckInputs(task.Paths, cancellationToken);
+        var (options, size) = (task.Options, services.Options.BlockBytes);
+        var source = Open(options.Format.Separator);
+
+        // Many graph tools separate with spaces, which other tables never do.
+        if (source.Files[0] is CsvTableFile { Names.Length: 1 } && options.Format.Separator is null)
+            source = Open(' ');
+        if (source.Rows > MostRows)
+            throw new TableException($"The table has {source.Rows:N0} rows, and a graph can have {MostRows:N0} edges. Filter it first.");
+        if (source.Parts.MaxBy(part => part.Range.Rows) is { Range.Rows: > MostTogether } large)
+        {
+            throw new TableException(
+                $"{source.Files[large.File].File.Path} has {large.Range.Rows:N0} rows that can only be read together, and the limit is "
+                + $"{MostTogether:N0}. Split the file, or write it as uncompressed CSV.");
+        }
+
+        var file = source.Files[0];
+        var from = ColumnOf(file, options.From ?? Usual(file, UsualFrom, 0));
+        var to = ColumnOf(file, options.To ?? Usual(file, UsualTo, 1));
+        if (from == to)
+            throw new TableException($"Column '{file.Names[from]}' cannot hold both ends of the edges. Name two columns (--from, --to).");
+        var rows = Math.Max(ChunkRows(services), source.Rows / MostChunks + 1);
+        var chunks = source.Parts.Index().GroupBy(part => part.Item.FirstRow / rows, part => part.Index).Select(chunk => chunk.ToArray());
+        return new EdgeTable(
+            source, [.. chunks], from, to, options.Weight is { } weight ? ColumnOf(file, weight) : null, options.Undirected);
+
+        TableSource Open(char? separator) => TableSource.Find(
+            new ReadTask(task.Paths, options.Format with { Separator = separator }), services.Stores, size, cancellationToken);
+    }
+
+    public string PlaceOf(int chunk, int row) => Source.PlaceOf(Source.Parts[Chunks[chunk][0]].FirstRow + row);
+
+    /// <summary>Reads the vertices of a chunk's rows. Returns null if they must be read as strings.</summary>
+    public EdgeRows? Read(int chunk, CancellationToken cancellationToken)
+    {
+        var edges = new EdgeCollector(PartsOf(chunk, cancellationToken).Sum(part => part.Range.Rows), HasStrings, Source.Settings);
+        return PartsOf(chunk, cancellationToken).All(part => VertexFields.TryRead(Source.Files[part.File], part.Range, [From, To], edges))
+            ? edges.Complete(IsUndirected)
+            : null;
+    }
+
+    /// <summary>Finds out how the weights of a part are written.</summary>
+    public TableProfile ProfileWeights(int number)
+    {
+        var (part, file) = (Source.Parts[number], Source.Files[Source.Parts[number].File]);
+        return TableProfile.Of(number, part.File, [file.Profile(part, Source.Settings)[file.Places[Weight!.Value]]]);
+    }
+
+    /// <summary>Decides how to read the weights. The other columns may hold anything.</summary>
+    public SourceColumn DecideWeights(TableProfile profile)
+    {
+        var name = Source.Files[0].Names[Weight!.Value];
+        var files = Array.ConvertAll(Source.Files, file => file.Surveyed(Source.Settings));
+        var column = SourceColumns.Decide([name], profile, files, Source.Settings)[0];
+        return column.Kind == SourceColumnKind.Number && !column.Forms[0].IsDate ? column : throw new TableException(
+            $"Column '{name}' does not hold only numbers, so it cannot be the weight. Correct it, or name another column."
+            + (column.Kind == SourceColumnKind.Number || column.Warning is null ? "" : $" {column.Warning}"));
+    }
+
+    public double[] ReadWeights(int chunk, SourceColumn column, CancellationToken cancellationToken)
+    {
+        var (weights, skipped) = (new List<double>(), column with { Kind = SourceColumnKind.Empty });
+        foreach (var part in PartsOf(chunk, cancellationToken))
+        {
+            var (file, place) = (Source.Files[part.File], Source.Files[part.File].Places[Weight!.Value]);
+            weights.AddRange(file.Load(part, Source.Settings, [.. file.Names.Select((_, i) => i == place ? column : skipped)])[place]);
+        }
+        return [.. weights];
+    }
+
+    // An unknown header is not taken by position: it may be the first edge of a file of strings, which would be lost.
+    private static string Usual(TableFile file, string[] usual, int position) =>
+        file.Names.Length > 1 && file is CsvTableFile { Dialect.HasHeader: false } ? file.Names[position]
+        : Array.FindAll(file.Names, name => usual.Contains(name, StringComparer.OrdinalIgnoreCase)) is [var found] ? found
+        : throw new TableException(
+            $"The table has the columns {string.Join(", ", file.Names)}. Name the two that hold the vertices (GraphOptions.From and To; "
+            + "--from and --to)." + (file is CsvTableFile ? " If the first row is an edge, say so (HasHeader = false; --no-header)." : ""));
+
+    private static int ColumnOf(TableFile file, string name) => ColumnNames.Find(name, file.Names, out var rival) is >= 0 and var column
+        ? rival < 0 ? column : throw new TableException(
+            $"'{name}' may mean '{file.Names[column]}' or '{file.Names[rival]}'. Spell it exactly.")
+        : throw new TableException($"The table has no column '{name}'. Its columns are {string.Join(", ", file.Names)}.");
+
+    private IEnumerable<TablePart> PartsOf(int chunk, CancellationToken cancellationToken)
+    {
+        foreach (var part in Chunks[chunk])
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            yield return Source.Parts[part];
+        }
+    }
+}

@@ -1,0 +1,81 @@
+using Cluster.Formats;
+using Cluster.Graphs;
+using Cluster.Learning.Running;
+using Cluster.Learning.Training;
+
+namespace Cluster.Silo.Graphs;
+
+/// <summary>Drives the rounds that turn a table of edges into blocks in the main store. No silo holds all edges.</summary>
+internal sealed class GraphLoader(LearningServices services, TrainingWorkers workers, CancellationToken cancellationToken)
+{
+    /// <summary>Bounds a round's answers, which must fit into one array.</summary>
+    public const long MostVertexBytes = 512 << 20;
+
+    /// <summary>Each block reads from each run, so a large graph gets larger blocks instead of more.</summary>
+    private const int ManyBlocks = 256;
+
+    public Task<ReadGraphResult> ReadAsync(ReadGraphTask task) => Task.Run(
+        async () =>
+        {
+            await new GraphFiles(Guid.Empty, services, cancellationToken).PrepareAsync();
+            var table = EdgeTable.Find(task, services, cancellationToken);
+            var files = new GraphFiles(table.Source.Id, services, cancellationToken);
+            try
+            {
+                return await StoreAsync(table, files);
+            }
+            catch
+            {
+                await files.DeleteAsync("").ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                throw;
+            }
+        },
+        cancellationToken);
+
+    private static IEnumerable<string> WarningsOf(VertexTable vertices, EdgeRun[] runs, long incomplete)
+    {
+        if (runs.Select(run => run.Incomplete).OfType<string>().FirstOrDefault() is { } place)
+            yield return $"A vertex is missing in {incomplete:N0} of the rows, first in {place}. These rows add no edge.";
+        if (vertices.Strings is { } ids && ids.Count(EdgeCollector.IsInteger) * 4L >= ids.Length
+            && Array.Find(ids, id => !EdgeCollector.IsInteger(id)) is { } other)
+        {
+            yield return $"Many IDs are integers, but '{other}' is not. All are read as strings, so 7, 07 and 7.0 are different vertices.";
+        }
+    }
+
+    private async Task<ReadGraphResult> StoreAsync(EdgeTable table, GraphFiles files)
+    {
+        var source = table.Source;
+        var weight = table.Weight is null
+            ? null
+            : table.DecideWeights((TableProfile)(await ComputeAsync(new ProfileWeightsWork(table), source.Parts.Length))!);
+        var vertices = await FindVerticesAsync(table) ?? (await FindVerticesAsync(table = table with { HasStrings = true }))!;
+        var stored = vertices.InDegrees.Sum();
+        if (stored == 0)
+            throw new TableException("No row has two vertices, and a graph needs at least one edge. Check the columns and the separator.");
+        if (Array.FindIndex(vertices.InDegrees, degree => degree > EdgeTable.MostTogether) is >= 0 and var hub)
+            throw new TableException($"More than {EdgeTable.MostTogether:N0} edges lead to '{vertices.IdOf(hub)}'. Merge repeated edges.");
+        files.Write(GraphFiles.VerticesName, vertices);
+
+        var starts = vertices.Cut(Math.Max(EdgeTable.ChunkRows(services) / 4, stored / ManyBlocks));
+        var runs = ((EdgeRuns)(await ComputeAsync(new WriteRunsWork(table, starts, weight), table.Chunks.Length))!).Runs;
+        await ComputeAsync(new WriteBlocksWork(source.Id, starts, runs, weight is not null), starts.Length - 1);
+        await files.DeleteAsync(GraphFiles.RunPrefix);
+
+        var (edges, negative) = (runs.Sum(run => run.Edges), runs.Select(run => run.Negative).OfType<string>().FirstOrDefault());
+        var inputs = Array.ConvertAll(source.Files, file => FilePrediction.RealName(file.File.Path));
+        files.Write(
+            GraphFiles.LayoutName, new GraphLayout(edges, starts.Length - 1, table.IsUndirected, weight is not null, negative, inputs));
+        return new ReadGraphResult(
+            source.Id, vertices.Count, edges, [.. source.Warnings, .. WarningsOf(vertices, runs, source.Rows - edges)]);
+    }
+
+    private async Task<VertexTable?> FindVerticesAsync(EdgeTable table)
+    {
+        var work = new FindVerticesWork(table, Math.Min(MostVertexBytes, services.Options.MemoryBytes));
+        return ((FoundVertices)(await ComputeAsync(work, table.Chunks.Length))!).Vertices;
+    }
+
+    private Task<Partial?> ComputeAsync(Work work, int units) =>
+        workers.ComputeAsync(work, [.. Enumerable.Range(0, units)], units, cancellationToken);
+}

@@ -1,0 +1,133 @@
+using Cluster.Formats;
+using Cluster.Learning.Protocol;
+using Cluster.Learning.Serving;
+using Cluster.Learning.Training;
+using Cluster.Silo.Stores.Results;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Drives a prediction to a file. In each round the silos predict the next slices, and the driver writes them in order.</summary>
+internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, PredictFileTask task, CancellationToken cancellationToken)
+{
+    private const int SlicesACore = 4;
+    private const long CellsASilo = 2_000_000;
+    private const int TextARound = 8 << 20;
+
+    private readonly LearningServices _services = learner.Services;
+    private readonly List<string> _warnings = [];
+    private readonly SortedDictionary<string, UnknownValues> _unknown = new(StringComparer.Ordinal);
+
+    public async Task<PredictFileResult> RunAsync()
+    {
+        var format = TableOutput.FormatOf(task.Output);
+        var path = (await _services.Outputs.CheckAsync(task.Output, cancellationToken))!;
+        var table = await learner.OpenAsync(workers, task.Rows);
+        var served = task.Version is { } version ? await _services.Models.LoadAsync(version.File) : null;
+        var plan = await Task.Run(() => Plan(table, served, format), cancellationToken);
+
+        await using var file = await Task.Run(() => Create(path, table.Source), cancellationToken);
+        var output = new TableOutput(format, file);
+        using var slices = TableSlice.Of(table.Source, _services.Options.BlockBytes).GetEnumerator();
+        var width = table.Source.Columns.Length + plan.Classes.Length;
+        while (await Task.Run(() => NextRound(slices, width), cancellationToken) is [var first, ..] round)
+        {
+            learner.BeginRound($"{first.Part.FirstRow * 10 / table.Source.Rows * 10}% predicted");
+            var done = await workers.ComputeAsync(
+                new PredictFileWork(plan, round), [.. Enumerable.Range(0, round.Length)], round.Length, cancellationToken);
+            await Task.Run(() => Append(output, ((PredictedSlices?)done)?.Slices ?? []), cancellationToken);
+        }
+
+        await Task.Run(output.Commit, cancellationToken);
+        _warnings.AddRange(_unknown.Values.Select(values =>
+            $"In {values.Rows:N0} of {output.Rows:N0} rows, column '{values.Column}' has a category that did not occur in training, "
+            + $"such as '{values.Example}'. The model treats it as none of the known categories."));
+        return new PredictFileResult(new PredictionFile(path, output.Rows, output.Names, task.Version?.Number, _warnings));
+    }
+
+    public static string RealName(string path) => StorePaths.IsStorePath(path) ? path : RealPath.Of(Path.GetFullPath(path));
+
+    private ResultFile Create(string path, TableSource source)
+    {
+        if (source.Files.Select(file => RealName(file.File.Path)).Contains(RealName(path)))
+            throw new TableException($"The output {path} is among the inputs. Give it another name or another folder.");
+        // A driver before this one may have left its file.
+        if (!StorePaths.IsStorePath(path))
+            LocalResultFile.DeleteTemporaries(path, $"{task.Id:N}");
+        return ResultFile.Create(path, $"{task.Id:N}", Random.Shared.NextInt64(), _services.Stores.Stores, cancellationToken);
+    }
+
+    private PredictionPlan Plan(OpenTable table, ServedModel? served, TableFormat format)
+    {
+        var source = table.Source;
+        var all = source.Columns.Select((column, index) => new NamedColumn(index, column.Name))
+            .Where(column => !table.Dropped.Contains(column.Name)).ToArray();
+        var stored = served is null ? ModelFile.Open(task.Model, _services.Networks).Model : (served as ServedTrainedModel)?.Stored;
+        var file = task.Version?.File;
+        var view = learner.View(table, stored?.FeaturesOf(source) ?? new Preparation([], []), null);
+        var plan = new PredictionPlan(view, Kept(all, format), format, stored?.Classes ?? [])
+        {
+            Model = file is null ? stored!.Model : null,
+            Published = file is null ? null : new(file.Id, file.Pieces, file.Bytes, [.. file.Options.Columns], [.. file.Options.Classes]),
+            Inputs = served is null or ServedTrainedModel { NeedsRuntime: false } ? null : OnnxInputs.Find(
+                served.Description,
+                hasNames: stored is not null || file!.Options.Columns.Count > 0,
+                source,
+                Array.FindAll(all, column =>
+                    task.Keep?.Contains(column.Name) != true && source.Columns[column.Index].Kind != SourceColumnKind.RowNames)),
+        };
+        _warnings.AddRange(WarningsOf(plan));
+        return plan;
+    }
+
+    private NamedColumn[] Kept(NamedColumn[] all, TableFormat format)
+    {
+        var kept = task.Keep?.SelectMany(name => all.Where(column => column.Name == name)).ToArray() ?? all;
+        if (format != TableFormat.Parquet)
+            return kept;
+        kept = Array.ConvertAll(kept, column => column.Name.Length == 0 ? column with { Name = "__index_level_0__" } : column);
+        return kept.CountBy(column => column.Name).FirstOrDefault(name => name.Value > 1).Key is { } twice
+            ? throw new TableException($"The table has several columns named '{twice}', and Parquet allows one. Write the output as CSV.")
+            : kept;
+    }
+
+    private static IEnumerable<string> WarningsOf(PredictionPlan plan)
+    {
+        var (source, features) = (plan.View.Source, plan.View.Features);
+        if (plan.Inputs is { IsPositional: true })
+            yield return "The model has no names for its inputs. It was given these columns, in this order: "
+                + $"{string.Join(", ", plan.Inputs.Columns.Select(column => column.Name))}.";
+        var used = plan.Inputs?.Columns.Select(column => column.Index)
+            ?? [.. features.Numbers, .. features.Categories.Select(category => category.Index), .. features.Texts?.Columns ?? []];
+        foreach (var column in used.Distinct().Select(index => source.Columns[index]))
+        {
+            if (column.Kind == SourceColumnKind.Empty)
+                yield return $"The model uses column '{column.Name}', which has no value in any row.";
+            else if (plan.Inputs is not null && column is { Kind: SourceColumnKind.Number, Warning: { } warning })
+                yield return warning;
+        }
+    }
+
+    // Every silo gets some slices, and the driver holds the output of one round.
+    private TableSlice[] NextRound(IEnumerator<TableSlice> slices, int width)
+    {
+        var (round, cells, text, silos) = (new List<TableSlice>(), 0L, 0L, Math.Max(1, _services.Hosts.Active.Count));
+        while (round.Count < silos * Environment.ProcessorCount * SlicesACore && (round.Count < silos || cells < silos * CellsASilo)
+            && text < TextARound && slices.MoveNext())
+        {
+            round.Add(slices.Current);
+            cells += (long)slices.Current.Part.Range.Rows * width;
+            text += slices.Current.Text?.Length ?? 0;
+        }
+        return [.. round];
+    }
+
+    private void Append(TableOutput output, List<PredictedSlice> slices)
+    {
+        foreach (var slice in slices.OrderBy(slice => slice.Unit))
+        {
+            output.Append(slice.Piece);
+            foreach (var more in slice.Unknown)
+                _unknown[more.Column] = _unknown.TryGetValue(more.Column, out var all) ? all with { Rows = all.Rows + more.Rows } : more;
+        }
+    }
+}

@@ -1,0 +1,142 @@
+using Cluster.Formats;
+using Cluster.Learning.Protocol;
+using Cluster.Learning.Serving;
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Fits a pipeline: finds the target, prepares the features, trains the estimator and writes the model.</summary>
+internal sealed class Fitting(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
+{
+    public async Task<FitResult> FitAsync(FitTask task)
+    {
+        var steps = task.Estimator is Pipeline pipeline ? pipeline.Steps : [task.Estimator];
+        var estimator = (Estimator)steps[^1];
+        var table = await learner.OpenAsync(workers, task.Train);
+        var source = table.Source;
+        (TargetColumn? Column, string[] Classes) target = (null, []);
+        if (estimator is not UnsupervisedEstimator)
+            target = await FindTargetAsync(table, task, estimator.IsClassifier);
+        var weights = await RowWeights.FitAsync(estimator, RowWeights.FindColumn(estimator, source, task.Target), target.Classes, columns =>
+        {
+            learner.Step = "weights";
+            return new Trainer(learner, workers, learner.View(table, columns, target.Column), cancellationToken);
+        });
+        var weightColumn = weights?.Column is { } place ? source.Columns[place].Name : null;
+        if (weightColumn is not null)
+            table = table with { Dropped = [.. table.Dropped, weightColumn] };
+        var (features, empty) = await PrepareAsync(table, steps, target.Column?.Index);
+        var names = new FeatureNames(
+            [.. features.Numbers.SkipLast(features.Dates.Length).Select(index => source.Columns[index].Name)],
+            [
+                .. features.Categories.Select(
+                    category => new CategoryNames(source.Columns[category.Index].Name, source.Columns[category.Index].Categories)),
+            ]);
+        names = names with { Texts = features.Texts?.Columns.Select(index => source.Columns[index].Name).ToArray() };
+        var reducers = new ReducerFitting(names, made => new Trainer(learner, workers, learner.View(table, made, null), cancellationToken));
+        features = await reducers.FitStepsAsync(steps, features);
+        var view = learner.View(table, features, target.Column) with { Weights = weights };
+        learner.Step = Estimators.Name(estimator);
+        Predictor model;
+        try
+        {
+            model = estimator is UnsupervisedEstimator last
+                ? await reducers.FitLastAsync(last, features)
+                : await Estimators.TrainAsync(estimator, new Trainer(learner, workers, view, cancellationToken));
+        }
+        catch (OneClassException e)
+        {
+            throw new TableException(
+                $"All training rows have '{target.Classes[e.Number]}' in column '{task.Target}'. Give rows of at least two classes.", e);
+        }
+
+        if (model is ClusterPredictor clusters)
+            target.Classes = clusters.Classes;
+        var stored = new StoredModel(task.Target, target.Classes, names, features, model);
+        var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
+        var report = model.Describe(new ModelReport
+        {
+            Estimator = estimator.GetType().Name,
+            Target = task.Target,
+            Classes = target.Classes,
+            Features = names.Of(features),
+            Rows = rows,
+            Rounds = learner.Rounds,
+            SampleWeight = weightColumn,
+            EmptyColumns = empty,
+            Warnings = source.WarningsWithout([.. task.Train.Dropped, .. features.Dates.Select(date => date.Column)]),
+        });
+        report = reducers.Describe(report);
+        report = report with { Warnings = [.. report.Warnings, .. TextPreparer.Warnings(source, features)] };
+        var file = await Task.Run(() => ModelFile.Write(stored, report), cancellationToken);
+        learner.CheckSize(file.Length);
+        return new FitResult(file, report);
+    }
+
+    private async Task<(TargetColumn Column, string[] Classes)> FindTargetAsync(
+        OpenTable table, FitTask task, bool isClassifier)
+    {
+        var source = table.Source;
+        var index = Array.FindIndex(source.Columns, column => column.Name == task.Target);
+        if (index < 0 || task.Train.Dropped.Contains(task.Target))
+            throw new TableException(
+                $"The table has no column '{task.Target}'. "
+                + $"Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
+        var column = source.Columns[index];
+        if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
+            throw new TableException(column.Kind == SourceColumnKind.Text
+                ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different strings and cannot be predicted."
+                : $"Column '{column.Name}' has no values and cannot be predicted.");
+        if (!isClassifier)
+        {
+            return column.Kind == SourceColumnKind.Number
+                ? (new TargetColumn(index, null, null, 0), [])
+                : throw new TableException(
+                    $"Column '{column.Name}' holds strings, and this estimator predicts numbers. "
+                    + $"Use a classifier, such as LogisticRegression or RandomForestClassifier.");
+        }
+        if (column.Kind == SourceColumnKind.Category)
+            return (new TargetColumn(index, null, null, column.Categories.Length), column.Categories);
+
+        learner.Step = "classes";
+        var counts = await learner.TrainAsync(workers, new ClassesPass(), learner.View(table, new Preparation([index], []), null));
+        double[] values = [.. counts.Columns[0].Keys.Order()];
+        if (values.Length > ColumnProfile.MostCategories)
+        {
+            throw new TableException(
+                $"Column '{column.Name}' has {values.Length:N0} different numbers, and a classifier takes up to "
+                + $"{ColumnProfile.MostCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
+        }
+        if (Array.FindIndex(values, value => !double.IsInteger(value)) is var fraction and >= 0)
+        {
+            throw new TableException(
+                $"Column '{column.Name}' has numbers such as {Scores.Text(values[fraction])}, which are not classes. Use a regression, "
+                + "such as Ridge or RandomForestRegressor, or name the column in TableOptions.Categories (--category).");
+        }
+        return (new TargetColumn(index, values, null, values.Length), [.. values.Select(Scores.Text)]);
+    }
+
+    private Task<(Preparation, string[])> PrepareAsync(
+        OpenTable table, IReadOnlyList<PipelineStep> steps, int? target)
+    {
+        var preparer = new Preparer(table.Source, (step, columns) =>
+        {
+            learner.Step = step;
+            return new Trainer(learner, workers, learner.View(table, columns, null), cancellationToken);
+        });
+        return preparer.FitAsync(
+            steps,
+            [
+                .. table.Source.Columns.Index().Where(column => column.Index != target && !table.Dropped.Contains(column.Item.Name))
+                    .Select(column => column.Index),
+            ]);
+    }
+
+    /// <summary>Finds the distinct numbers of a column.</summary>
+    private sealed record ClassesPass : Pass<ValueCounts, ValueCounts>
+    {
+        protected override ValueCounts ComputeBlock(FeatureBlock block) => ValueCounts.Of(block);
+
+        protected override TrainingStep<ValueCounts> Next(ValueCounts merged) => new Trained<ValueCounts>(merged);
+    }
+}

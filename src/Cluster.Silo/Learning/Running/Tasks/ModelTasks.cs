@@ -1,0 +1,78 @@
+using Cluster.Formats;
+using Cluster.Learning.Protocol;
+using Cluster.Learning.Serving;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Carries out the tasks that use a trained model.</summary>
+internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
+{
+    private const int MostPredictions = 5_000_000;
+
+    /// <summary>The most probabilities that the driver gathers and sorts for curves.</summary>
+    private const int MostRanked = 20_000_000;
+
+    public FitResult Open(OpenTask task)
+    {
+        var (model, report) = ModelFile.Open(task.Model, learner.Services.Networks);
+        // Earlier versions wrote trees for two classes in a way that ONNX Runtime misreads. Saving the model again repairs its file.
+        var hasTwoClasses = model.Model is TreeClassPredictor { Model.Trees: [{ Outputs: 2 }, ..] };
+        return new(hasTwoClasses ? ModelFile.Write(model, report) : task.Model, report);
+    }
+
+    // A large model takes seconds, in which the grain must answer its client.
+    private Task<StoredModel> OpenAsync(byte[] model) =>
+        Task.Run(() => ModelFile.Open(model, learner.Services.Networks).Model, cancellationToken);
+
+    public StateDictResult ToStateDict(StateDictTask task) =>
+        ModelFile.Open(task.Model, learner.Services.Networks).Model.Model is NetworkPredictor model
+            ? new StateDictResult(model.Network.ToStateDict(model.State))
+            : throw new TableException("Only a neural network has a state_dict. Save this model with SaveOnnxAsync.");
+
+    public async Task<ScoreResult> ScoreAsync(ScoreTask task)
+    {
+        var (table, model) = (await learner.OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
+        var source = table.Source;
+        if (model.Target.Length == 0)
+            return await ScoreClustersAsync(learner.View(table, model.FeaturesOf(source), null), model.Model);
+        var view = learner.View(table, model.FeaturesOf(source), model.TargetOf(source));
+        var classes = model.Classes.Length == 0 ? 0 : model.Classes.Length + 1;
+        var work = new ScoreWork(view, model.Model, classes)
+        {
+            WithLoss = task.WithProbabilities,
+            WithCurves = source.Rows * model.Classes.Length <= MostRanked || await Task.Run(
+                () => RowPart.Select(source.Rows, view.Selections)?.LongLength * model.Classes.Length <= MostRanked, cancellationToken),
+        };
+        return await learner.ComputeAsync(workers, work, source) is Comparison comparison
+            ? new ScoreResult(await Task.Run(() => Scores.Of(comparison, model.Classes), cancellationToken))
+            : throw new TableException("The table has no rows to predict.");
+    }
+
+    private async Task<ScoreResult> ScoreClustersAsync(TableView view, Predictor model)
+    {
+        if (model is not ClusterPredictor clusters)
+            throw new TableException("PCA has no score. Report.PCA tells how much of the variance it explains.");
+        return await learner.ComputeAsync(workers, new InertiaWork(view, clusters.Model), view.Source) is Training.ClusterTotals totals
+            ? new ScoreResult(new ModelScore { Score = -totals.Inertia, Rows = totals.Sizes.Sum() })
+            : throw new TableException("The table has no rows to predict.");
+    }
+
+    public async Task<PredictResult> PredictAsync(PredictTask task)
+    {
+        var (table, model) = (await learner.OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
+        var source = table.Source;
+        var view = learner.View(table, model.FeaturesOf(source), null);
+        var rows = RowPart.Select(source.Rows, view.Selections);
+        if (task.WantsScores && model.Model is ClusterPredictor clusters)
+            model = model with { Model = new TransformPredictor(clusters.Model) };
+        var width = task.WantsScores ? Math.Max(1, Math.Max(model.Classes.Length, model.Model.Outputs.Length)) : 1;
+        if ((rows?.Length ?? source.Rows) is var count && count > MostPredictions / width)
+            throw new TableException(
+                $"The table has {count:N0} rows; at most {MostPredictions / width:N0} can be predicted at once. Use PredictToFileAsync.");
+        Work work = task.WantsScores ? new PredictScoresWork(view, model.Model, model.Classes.Length) : new PredictWork(view, model.Model);
+        var predictions = (Predictions?)await learner.ComputeAsync(workers, work, source);
+        double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];
+        return new PredictResult(
+            rows is null ? values : [.. Learner.Places(rows).SelectMany(place => values[(place * width)..((place + 1) * width)])], width);
+    }
+}

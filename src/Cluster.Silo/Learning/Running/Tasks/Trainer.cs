@@ -1,0 +1,31 @@
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Trains on one view of a table.</summary>
+internal sealed record Trainer(Learner Learner, TrainingWorkers Workers, TableView View, CancellationToken CancellationToken)
+{
+    public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Workers, start, View);
+
+    /// <summary>
+    /// The table as trees read it, with the rows in the order that scikit-learn has them in: the random numbers of a forest count by it.
+    /// </summary>
+    /// <param name="groups">The most groups of values of a feature; null for no limit.</param>
+    public async Task<RankedTable> RankAsync(int? groups)
+    {
+        var table = await Learner.TrainAsync(Workers, RankedTable.Start(), View, isNoted: false);
+        return await Task.Run(
+            () => RowPart.Select(View.Source.Rows, View.Selections) is { } rows
+                ? table.Group(groups).Take(Learner.Places(rows))
+                : table.Group(groups),
+            CancellationToken);
+    }
+
+    /// <summary>Grows the trees of a forest on all silos.</summary>
+    public async Task<DecisionTree[]> GrowAsync<TModel>(ForestTraining<TModel> forest)
+    {
+        forest.CheckSettings();
+        var table = await RankAsync(forest.MaxBins);
+        return await Learner.GrowAsync(Workers, new ForestWork<TModel>(forest, table, forest.TreeStates()));
+    }
+}

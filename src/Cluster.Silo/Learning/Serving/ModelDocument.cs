@@ -1,0 +1,104 @@
+using Cluster.Learning.Running;
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Serving;
+
+/// <summary>What the metadata of a model's file say.</summary>
+internal sealed record ModelDocument
+{
+    public const int NewestFormat = 2;
+
+    public required int Format { get; init; }
+
+    /// <summary>The type of the predictor.</summary>
+    public required string Kind { get; init; }
+
+    public required ModelReport Report { get; init; }
+
+    public required FeatureNames Columns { get; init; }
+
+    public DateFeature[]? Dates { get; init; }
+
+    public double[]? NumberFill { get; init; }
+
+    public double[]? Means { get; init; }
+
+    public double[]? Deviations { get; init; }
+
+    public double[]? CategoryFill { get; init; }
+
+    public double[][]? Encoded { get; init; }
+
+    public bool IgnoreUnknown { get; init; }
+
+    public Vocabulary[]? Vocabularies { get; init; }
+
+    public bool? IsSparse { get; init; }
+
+    /// <summary>The types of the steps that replace the features, in order. Their numbers are in the report.</summary>
+    public string[]? Reducers { get; init; }
+
+    /// <summary>What a linear classifier was trained with.</summary>
+    public ClassifierLoss Loss { get; init; }
+
+    /// <summary>The classes of a linear classifier that had rows.</summary>
+    public int[]? Present { get; init; }
+
+    /// <summary>How many classes the trees of a classifier tell apart.</summary>
+    public int Outputs { get; init; }
+
+    /// <summary>The kernel of support vectors.</summary>
+    public Kernel Kernel { get; init; }
+
+    /// <summary>How many rows each class of a support vector classifier had.</summary>
+    public long[]? Rows { get; init; }
+
+    /// <summary>For each support vector in the file its place in the training.</summary>
+    public int[]? Order { get; init; }
+
+    public NetworkShape? Network { get; init; }
+
+    /// <summary>The names and sizes of a network's tensors.</summary>
+    public string? Layout { get; init; }
+
+    /// <summary>How many of a network's numbers are weights. Its buffers follow them.</summary>
+    public int Weights { get; init; }
+
+    /// <summary>The oldest format that can hold a model. Earlier silos ignore unknown fields, but refuse a later format.</summary>
+    public static int FormatOf(StoredModel model) => model switch
+    {
+        { Features.Dates.Length: > 0 } => 2,
+        { Features.Texts: not null } => 2,
+        { Features.Reducers: [_, ..] } => 2,
+        _ => 1,
+    };
+
+    public ModelDocument With(Preparation features) => this with
+    {
+        Dates = features.Dates.Length > 0 ? features.Dates : null,
+        NumberFill = features.NumberFill?.Values,
+        Vocabularies = features.Texts?.Vocabularies,
+        IsSparse = features.Texts?.IsSparse,
+        Reducers = features.Reducers.Length == 0 ? null : [.. features.Reducers.Select(step => step.GetType().Name)],
+        Means = features.Scaler?.Means,
+        Deviations = features.Scaler?.Deviations,
+        CategoryFill = features.CategoryFill?.Values,
+        Encoded = features.Encoder?.Categories,
+        IgnoreUnknown = features.Encoder?.IgnoreUnknown ?? false,
+    };
+
+    /// <summary>How features are made of a table that has the model's columns in order.</summary>
+    public Preparation Preparation() => new(
+        [.. Enumerable.Range(0, Columns.Numbers.Length), .. (Dates ?? []).Select(date => Array.IndexOf(Columns.Numbers, date.Column))],
+        [.. Enumerable.Range(Columns.Numbers.Length, Columns.Categories.Length).Select(index => new CategoryColumn(index))])
+    {
+        Dates = Dates ?? [],
+        NumberFill = NumberFill is null ? null : new FittedImputer(NumberFill),
+        Texts = Vocabularies is null ? null : new TextFeatures(
+            [.. Enumerable.Range(Columns.Numbers.Length + Columns.Categories.Length, Vocabularies.Length)], Vocabularies, IsSparse == true),
+        Reducers = Array.ConvertAll(Reducers ?? [], kind => ReducerFitting.Read(kind, Report)),
+        Scaler = Means is null ? null : new FittedScaler(Means, Deviations!),
+        CategoryFill = CategoryFill is null ? null : new FittedImputer(CategoryFill),
+        Encoder = Encoded is null ? null : new FittedEncoder(Encoded, IgnoreUnknown),
+    };
+}

@@ -1,0 +1,70 @@
+using System.Globalization;
+using Cluster.Storage;
+
+namespace Cluster.Silo.Stores.Results;
+
+/// <summary>A result in a local folder: written under a temporary name, made durable, and then renamed.</summary>
+internal sealed class LocalResultFile : ResultFile
+{
+    private const string TemporarySuffix = ".tmp";
+    private readonly string _final;
+    private readonly string _temporary;
+    private readonly FileStream _stream;
+    private bool _committed;
+
+    public LocalResultFile(string path, string jobId, long attempt)
+        : base(path)
+    {
+        _final = path;
+        _temporary = Path.Combine(
+            Path.GetDirectoryName(path)!, TemporaryPrefix(path, jobId) + attempt.ToString(CultureInfo.InvariantCulture) + TemporarySuffix);
+        _stream = new FileStream(_temporary, FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
+    }
+
+    protected override Stream Content => _stream;
+
+    public override async ValueTask DisposeAsync()
+    {
+        await _stream.DisposeAsync();
+        if (!_committed)
+        {
+            File.Delete(_temporary);
+        }
+    }
+
+    /// <summary>Deletes what the attempts of a job left that died before they could.</summary>
+    public static void DeleteTemporaries(string path, string jobId)
+    {
+        var folder = Path.GetDirectoryName(path)!;
+        if (!Directory.Exists(folder))
+        {
+            return;
+        }
+
+        var prefix = TemporaryPrefix(path, jobId);
+        foreach (var file in Directory.EnumerateFiles(folder, "*", new EnumerationOptions { AttributesToSkip = 0 }))
+        {
+            var name = Path.GetFileName(file);
+            if (name.StartsWith(prefix, StringComparison.Ordinal) && name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
+            {
+                File.Delete(file);
+            }
+        }
+    }
+
+    protected override void Prepare()
+    {
+        _stream.Flush(flushToDisk: true);
+        _stream.Dispose();
+    }
+
+    protected override void Publish()
+    {
+        File.Move(_temporary, _final, overwrite: true);
+        _committed = true;
+        FolderSync.Flush(Path.GetDirectoryName(_final)!);
+    }
+
+    /// <summary>Begins with a dot, so that no job takes it for an input.</summary>
+    private static string TemporaryPrefix(string path, string jobId) => $".{Path.GetFileName(path)}.{jobId}.";
+}

@@ -1,0 +1,53 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Cluster.Learning;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>Makes the rows for a published model from items or events.</summary>
+/// <param name="modelName">The model's name, for errors.</param>
+/// <param name="functions">The user's function that computes a row, if there is one.</param>
+/// <param name="json">How values are written.</param>
+internal sealed class ModelRows<T, TRow>(string modelName, IReadOnlyList<Delegate> functions, JsonSerializerOptions json)
+{
+    public JsonElement RowOf(T item, Dictionary<string, JsonPropertyInfo>? columns)
+    {
+        var row = (functions is [Func<T, TRow> selector] ? selector(item) : (object?)item)
+            ?? throw new InvalidOperationException("The row for the model is null.");
+        var values = columns?.ToDictionary(column => column.Key, column => AsNumbers(column.Value.Get!(row)));
+        return JsonSerializer.SerializeToElement(values ?? AsNumbers(row), json);
+    }
+
+    /// <summary>The property for each of the model's columns. Null if the model takes the row as it is.</summary>
+    /// <exception cref="ClusterException">The rows do not fit the model.</exception>
+    public Dictionary<string, JsonPropertyInfo>? ColumnsOf(ModelDescription model)
+    {
+        json.MakeReadOnly();
+        var row = json.GetTypeInfo(typeof(TRow));
+        if (model.Report is null
+            && (row.Kind == JsonTypeInfoKind.Enumerable || typeof(TRow) == typeof(byte[])
+                || (row.Kind, model.Inputs.Count) is (JsonTypeInfoKind.None, 1)))
+        {
+            return null;
+        }
+
+        var properties = row.Properties.Where(property => property.Get is not null).ToLookup(property => Plain(property.Name));
+        var names = model.Inputs.Select(input => input.Name).ToLookup(Plain);
+        var missing = model.Inputs.Select(input => input.Name).Where(name => Find(name) is null).ToList();
+        return missing.Count == 0
+            ? model.Inputs.ToDictionary(input => input.Name, input => Find(input.Name)!)
+            : throw new ClusterException(
+                $"Version {model.Version} of the model {modelName} needs columns that {TypeNames.Of(typeof(TRow))} has no property for: "
+                + $"{string.Join(", ", missing)}. Give Predict a function with all columns, or use another version.");
+
+        // Names that differ only in case or underscores must match exactly.
+        JsonPropertyInfo? Find(string name) => properties[Plain(name)].ToList() is [var only] && names[Plain(name)].Count() == 1
+            ? only
+            : properties[Plain(name)].FirstOrDefault(property => property.Name == name);
+    }
+
+    private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();
+
+    /// <summary>JSON would make one base64 string of pixels.</summary>
+    private static object? AsNumbers(object? value) => value is byte[] bytes ? bytes.ToList() : value;
+}

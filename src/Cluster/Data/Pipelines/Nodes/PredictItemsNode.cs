@@ -1,0 +1,97 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Cluster.Learning;
+using Cluster.Learning.Protocol;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>The settings of a prediction. The client adds the version when the job starts, so that all attempts use the same.</summary>
+internal sealed record PinnedModel(string Name, ServedVersion? Version = null)
+{
+    public string Write() => JsonSerializer.Serialize(this);
+}
+
+/// <summary>A model that a silo has loaded for a job.</summary>
+internal sealed record TaskModel(ModelDescription Description, Func<JsonElement[], ModelPrediction[]> Predict);
+
+/// <summary>A <see cref="PredictItemsNode{T, TRow}"/> of any types.</summary>
+internal interface IPredictItemsNode
+{
+    PinnedModel Model { get; }
+
+    /// <exception cref="ClusterException">The items do not fit the model.</exception>
+    void Check(ModelDescription model);
+}
+
+/// <summary><see cref="Dataset{T}.Predict(string)"/>.</summary>
+internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<PredictedItem<T>>(parts), IPredictItemsNode
+{
+    private const int BatchItems = 512;
+
+    public PinnedModel Model { get; } = JsonSerializer.Deserialize<PinnedModel>(parts.Settings!)!;
+
+    // Shared options would keep the user's types from being unloaded.
+    private ModelRows<T, TRow> Rows => field ??= new(Model.Name, Parts.Functions, new JsonSerializerOptions
+    {
+        Converters = { new JsonStringEnumConverter() },
+        IncludeFields = true,
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+    });
+
+    public void Check(ModelDescription model) => Rows.ColumnsOf(model);
+
+    public override void Connect(Flow flow, Receiver<PredictedItem<T>> next) => flow.Connect(Input<T>(), new Predicting(this, flow, next));
+
+    private sealed class Predicting(PredictItemsNode<T, TRow> node, Flow flow, Receiver<PredictedItem<T>> next) : Receiver<T>
+    {
+        private readonly List<(T Item, JsonElement Row, Range Position)> _batch = [];
+        private readonly RowWriter _positions = new();
+        private TaskModel? _model;
+        private Dictionary<string, JsonPropertyInfo>? _columns;
+
+        public override void Take(T item)
+        {
+            if (_model is null)
+            {
+                _model = flow.OpenModel(node.Model);
+                _columns = node.Rows.ColumnsOf(_model.Description);
+            }
+
+            var start = _positions.Length;
+            flow.WritePosition(_positions);
+            _batch.Add((item, node.Rows.RowOf(item, _columns), start.._positions.Length));
+            if (_batch.Count == BatchItems)
+            {
+                Flush();
+            }
+        }
+
+        public override void Complete()
+        {
+            if (_batch.Count > 0)
+            {
+                Flush();
+            }
+
+            next.Complete();
+        }
+
+        // The flow has moved on while the items waited, and the next operator orders them by its position.
+        private void Flush()
+        {
+            var (origin, part, positions) = (flow.Origin, flow.Part.ToArray(), flow.Positions);
+            foreach (var ((item, _, position), made) in _batch.Zip(_model!.Predict([.. _batch.Select(waiting => waiting.Row)])))
+            {
+                flow.Origin = _positions.Written[position.Start];
+                flow.Begin(_positions.Written[position]);
+                next.Take(new(item, made.Label, made.Number, made.Scores, _model.Description.Version, made.Warnings));
+            }
+
+            flow.Begin(part);
+            (flow.Origin, flow.Positions, _positions.Length) = (origin, positions, 0);
+            _batch.Clear();
+        }
+    }
+}

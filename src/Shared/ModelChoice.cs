@@ -1,0 +1,125 @@
+using Cluster.Learning;
+
+namespace Cluster.Shared;
+
+/// <summary>Makes pipelines from what a user chose in the CLI or the dashboard, and ranks them by cross-validation.</summary>
+/// <param name="IsScaled">Whether numbers are standardized.</param>
+/// <param name="HasDates">Whether the parts of dates are features.</param>
+/// <param name="RandomState">The estimator's random state.</param>
+/// <param name="Settings">Settings as <c>Name=Value</c>.</param>
+internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomState, IReadOnlyList<string> Settings)
+{
+    /// <summary>The name that stands for the best of all models.</summary>
+    public const string Auto = "auto";
+
+    private const int DefaultFolds = 5;
+    private const int MostKernelRows = 10_000;
+
+    /// <summary>How many principal components replace the features, as the user typed it; null for no such step.</summary>
+    public string? Components { get; init; }
+
+    /// <summary>The pipeline of a model without a target.</summary>
+    /// <exception cref="ArgumentException">A setting does not exist, or its value is not valid.</exception>
+    public Estimator Pipeline(UnsupervisedEstimator estimator, TableSchema schema) => Apply(Prepare(estimator, schema, null), Pairs());
+
+    /// <summary>The pipeline of one model.</summary>
+    /// <exception cref="ArgumentException">A setting does not exist, or its value is not valid.</exception>
+    public Estimator Pipeline(string name, TableSchema schema, string? target, bool isClass) =>
+        Apply(Prepare(ModelPreset.Estimator(name, isClass, RandomState), schema, target), Pairs());
+
+    /// <summary>
+    /// The model of a name, or all that fit for <see cref="Auto"/>, the best first. One model is cross-validated only if folds are given.
+    /// </summary>
+    /// <exception cref="LearningFailedException">No model can learn from the table.</exception>
+    public async Task<IReadOnlyList<ModelTrial>> RankAsync(
+        string name, LearningTable train, string target, bool isClass, int? folds, IProgress<TrainingProgress>? progress,
+        CancellationToken cancellationToken)
+    {
+        var trials = name == Auto ? Candidates(train, target, isClass) : [new(name, this, Pipeline(name, train.Schema, target, isClass))];
+        if (name != Auto && folds is null)
+            return trials;
+
+        // R² means nothing for a single row.
+        var count = folds ?? DefaultFolds;
+        if (count > train.Rows / 2)
+            throw new ArgumentException($"{train.Rows} training rows are too few for {count} folds of two rows or more. Use fewer folds.");
+        foreach (var (index, trial) in trials.Index().Where(trial => trial.Item.Error is null).ToList())
+        {
+            progress?.Report(new TrainingProgress($"cross-validating {trial.Name}", index + 1));
+            try
+            {
+                trials[index] = trial with { Scores = await trial.Pipeline.CrossValidateAsync(train, target, count, cancellationToken) };
+            }
+            catch (LearningFailedException e)
+            {
+                trials[index] = trial with { Error = e.Message };
+            }
+        }
+
+        return trials.Exists(trial => trial.Error is null)
+            ? [.. trials.OrderByDescending(trial => trial.Score)]
+            : throw new LearningFailedException(trials.CountBy(trial => trial.Error!).MaxBy(error => error.Value).Key);
+    }
+
+    private static Estimator Apply(Estimator pipeline, IEnumerable<(string Name, string Value)> settings) =>
+        settings.Aggregate(pipeline, (changed, setting) => changed.WithSetting(setting.Name, setting.Value));
+
+    private static bool IsWeight(string setting) => setting.EndsWith("weight", StringComparison.OrdinalIgnoreCase);
+
+    // Each model gets the settings that it has.
+    private List<ModelTrial> Candidates(LearningTable train, string target, bool isClass)
+    {
+        var (trials, settings) = (new List<ModelTrial>(), Pairs());
+        var hasDates = HasDates || train.Schema.Columns.Any(column => column.IsDate && column.Name != target);
+        foreach (var model in ModelPreset.Models.Where(model => (isClass ? model.Classifier : model.Regressor) is not null))
+        {
+            var estimator = ModelPreset.Estimator(model.Name, isClass, RandomState);
+            if (estimator is MultinomialNB && !train.Schema.Columns.Any(column => column.IsFreeText))
+                continue;
+            var needsScale = estimator is Ridge or LogisticRegression or LinearSVC or SupportVectorEstimator;
+            var choice = this with { IsScaled = IsScaled || needsScale, HasDates = hasDates };
+            var pipeline = choice.Prepare(estimator, train.Schema, target);
+            var isKnown = settings.ToLookup(setting => pipeline.HasSetting(setting.Name));
+            trials.Add(new ModelTrial(model.Name, choice, Apply(pipeline, isKnown[true]))
+            {
+                Error = isKnown[false].Select(setting => setting.Name).FirstOrDefault(IsWeight) is { } weight ? $"It has no {weight}."
+                    : estimator is SupportVectorEstimator && train.Rows > MostKernelRows ? $"It is slow above {MostKernelRows:N0} rows."
+                    : null,
+            });
+        }
+
+        return settings.Find(setting => !trials.Exists(trial => trial.Pipeline.HasSetting(setting.Name))).Name is { } unknown
+            ? throw new ArgumentException($"No model for this table has a setting '{unknown}'. Name one model to see its settings.")
+            : trials;
+    }
+
+    private Pipeline Prepare(Estimator estimator, TableSchema schema, string? target)
+    {
+        var pca = Components is null ? null : new PCA().WithSetting(nameof(PCA.NComponents), Components);
+        Estimator[] last = pca is null ? [estimator] : estimator is PCA ? [pca] : [pca, estimator];
+        var steps = ModelPreset.Steps(schema, target, IsScaled, last[0]);
+        return new Pipeline([.. HasDates ? steps.Prepend(new DateEncoder()) : steps, .. last]);
+    }
+
+    private List<(string Name, string Value)> Pairs() =>
+    [
+        .. Settings.Select(setting => setting.Split('=', 2, StringSplitOptions.TrimEntries) is [var name, var value]
+            ? (name, value)
+            : throw new ArgumentException($"The setting '{setting}' has no value. Write Name=Value, such as MaxDepth=5.")),
+    ];
+}
+
+/// <summary>A model with the result of its cross-validation.</summary>
+internal sealed record ModelTrial(string Name, ModelChoice Choice, Estimator Pipeline)
+{
+    /// <summary>The accuracy or R² of each fold.</summary>
+    public IReadOnlyList<double> Scores { get; init; } = [];
+
+    /// <summary>Why the model was left out, if it was.</summary>
+    public string? Error { get; init; }
+
+    public double? Score => Scores.Count > 0 ? Scores.Average() : null;
+
+    /// <summary>The standard deviation of the scores.</summary>
+    public double? Deviation => Score is { } mean ? Math.Sqrt(Scores.Average(score => (score - mean) * (score - mean))) : null;
+}

@@ -1,0 +1,93 @@
+using System.Text.Json;
+using Cluster.Learning;
+
+namespace Cluster.Referees;
+
+/// <summary>scikit-learn trains the same models on texts in many scripts, and Python's ONNX Runtime runs ours.</summary>
+public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
+{
+    // The last texts have every character of the alphabets inside a word, those beyond 16 bits too.
+    private const string Script = """
+        import json, os, random, sys, unicodedata, pandas
+        from sklearn.compose import ColumnTransformer
+        from sklearn.feature_extraction.text import TfidfVectorizer
+        from sklearn.naive_bayes import MultinomialNB
+        os.chdir(sys.argv[1])
+        random.seed(1)
+        words = "Straße STRAẞE Ärger été e\u0301te\u0301 ΟΔΟΣ οδός ΣΟΦΟΣ İstanbul DİYARBAKIR ılık МОСКВА москва".split()
+        words += "東京都 ＡＢ 𐐀𐐁 𠀀 हिन्दी".split()
+        words += ["don't", 'a', 'x_1', '42', 'm²', '😀', '"so",', 'The', 'the', 'end.\n', 'long' * 8]
+        text = lambda most: ' '.join(random.choices(words, range(1, len(words) + 1), k=random.randint(0, most)))
+        letters = [chr(c) for c in [*range(1, 0x3100), *range(0xa640, 0xac00), *range(0xfb00, 0x12000)]]
+        letters = [c for c in letters if unicodedata.category(c) != 'Cn']
+        texts = [text(30) for _ in range(80)] + [' '.join(f'a{c}b' for c in letters[i::40]) for i in range(40)]
+        table = pandas.DataFrame([dict(text=t, title=text(3), n=i % 5, w=i % 7 / 3, y='abc'[i % 3]) for i, t in enumerate(texts)])
+        table.to_csv('texts.csv', index=False, lineterminator='\r\n', encoding='utf-8-sig')
+        table.to_parquet('texts.parquet', row_group_size=50)
+        rows = table[['text', 'title', 'n']].copy()
+        rows.loc[:3, 'text'] = ['', '?!', 'long' * 8 + 'x ' + 'LONG' * 99, ' '.join(words).upper()]
+        models = []
+        for settings in sys.argv[2:]:
+            step = eval(f'TfidfVectorizer({settings})')
+            columns = ColumnTransformer([('n', 'passthrough', ['n']), ('text', step, 'text'), ('title', TfidfVectorizer(), 'title')])
+            model = MultinomialNB(alpha=0.3, fit_prior=settings != '').fit(columns.fit_transform(table), table.y, table.w)
+            names = [name.replace('__', '=', 1) for name in columns.get_feature_names_out()[1:]]
+            models.append(dict(names=names, scores=model.predict_proba(columns.transform(rows)).ravel().tolist()))
+        print(json.dumps(dict(rows=rows.astype(str).to_dict('records'), models=models)))
+        """;
+
+    private static readonly (string Python, TfidfVectorizer Step)[] Settings =
+    [
+        ("", new()),
+        ("lowercase=False, norm='l1', smooth_idf=False", new() { Lowercase = false, Norm = TfidfNorm.L1, SmoothIdf = false }),
+        ("ngram_range=(1,3), min_df=2, sublinear_tf=True", new() { NgramRange = (1, 3), MinDf = 2, SublinearTf = true }),
+        ("ngram_range=(2,2), min_df=0.03, binary=True", new() { NgramRange = (2, 2), MinDf = 0.03, Binary = true }),
+        ("max_df=0.3, min_df=4, use_idf=False, norm=None", new() { MaxDf = 0.3, MinDf = 4, UseIdf = false, Norm = TfidfNorm.None }),
+        ("max_features=3", new() { MaxFeatures = 3 }),
+    ];
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _folder.Dispose();
+
+    [LongFact]
+    public async Task Texts_InManyScripts_HaveTheAnswersOfScikitLearnAndOnnxRuntime()
+    {
+        var check = new OnnxCheck(cluster.Client, _folder.Path);
+        var expected = await Python.RunAsync(Script, [_folder.Path, .. Settings.Select(setting => setting.Python)]);
+        var rows = expected.GetProperty("rows").Deserialize<List<Dictionary<string, string>>>()!;
+        var csv = await cluster.Client.Learning.ReadAsync(Path.Combine(_folder.Path, "texts.csv"), null, Token);
+        var parquet = await cluster.Client.Learning.ReadAsync(Path.Combine(_folder.Path, "texts.parquet"), null, Token);
+
+        foreach (var ((name, step), theirs) in Settings.Zip(expected.GetProperty("models").EnumerateArray()))
+        {
+            var columns = new ColumnTransformer { ["n"] = [], ["text"] = [step], ["title"] = [new TfidfVectorizer()] };
+            var pipeline = new Pipeline(columns, new MultinomialNB { Alpha = 0.3, FitPrior = name.Length > 0, SampleWeight = "w" });
+            var model = await pipeline.FitAsync(csv, "y", null, Token);
+            var scores = (await check.AddAsync(name, model, rows)).SelectMany(answer => answer.Scores);
+
+            Assert.Equal(theirs.GetProperty("names").Deserialize<string[]>(), model.Report.Features.Skip(1));
+            Assert.Equal(theirs.GetProperty("scores").Deserialize<double[]>(), scores, (one, other) => Math.Abs(one - other) < 1e-10);
+            Assert.Equal(model.Report.Coefficients, (await pipeline.FitAsync(parquet, "y", null, Token)).Report.Coefficients);
+        }
+
+        PipelineStep[][] others =
+        [
+            [new LogisticRegression()], [new LinearSVC()], [new SVC()], [new Ridge()], [new DecisionTreeClassifier { RandomState = 1 }],
+            [new PCA { NComponents = 3 }, new LogisticRegression()],
+        ];
+        foreach (var steps in others)
+        {
+            var pipeline = new Pipeline([new TfidfVectorizer { MinDf = 5 }, new OneHotEncoder(), .. steps]);
+            var model = await pipeline.FitAsync(parquet.Drop("title", "w"), "n", null, Token);
+            await check.AddAsync($"{steps[0]}", model, rows.ConvertAll(row => Row(row["text"])));
+            await check.AddAsync($"{steps[0]}, no words", model, [Row("")]);
+        }
+
+        await check.AssertSameAnswersAsync();
+
+        static Dictionary<string, string> Row(string text) => new() { ["text"] = text, ["y"] = "a" };
+    }
+}

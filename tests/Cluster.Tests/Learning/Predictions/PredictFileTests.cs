@@ -1,0 +1,223 @@
+using System.Globalization;
+using System.IO.Compression;
+using System.Text;
+using Cluster.Cli;
+using Cluster.Cli.Connection;
+using Cluster.Learning;
+using Cluster.Tests.Cli;
+using Cluster.Tests.Locks;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Hosting;
+using Orleans.Storage;
+
+namespace Cluster.Tests.Learning;
+
+[Collection(nameof(SharedLearningCluster))]
+public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
+{
+    private const string Header = "id,prediction,probability_no,probability_yes";
+
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    private ClusterClient Cluster { get; set; } = shared.Cluster.Client;
+
+    private string Output => _folder.File("out.csv");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Command_CopiesColumnsAsWritten_AndReportsUnknownCategories()
+    {
+        await Cluster.Models.PublishAsync("copying", await TrainAsync(), Token);
+        var input = _folder.Write(
+            "in.csv",
+            "\uFEFFid;X;city;note;day\r\n007;0,0;A;NA;01/02/2024\r\n9007199254740993;1,0;Z;\" a\n\"\"é\"\"\";03/04/2024\r\n1e3;1;Z;;\r\n");
+        await using var host = await FakeAppHost.StartAsync();
+
+        var run = await RunAsync(input, "--output", Output, "--drop", "city");
+
+        Assert.Contains("In 2 of 3 rows, column 'city' has a category that did not occur in training, such as 'Z'", run.Error);
+        Assert.Equal($"Wrote 3 rows to {Output} with version 1 of copying.", run.Output.Trim());
+        Assert.Equal(
+            "id,X,note,day,prediction,probability_no,probability_yes\n007,\"0,0\",NA,01/02/2024,no,1,0\n"
+                + "9007199254740993,\"1,0\",\" a\n\"\"é\"\"\",03/04/2024,yes,0,1\n1e3,1,,,yes,0,1\n",
+            await File.ReadAllTextAsync(Output, Token));
+        var json = await RunAsync(input, "--output", Output, "--keep", "ID", "--json");
+        Assert.Equal(Header, string.Join(',', json.Document.GetProperty("columns").EnumerateArray()));
+        Assert.Contains("together with --output", (await RunAsync(input)).Error);
+        Assert.Contains("--drop needs --output", (await RunAsync("x=1", "--drop", "city")).Error);
+
+        Task<CliRun> RunAsync(params string[] args) => CliRun.RunAsync(
+            host.Folder,
+            ["learning", "predict", "copying", .. args],
+            (_, _, _) => Task.FromResult(new ClusterConnection(Cluster)),
+            cancellationToken: Token);
+    }
+
+    [Theory]
+    [InlineData("in.csv")]
+    [InlineData("in.csv.gz")]
+    [InlineData("in.jsonl")]
+    public async Task Rows_OfManySlices_KeepTheirOrder_AlsoInASplit(string name)
+    {
+        var (model, table) = (await TrainAsync(), await ReadAsync(name, 9000));
+
+        await model.PredictToFileAsync(table, Output, ["id"], null, Token);
+        Assert.Equal(Expected(9000), await File.ReadAllLinesAsync(Output, Token));
+
+        await model.PredictToFileAsync(table.TrainTestSplit(4001, shuffle: false).Test, Output, ["id"], null, Token);
+        Assert.Equal(Expected(9000)[^4001..].Prepend(Header), await File.ReadAllLinesAsync(Output, Token));
+    }
+
+    [Fact]
+    public async Task Files_WithOtherColumnOrdersAndPartitions_GiveOneTable()
+    {
+        _folder.Write("all/city=A/1.csv", "id,x\n01,1\n");
+        _folder.Write("all/city=B/1.csv", "x,id\n0,02\n");
+        var table = await Cluster.Learning.ReadAsync(_folder.File("all"), null, Token);
+
+        await (await TrainAsync()).PredictToFileAsync(table, Output, ["city", "id"], null, Token);
+
+        Assert.Equal([$"city,{Header}", "A,01,yes,0,1", "B,02,no,1,0"], await File.ReadAllLinesAsync(Output, Token));
+    }
+
+    [Theory]
+    [InlineData("in.csv.gz", "\n\nlast,,A", "out.csv", "Column 'x' has no value in line 5004 of")]
+    [InlineData("in.csv", "last,one,A", "out.csv", "'one'")]
+    [InlineData("in.csv", "Köln,1,A", "out.csv", "Column 'id' is not UTF-8 in line 5002")]
+    [InlineData("in.csv", "", "./in.csv", "is among the inputs")]
+    [InlineData("in.csv", "", "out.xlsx", "must end in .csv, .tsv or .parquet")]
+    [InlineData("in.csv", "", "none/out.csv", "does not exist. Create it first")]
+    public async Task Failure_SaysWhy_AndLeavesTheOldFile(string name, string last, string output, string message)
+    {
+        var (model, table) = (await TrainAsync(), await ReadAsync(name, 5000, last));
+        _folder.Write("out.csv", "old");
+
+        var failure = await Assert.ThrowsAsync<LearningFailedException>(
+            () => model.PredictToFileAsync(table, _folder.File(output), null, null, Token));
+
+        Assert.Contains(message, failure.Message);
+        Assert.Equal(("old", 3), (await File.ReadAllTextAsync(Output, Token), Directory.GetFiles(_folder.Path).Length));
+    }
+
+    [Fact]
+    public async Task Column_NamedLikeAnAddedOne_IsRefused()
+    {
+        var model = await TrainAsync();
+        var table = await Cluster.Learning.ReadAsync(_folder.Write("in.csv", "x,city,Prediction\n1,A,no\n"), null, Token);
+
+        var failure = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictToFileAsync(table, Output, null, null, Token));
+
+        Assert.Contains("has a column 'Prediction'", failure.Message);
+    }
+
+    [LongFact]
+    public async Task EveryKindOfModel_WritesWhatItPredicts()
+    {
+        var table = (await Cluster.Learning.ReadAsync(LearningCluster.File("penguins.csv"), null, Token)).DropMissing("sex");
+        PipelineStep[] steps = [new SimpleImputer(), new StandardScaler(), new OneHotEncoder()];
+        foreach (var (estimator, target, columns) in new (Estimator, string, int)[]
+        {
+            (new Pipeline([.. steps, new LogisticRegression()]), "species", 4),
+            (new Pipeline([.. steps, new SVC()]), "sex", 1),
+            (new Pipeline([.. steps, new Ridge()]), "body_mass_g", 1),
+        })
+        {
+            await CheckAsync(await estimator.FitAsync(table, target, null, Token), table, columns);
+        }
+
+        await CheckAsync(await new Pipeline([.. steps, new KMeans()]).FitAsync(table, null, Token), table, 1);
+        var books = await Cluster.Learning.ReadAsync(LearningCluster.File("books.csv"), null, Token);
+        var bayes = await new Pipeline(new TfidfVectorizer(), new MultinomialNB()).FitAsync(books, "book", null, Token);
+        await CheckAsync(bayes, books, 1 + bayes.Report.Classes.Count);
+
+        var pca = await new Pipeline([.. steps, new PCA { NComponents = 2 }]).FitAsync(table, null, Token);
+        Assert.Equal(["pca0", "pca1"], (await pca.PredictToFileAsync(table, Output, [], null, Token)).Columns);
+        Assert.Equal(await pca.TransformAsync(table, Token), File.ReadLines(Output).Skip(1).Select(line => Numbers(line.Split(','))));
+
+        async Task CheckAsync(TrainedModel model, LearningTable rows, int columns)
+        {
+            await Cluster.Models.PublishAsync("any-kind", model, Token);
+            var file = await Cluster.Models.PredictToFileAsync("any-kind", rows, Output, [], null, Token);
+            var written = (await File.ReadAllLinesAsync(Output, Token)).Skip(1).Select(line => line.Split(',')).ToList();
+            Assert.Equal((columns, 0), (file.Columns.Count, file.Warnings.Count));
+            Assert.Equal(await model.PredictAsync(rows, Token), written.Select(row => row[0]));
+            if (columns == 1)
+                await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictProbabilitiesAsync(rows, Token));
+            else
+                Assert.Equal(await model.PredictProbabilitiesAsync(rows, Token), written.Select(row => Numbers(row[1..])));
+        }
+
+        static double[] Numbers(string[] texts) => Array.ConvertAll(texts, text => double.Parse(text, CultureInfo.InvariantCulture));
+    }
+
+    [LongFact]
+    public async Task Output_OutsideTheWritableFolders_IsRefused()
+    {
+        await using var cluster = await LearningCluster.StartAsync(
+            1, silo => silo.AddClusterFiles(files => files.WritableFolders.Add(Directory.CreateDirectory(_folder.File("open")).FullName)));
+        Cluster = cluster.Client;
+        var (model, table) = (await TrainAsync(), await ReadAsync("in.csv", 9000));
+
+        var file = await model.PredictToFileAsync(table, _folder.File("open/out.csv"), ["id"], null, Token);
+        var failure = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictToFileAsync(table, Output, null, null, Token));
+
+        Assert.Equal(Expected(9000), await File.ReadAllLinesAsync(file.Path, Token));
+        Assert.Contains("WritableFolders", failure.Message);
+    }
+
+    [LongestTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Output_WhenASiloDiesAndTheVersionChanges_IsWholeAndOfOneVersion(bool isDriver)
+    {
+        var storage = new SharedStorage();
+        await using var cluster = await LearningCluster.StartAsync(
+            3,
+            silo => silo.AddClusterLearning(options => options.BlockBytes = 1 << 10)
+                .Services.AddKeyedSingleton<IGrainStorage>("Default", storage),
+            losesASilo: true);
+        Cluster = cluster.Client;
+        await Cluster.Models.PublishAsync("changing", await TrainAsync("other"), Token);
+        await Cluster.Models.PublishAsync("changing", await TrainAsync(), Token);
+        var (table, killed) = (await ReadAsync("in.csv", 300_000), false);
+        var progress = new Told(now =>
+        {
+            if (killed)
+                return;
+            Cluster.Models.UseVersionAsync("changing", 1, Token).GetAwaiter().GetResult();
+            var driver = cluster.Driver;
+            killed = driver is not null;
+            _ = cluster.Silos.KillSiloAsync(isDriver ? driver! : cluster.Silos.Silos.First(silo => silo != driver), Token);
+        });
+
+        var file = await Cluster.Models.PredictToFileAsync("changing", table, Output, ["id"], progress, Token);
+
+        Assert.Equal((true, 2), (killed, file.Version));
+        Assert.Equal(Expected(300_000), await File.ReadAllLinesAsync(Output, Token));
+        Assert.Empty(Directory.GetFiles(_folder.Path, "*.tmp"));
+    }
+
+    private static string[] Expected(int rows) =>
+        [Header, .. Enumerable.Range(0, rows).Select(row => $"{row:D6},{(row % 7 > 0 ? "yes,0,1" : "no,1,0")}")];
+
+    private async Task<TrainedModel> TrainAsync(string yes = "yes")
+    {
+        var file = _folder.Write("train.csv", $"x,city,y\n0,A,no\n0,B,no\n1,A,{yes}\n1,B,{yes}\n");
+        return await new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new DecisionTreeClassifier())
+            .FitAsync(await Cluster.Learning.ReadAsync(file, null, Token), "y", null, Token);
+    }
+
+    private async Task<LearningTable> ReadAsync(string name, int rows, string last = "")
+    {
+        var lines = name.EndsWith(".jsonl", StringComparison.Ordinal)
+            ? Enumerable.Range(0, rows).Select(row => $$"""{"id":"{{row:D6}}","x":{{row % 7}},"city":"A"}""")
+            : Enumerable.Range(0, rows).Select(row => $"{row:D6},{row % 7},A").Prepend("id,x,city");
+        Stream file = File.Create(_folder.File(name));
+        await using (var bytes = name.EndsWith(".gz", StringComparison.Ordinal) ? new GZipStream(file, CompressionMode.Compress) : file)
+            await bytes.WriteAsync(Encoding.Latin1.GetBytes(string.Join('\n', lines.Append(last))), Token);
+        return await Cluster.Learning.ReadAsync(_folder.File(name), new TableOptions { UnclearAsStrings = true }, Token);
+    }
+}
