@@ -112,6 +112,11 @@ internal sealed class FitCommand : CliCommand
             var ranked = await choice.RankAsync(name, train, target, isClass, folds, progress, cancellationToken);
             return (ranked, await ranked[0].Pipeline.FitAsync(train, target, progress, cancellationToken));
         });
+        foreach (var warning in model.Report.Warnings.Except(all.Warnings))
+        {
+            context.WriteNote($"warning: {warning}");
+        }
+
         var score = await model.ScoreAsync(test, cancellationToken);
         var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
         if (context.Json)

@@ -23,7 +23,7 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
     /// <summary>Grows one tree of the forest.</summary>
     public DecisionTree GrowTree(RankedTable table, uint randomState, CancellationToken cancellation = default)
     {
-        var rows = new TreeRows(table.Columns, Draw(table, new MersenneTwister(randomState)));
+        var rows = new TreeRows(table.Columns, Draw(table, new MersenneTwister(randomState)), table.Weights is not null);
         return Grow(rows, Search(rows, table.Target), randomState, cancellation);
     }
 

@@ -49,7 +49,7 @@ internal sealed class MeanSearch(TreeRows table, double[] targets, int smallestL
     {
         SumLeft();
         var right = _sum - _leftSum;
-        return _leftSum * _leftSum / _leftWeight + right * right / (_weight - _leftWeight);
+        return Checked(_leftSum * _leftSum / _leftWeight + right * right / (_weight - _leftWeight), _leftWeight, _weight);
     }
 
     private void SumLeft()

@@ -11,6 +11,7 @@ internal abstract class OrderedSearch : SplitSearch
     private readonly int[] _rowAtRank;
     private readonly int[] _sorted;
     private readonly int[] _sortedRanks;
+    private readonly bool _isWeighted;
     private int _count;
 
     // The split between two ranks, and the rows whose sum was taken last.
@@ -21,6 +22,7 @@ internal abstract class OrderedSearch : SplitSearch
         : base(rows.Columns, smallestLeaf)
     {
         Weights = rows.Fractions ?? Array.ConvertAll(rows.Weights, weight => (double)weight);
+        _isWeighted = rows.IsWeighted;
         _rowAtRank = new int[Distinct];
         _sorted = new int[Weights.Length];
         _sortedRanks = new int[Weights.Length];
@@ -57,7 +59,7 @@ internal abstract class OrderedSearch : SplitSearch
         {
             for (var i = 0; i < rows.Length; i++)
                 _sortedRanks[i] = ranks[rows[i]];
-            RowSort.Sort(_sortedRanks.AsSpan(0, rows.Length), rows);
+            RowSort.Sort(_sortedRanks.AsSpan(0, rows.Length), rows, _isWeighted);
         }
     }
 
@@ -68,6 +70,10 @@ internal abstract class OrderedSearch : SplitSearch
         while (_position < _count && _sortedRanks[_position] == rank)
             _position++;
     }
+
+    /// <summary>The gain of a split, or the worst one if a side is so light that its weight was lost in rounding.</summary>
+    protected static double Checked(double gain, double leftWeight, double weight) =>
+        leftWeight > 0 && leftWeight < weight ? gain : double.NegativeInfinity;
 
     /// <summary>Sets the sums of the left side to 0.</summary>
     protected abstract void ClearLeft();

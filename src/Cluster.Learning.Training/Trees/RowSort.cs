@@ -6,16 +6,18 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal static class RowSort
 {
-    /// <summary>Sorts the ranks, and the rows with them.</summary>
-    public static void Sort(Span<int> ranks, Span<int> rows)
+    private const int ShortRun = 15;
+
+    /// <summary>Sorts the ranks, and the rows with them. Scikit-learn 1.9 sorts short runs by insertion, and 1.2 does not.</summary>
+    public static void Sort(Span<int> ranks, Span<int> rows, bool insertsShortRuns)
     {
         if (rows.Length > 1)
-            Sort(ranks, rows, 2 * int.Log2(rows.Length));
+            Sort(ranks, rows, 2 * int.Log2(rows.Length), insertsShortRuns ? ShortRun : 1);
     }
 
-    private static void Sort(Span<int> ranks, Span<int> rows, int depth)
+    private static void Sort(Span<int> ranks, Span<int> rows, int depth, int inserted)
     {
-        while (rows.Length > 1)
+        while (rows.Length > inserted)
         {
             if (depth-- == 0)
             {
@@ -35,10 +37,14 @@ internal static class RowSort
                 else
                     next++;
             }
-            Sort(ranks[..smaller], rows[..smaller], depth);
+            Sort(ranks[..smaller], rows[..smaller], depth, inserted);
             ranks = ranks[larger..];
             rows = rows[larger..];
         }
+
+        for (var next = 1; next < rows.Length; next++)
+            for (var i = next; i > 0 && ranks[i - 1] > ranks[i]; i--)
+                Swap(ranks, rows, i - 1, i);
     }
 
     private static int Median(int one, int two, int three) => Math.Max(Math.Min(one, two), Math.Min(Math.Max(one, two), three));

@@ -20,7 +20,8 @@ internal readonly record struct Children(double LeftWeight, double LeftImpurity,
 /// <summary>The rows that a tree is grown from. A row with weight 2 counts as two equal rows; rows with weight 0 are left out.</summary>
 /// <param name="Columns">The features.</param>
 /// <param name="Weights">How often each row counts.</param>
-internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights)
+/// <param name="IsWeighted">Whether the user gave weights. Such trees break ties as scikit-learn 1.9 does, and the others as 1.2.</param>
+internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights, bool IsWeighted = false)
 {
     /// <summary>Weights that need not be integers. If given, <see cref="Weights"/> only tells which rows take part.</summary>
     public double[]? Fractions { get; init; }
@@ -29,7 +30,7 @@ internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights)
     public static TreeRows All(RankedTable table)
     {
         if (table.Weights is { } given)
-            return new TreeRows(table.Columns, Array.ConvertAll(given, Math.Sign)) { Fractions = given };
+            return new TreeRows(table.Columns, Array.ConvertAll(given, Math.Sign), IsWeighted: true) { Fractions = given };
         var weights = new int[table.Rows];
         Array.Fill(weights, 1);
         return new TreeRows(table.Columns, weights);

@@ -66,7 +66,8 @@ internal sealed class TreeGrower
                 {
                     left = _search.Partition(rows, _table.Columns[split.Feature].Ranks, split.LeftRank);
                     children = _search.Divide(rows, left);
-                    if (Improvement(impurity, children, id == 0 ? _search.Weight : _weights[0]) + Epsilon < 0)
+                    var isLost = children.LeftWeight <= 0 || children.LeftWeight >= _search.Weight;
+                    if (isLost || Improvement(impurity, children, id == 0 ? _search.Weight : _weights[0]) + Epsilon < 0)
                         split = Split.None;
                 }
             }

@@ -49,7 +49,7 @@ internal sealed class WeightedClassSearch(TreeRows table, int[] classes, int cou
     protected override double Gain()
     {
         var sides = Sides();
-        return -(_weight - _leftWeight) * sides.RightImpurity - _leftWeight * sides.LeftImpurity;
+        return Checked(-(_weight - _leftWeight) * sides.RightImpurity - _leftWeight * sides.LeftImpurity, _leftWeight, _weight);
     }
 
     private Children Sides()

@@ -8,6 +8,7 @@ internal static class NamedSettings
     public static PropertyInfo? Find(Estimator estimator, string setting)
     {
         ArgumentNullException.ThrowIfNull(setting);
+        setting = setting.Replace("__", ".", StringComparison.Ordinal);
         return Of(estimator).FirstOrDefault(property => AreSame(property.Name, setting) || AreSame(FullName(property), setting));
     }
 

@@ -3,9 +3,10 @@ using System.Reflection;
 
 namespace Cluster.Learning;
 
-/// <summary>Converts a value or its text to the type of a setting. It refuses what it would have to round or guess.</summary>
+/// <summary>Converts a value or its text to the type of a setting.</summary>
 internal static class SettingValue
 {
+    /// <summary>Refuses what it would have to round or guess.</summary>
     public static object? Convert(PropertyInfo property, object? value)
     {
         var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
@@ -28,6 +29,19 @@ internal static class SettingValue
         catch (Exception e) when (e is InvalidCastException or FormatException or OverflowException)
         {
             throw new ArgumentException($"{property.Name} cannot be '{text}'. It is {Describe(type)}{(isOptional ? ", or none" : "")}.", e);
+        }
+    }
+
+    /// <summary>Rounds or widens a value to a primitive type. A value that does not fit is left for <see cref="Convert"/>.</summary>
+    public static object Cast(object value, Type type)
+    {
+        try
+        {
+            return type.IsPrimitive ? System.Convert.ChangeType(value, type, CultureInfo.InvariantCulture) : value;
+        }
+        catch (Exception e) when (e is InvalidCastException or OverflowException)
+        {
+            return value;
         }
     }
 
@@ -89,5 +103,5 @@ internal static class SettingValue
         : type == typeof((int, int)) ? "two integers such as 1,2"
         : type == typeof(FeatureCount) ? "a count such as 3, or a fraction such as 0.5"
         : type == typeof(ClassWeight) ? "balanced, or a list of classes and weights such as yes:10,no:1"
-        : $"of type {type.Name}";
+        : "an object that only a program can give";
 }

@@ -1,3 +1,4 @@
+using System.Reflection;
 using Cluster.Learning;
 
 namespace Cluster.Tests.Learning;
@@ -35,19 +36,55 @@ public sealed class SettingTests
     {
         var columns = new ColumnTransformer { ["a"] = [new SimpleImputer()] };
 
-        var changed = (Pipeline)new Pipeline(columns, new SVC()).WithSetting("simpleimputer.strategy", "most_frequent");
+        var changed = (Pipeline)new Pipeline(columns, new SVC()).WithSetting("simpleimputer__strategy", "most_frequent");
 
         Assert.Equal([new SimpleImputer { Strategy = ImputerStrategy.MostFrequent }], ((ColumnTransformer)changed.Steps[0])["a"]);
         Assert.Equal([new SimpleImputer()], columns["a"]);
     }
 
     [Fact]
-    public void EverySetting_OfEveryStep_CanBeGivenAsText() => Assert.Empty(
-        from step in typeof(PipelineStep).Assembly.GetExportedTypes()
-        where step.IsSubclassOf(typeof(PipelineStep)) && step != typeof(Pipeline) && step != typeof(ColumnTransformer)
-        from property in step.GetProperties()
-        let type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType
-        let texts = type.IsEnum ? Enum.GetNames(type) : ["2", "true", "1,2", "balanced"]
-        where property.CanWrite && texts.All(text => Record.Exception(() => SettingValue.Convert(property, text)) is not null)
-        select $"{step.Name}.{property.Name}");
+    public void Grid_TakesWhatItsFirstReleaseTook()
+    {
+        var search = new GridSearch(new SVC()) { ["Degree"] = [2.5, 3.0m], ["Gamma"] = ["scale", 1] };
+
+        Assert.Throws<ArgumentException>(() => search["Degree"] = [1e20]);
+    }
+
+    [Fact]
+    public void EverySetting_ButArrays_CanBeGivenAsText() => Assert.Equal(
+        ["Init", "StateDict"], Settings().Where(setting => !Values(setting).Any()).Select(setting => setting.Name).Distinct().Order());
+
+    [Fact]
+    public void EverySetting_ThatReleasedSilosWouldIgnore_DeclaresItself()
+    {
+        var released = File.ReadAllText(Path.Combine(Repository.Root, "src", "Cluster", "PublicAPI.Shipped.txt"));
+
+        Assert.Empty(
+            from setting in Settings()
+            let step = setting.ReflectedType!
+            where !released.Contains($"{step}.{setting.Name}.init") && !released.Contains($"{step.BaseType}.{setting.Name}.init")
+            where Values(setting).Any(value => IsSilent(setting, value))
+            select $"{step.Name}.{setting.Name}");
+
+        static bool IsSilent(PropertyInfo setting, object? value)
+        {
+            var type = setting.ReflectedType!;
+            var step = (PipelineStep)Activator.CreateInstance(type, type.IsSubclassOf(typeof(NeuralNet)) ? ["network"] : [])!;
+            var isDefault = Equals(value, setting.GetValue(step));
+            setting.SetValue(step, value);
+            return !isDefault && step.NewFeature is null;
+        }
+    }
+
+    private static IEnumerable<PropertyInfo> Settings() => typeof(PipelineStep).Assembly.GetExportedTypes()
+        .Where(step => step.IsSubclassOf(typeof(PipelineStep)) && !step.IsAbstract).Except([typeof(Pipeline), typeof(ColumnTransformer)])
+        .SelectMany(step => step.GetProperties()).Where(property => property.CanWrite);
+
+    private static IEnumerable<object?> Values(PropertyInfo setting)
+    {
+        var type = Nullable.GetUnderlyingType(setting.PropertyType) ?? setting.PropertyType;
+        return (type.IsEnum ? Enum.GetNames(type) : ["2", "true", "false", "1,2", "balanced"])
+            .Where(text => Record.Exception(() => SettingValue.Convert(setting, text)) is null)
+            .Select(text => SettingValue.Convert(setting, text));
+    }
 }

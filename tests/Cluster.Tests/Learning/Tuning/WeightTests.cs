@@ -93,6 +93,16 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         Assert.Equal(model.Bytes, (await ReloadAsync(model)).Bytes);
     }
 
+    [Fact]
+    public async Task Tree_WithWeightsThatAreLostInRounding_FitsTheHeavyRows()
+    {
+        var table = await ReadAsync(Write("x,w,y", "1,1,0", "2,1,10", "3,1e-17,1000"));
+
+        var model = await FitAsync(new DecisionTreeRegressor { SampleWeight = "w", MaxDepth = 1 }, table);
+
+        Assert.Equal([0, 10, 10], (await model.PredictValuesAsync(table, Token)).Select(value => Math.Round(value, 9)));
+    }
+
     [Theory]
     [InlineData("1", "-1", "w", null, "'w' has no valid weight in line 3")]
     [InlineData("1", "", "w", null, "'w' has no valid weight in line 3")]

@@ -8,9 +8,9 @@ namespace Cluster.Learning.Running;
 /// <param name="Classes">The weight of each class, if any.</param>
 internal sealed record RowWeights(int? Column, double[]? Classes)
 {
-    // Trainers square sums of weights, which must not overflow.
-    private const double Largest = 1e100;
-    private const string Range = "A weight is a number from 0 to 1e100.";
+    // Trainers square sums of a row's weight times its class's, which must not overflow.
+    private const double Largest = 1e50;
+    private const string Range = "A weight is a number from 0 to 1e50.";
 
     /// <summary>The place of the column that an estimator names as its <c>SampleWeight</c>, or null.</summary>
     public static int? FindColumn(Estimator estimator, TableSource source, string target)
@@ -55,7 +55,7 @@ internal sealed record RowWeights(int? Column, double[]? Classes)
 
         var weighed = sums.Index().Where(sum => sum.Item * (factors?[sum.Index] ?? 1) > 1 / Largest).ToList();
         if (weighed.Count == 0)
-            throw new TableException("All training rows have the weight 0. Give some of them a positive weight.");
+            throw new TableException("All training rows have the weight 0, or less than 1e-50. Give some of them more weight.");
         return weighed is [var only] && found.Rows.Count(rows => rows > 0) > 1
             ? throw new TableException($"Only rows of class '{classes[only.Index]}' have a weight. Give weights to at least two classes.")
             : new RowWeights(column, factors);
