@@ -30,10 +30,7 @@ internal static class GraphsCommand
             {
                 foreach (var size in arguments.GetValue(silos)!)
                 {
-                    var store = Directory.CreateDirectory(folder.File($"store-{size}")).FullName;
-                    var cluster = await SiloProcesses.StartAsync(
-                        NodeAssembly.Path, size, cancellationToken,
-                            new Dictionary<string, string> { ["Cluster__Stores__main__Url"] = store });
+                    var cluster = await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken);
                     contenders.Add(new ClusterGraph(cluster, await cluster.ConnectAsync(cancellationToken), file));
                 }
                 if ((arguments.GetValue(igraph) ?? Environment.GetEnvironmentVariable("CLUSTER_PYTHON")) is { Length: > 0 } python)

@@ -43,7 +43,7 @@ internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, 
 
         var (from, to) = (new int[pairs.Length], new ushort[pairs.Length]);
         for (var i = 0; i < pairs.Length; i++)
-            (from[i], to[i]) = ((int)(pairs[i] >> 32), checked((ushort)((int)pairs[i] - first)));
+            (from[i], to[i]) = ((int)(pairs[i] >> 32), checked((ushort)((pairs[i] & uint.MaxValue) - first)));
         return new EdgeBlock(first, count, from, to, weights);
     }
 }

@@ -32,15 +32,21 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         },
         cancellationToken);
 
-    private static IEnumerable<string> WarningsOf(VertexTable vertices, EdgeRun[] runs, long incomplete)
+    private static IEnumerable<string> WarningsOf(EdgeTable table, VertexTable vertices, EdgeRun[] runs, long incomplete)
     {
         if (runs.Select(run => run.Incomplete).OfType<string>().FirstOrDefault() is { } place)
             yield return $"A vertex is missing in {incomplete:N0} of the rows, first in {place}. These rows add no edge.";
-        if (vertices.Strings is { } ids && ids.Count(EdgeCollector.IsInteger) * 4L >= ids.Length
-            && Array.Find(ids, id => !EdgeCollector.IsInteger(id)) is { } other)
-        {
+        if (vertices.Strings is not { } ids)
+            yield break;
+
+        // Such a vertex would join all rows that lack one into a single component.
+        if (Array.Find(ids, id => MissingValues.Contains(id)) is { } marker)
+            yield return $"'{marker}' is read as a vertex. If it marks a missing one, say so (MissingValues; --missing).";
+        var (from, to) = (table.Source.Files[0].Names[table.From], table.Source.Files[0].Names[table.To]);
+        if (table.Source.Files[0] is CsvTableFile { Dialect.HasHeader: true } && vertices.Find(from) >= 0 && vertices.Find(to) >= 0)
+            yield return $"'{from}' and '{to}' are also vertices. If a row repeats the header, remove it.";
+        if (ids.Count(EdgeCollector.IsInteger) * 4L >= ids.Length && Array.Find(ids, id => !EdgeCollector.IsInteger(id)) is { } other)
             yield return $"Many IDs are integers, but '{other}' is not. All are read as strings, so 7, 07 and 7.0 are different vertices.";
-        }
     }
 
     private async Task<ReadGraphResult> StoreAsync(EdgeTable table, GraphFiles files)
@@ -67,7 +73,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         files.Write(
             GraphFiles.LayoutName, new GraphLayout(edges, starts.Length - 1, table.IsUndirected, weight is not null, negative, inputs));
         return new ReadGraphResult(
-            source.Id, vertices.Count, edges, [.. source.Warnings, .. WarningsOf(vertices, runs, source.Rows - edges)]);
+            source.Id, vertices.Count, edges, [.. source.Warnings, .. WarningsOf(table, vertices, runs, source.Rows - edges)]);
     }
 
     private async Task<VertexTable?> FindVerticesAsync(EdgeTable table)
