@@ -34,7 +34,14 @@ internal readonly record struct ColumnRange(
     /// <summary>Finds the range of the values in rows <paramref name="firstRow"/> and following.</summary>
     public static ColumnRange Of(ReadOnlySpan<double> values, long firstRow)
     {
-        var range = Empty;
+        var range = BoundsOf(values, firstRow);
+        return range with { LowestBit = FindLowestBit(values, Math.Max(Math.Abs(range.Smallest), Math.Abs(range.Largest))) };
+    }
+
+    /// <summary>Like <see cref="Of"/>, but faster: it assumes that the values need all bits.</summary>
+    public static ColumnRange BoundsOf(ReadOnlySpan<double> values, long firstRow)
+    {
+        var range = Empty with { LowestBit = int.MinValue };
         // Columns without missing or infinite values take the fast way.
         if (FindExtremes(values) is { } extremes)
             range = range with { Smallest = extremes.Smallest, Largest = extremes.Largest };
@@ -43,7 +50,7 @@ internal readonly record struct ColumnRange(
             for (var row = 0; row < values.Length; row++)
                 range = range.Merge(OfOne(values[row], firstRow + row));
         }
-        return range with { LowestBit = FindLowestBit(values, Math.Max(Math.Abs(range.Smallest), Math.Abs(range.Largest))) };
+        return range;
     }
 
     /// <summary>The range of the values of both.</summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>The centers of clusters. As a step, it replaces the features with the distance to each center.</summary>
@@ -16,21 +18,25 @@ internal sealed record Centroids(double[][] Centers) : Reducer
             var rows = Math.Min(NearestCenters.Rows, block.Rows - start);
             nearest.Find(Centers, block.Columns, start, rows);
             for (var row = 0; row < rows; row++)
-                (labels[start + row], distances[start + row]) = ((int)nearest.Labels[row], nearest.First[row]);
+                (labels[start + row], distances[start + row]) = ((int)nearest.Labels[row], nearest.Squares[row]);
         }
         return (labels, distances);
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public ClusterTotals Measure(FeatureBlock block)
     {
-        var (labels, distances) = Assign(block);
+        var nearest = new NearestCenters();
         var totals = new ClusterTotals(new ExactTotal(), new long[Centers.Length], new ulong[Centers.Length]);
-        for (var row = 0; row < labels.Length; row++)
+        for (var row = 0; row < block.Rows; row++)
         {
+            var place = row % NearestCenters.Rows;
+            if (place == 0)
+                nearest.Find(Centers, block.Columns, row, Math.Min(NearestCenters.Rows, block.Rows - row));
             var mixed = unchecked((ulong)(block.FirstRow + row + 1) * 0x9E3779B97F4A7C15);
-            totals.Members[labels[row]] ^= unchecked((mixed ^ (mixed >> 32)) * 0x9E3779B97F4A7C15);
-            totals.Sizes[labels[row]]++;
-            totals.Distances.Add(distances[row]);
+            totals.Members[nearest.Labels[place]] ^= unchecked((mixed ^ (mixed >> 32)) * 0x9E3779B97F4A7C15);
+            totals.Sizes[nearest.Labels[place]]++;
+            totals.Distances.Add(nearest.Squares[place]);
         }
         return totals;
     }
@@ -39,8 +45,7 @@ internal sealed record Centroids(double[][] Centers) : Reducer
     {
         var distances = new double[block.Rows];
         Distances.To(center, block.Columns, 0, distances);
-        foreach (ref var distance in distances.AsSpan())
-            distance = Math.Sqrt(distance);
+        Distances.TakeRoots(distances);
         return distances;
     });
 }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>What a sample of the rows shows about their clusters.</summary>
@@ -26,14 +28,21 @@ internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, Plan
         foreach (var (row, label) in labels.Index().Where(row => sizes[row.Item] > 1))
         {
             Distances.To(PickedRow.Of(sample, row).Values, sample.Columns, 0, distances);
-            Array.Clear(sums);
-            for (var other = 0; other < labels.Length; other++)
-                sums[labels[other]] += Math.Sqrt(distances[other]);
+            SumRoots(distances, labels, sums);
             var own = sums[label] / (sizes[label] - 1);
             var next = sizes.Where(size => size.Key != label).Min(size => sums[size.Key] / size.Value);
             total += next == own ? 0 : (next - own) / Math.Max(own, next);
         }
         return total / labels.Length;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void SumRoots(double[] squares, int[] labels, double[] sums)
+    {
+        Distances.TakeRoots(squares);
+        Array.Clear(sums);
+        for (var row = 0; row < labels.Length; row++)
+            sums[labels[row]] += squares[row];
     }
 
     private sealed record SamplePass(Centroids Model, long[] Numbers) : Pass<ClusterSample, PickedRows>

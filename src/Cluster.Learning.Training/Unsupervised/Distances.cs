@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Cluster.Learning.Training;
 
@@ -17,26 +18,35 @@ internal static class Distances
     }
 
     /// <summary>Measures from a point to the rows from <paramref name="start"/> on, as many as there are results.</summary>
+    /// <remarks>
+    /// A caller that measures the same rows from several points counts them in <paramref name="turn"/>. Each turn prefetches a quarter of
+    /// the next rows, so that reading memory overlaps with the arithmetic.
+    /// </remarks>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public static void To(double[] point, double[][] columns, int start, Span<double> results)
+    public static unsafe void To(double[] point, double[][] columns, int start, Span<double> results, int turn = 0)
     {
-        var (row, lanes) = (0, Vector<double>.Count);
-        for (; row <= results.Length - 4 * lanes; row += 4 * lanes)
+        var (row, step) = (0, 8 * Vector<double>.Count);
+        nint ahead = (NearestCenters.Rows + (turn & 3) * 8) * sizeof(double);
+        for (; row <= results.Length - step; row += step)
         {
-            Vector<double> s0 = default, s1 = default, s2 = default, s3 = default;
+            Vector<double> s0 = default, s1 = default, s2 = default, s3 = default, s4 = default, s5 = default, s6 = default, s7 = default;
             for (var column = 0; column < columns.Length; column++)
             {
-                ref var values = ref MemoryMarshal.GetReference(new ReadOnlySpan<double>(columns[column], start + row, 4 * lanes));
+                ref var values = ref MemoryMarshal.GetReference(new ReadOnlySpan<double>(columns[column], start + row, step));
+                if (Sse.IsSupported)
+                    Sse.Prefetch0((byte*)Unsafe.AsPointer(ref values) + ahead);
                 var center = Vector.Create(point[column]);
-                s0 = AddSquare(s0, center - Vector.LoadUnsafe(ref values));
-                s1 = AddSquare(s1, center - Vector.LoadUnsafe(ref values, (nuint)lanes));
-                s2 = AddSquare(s2, center - Vector.LoadUnsafe(ref values, (nuint)(2 * lanes)));
-                s3 = AddSquare(s3, center - Vector.LoadUnsafe(ref values, (nuint)(3 * lanes)));
+                s0 = AddSquare(s0, center, ref values, 0);
+                s1 = AddSquare(s1, center, ref values, 1);
+                s2 = AddSquare(s2, center, ref values, 2);
+                s3 = AddSquare(s3, center, ref values, 3);
+                s4 = AddSquare(s4, center, ref values, 4);
+                s5 = AddSquare(s5, center, ref values, 5);
+                s6 = AddSquare(s6, center, ref values, 6);
+                s7 = AddSquare(s7, center, ref values, 7);
             }
-            s0.CopyTo(results[row..]);
-            s1.CopyTo(results[(row + lanes)..]);
-            s2.CopyTo(results[(row + 2 * lanes)..]);
-            s3.CopyTo(results[(row + 3 * lanes)..]);
+            var sums = MemoryMarshal.Cast<double, Vector<double>>(results.Slice(row, step));
+            (sums[0], sums[1], sums[2], sums[3], sums[4], sums[5], sums[6], sums[7]) = (s0, s1, s2, s3, s4, s5, s6, s7);
         }
         for (; row < results.Length; row++)
         {
@@ -50,41 +60,52 @@ internal static class Distances
         }
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public static void TakeRoots(Span<double> squares)
+    {
+        foreach (ref var some in MemoryMarshal.Cast<double, Vector<double>>(squares))
+            some = Vector.SquareRoot(some);
+        foreach (ref var square in squares[^(squares.Length % Vector<double>.Count)..])
+            square = Math.Sqrt(square);
+    }
+
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static Vector<double> AddSquare(Vector<double> sum, Vector<double> value) => Vector.FusedMultiplyAdd(value, value, sum);
+    private static Vector<double> AddSquare(Vector<double> sum, Vector<double> center, ref double values, int vector)
+    {
+        var difference = center - Vector.LoadUnsafe(ref values, (nuint)(vector * Vector<double>.Count));
+        return Vector.FusedMultiplyAdd(difference, difference, sum);
+    }
 }
 
-/// <summary>The two nearest centers of a few rows at a time. Of equally near centers, the first one wins.</summary>
+/// <summary>The nearest centers of a few rows at a time. Of equally near centers, the first one wins.</summary>
 internal sealed class NearestCenters
 {
     /// <summary>Few enough to stay in the processor's first cache while all centers are tried.</summary>
-    public const int Rows = 128;
+    public const int Rows = 64;
 
     private readonly double[] _distances = new double[Rows];
 
     public long[] Labels { get; } = new long[Rows];
 
     /// <summary>The squared distance to the nearest center.</summary>
-    public double[] First { get; } = new double[Rows];
-
-    /// <summary>The squared distance to the next one; infinite if there is none.</summary>
-    public double[] Second { get; } = new double[Rows];
+    public double[] Squares { get; } = new double[Rows];
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Find(double[][] centers, double[][] columns, int start, int rows)
     {
-        Array.Fill(First, double.PositiveInfinity);
-        Array.Fill(Second, double.PositiveInfinity);
+        Array.Fill(Squares, double.PositiveInfinity);
+        var distances = MemoryMarshal.Cast<double, Vector<double>>(_distances.AsSpan(0, Rows));
+        var first = MemoryMarshal.Cast<double, Vector<double>>(Squares.AsSpan(0, Rows));
+        var labels = MemoryMarshal.Cast<long, Vector<long>>(Labels.AsSpan(0, Rows));
         for (var label = 0; label < centers.Length; label++)
         {
-            Distances.To(centers[label], columns, start, _distances.AsSpan(0, rows));
-            for (var row = 0; row < rows; row += Vector<double>.Count)
+            Distances.To(centers[label], columns, start, _distances.AsSpan(0, rows), label);
+            var number = new Vector<long>(label);
+            for (var i = 0; i < distances.Length; i++)
             {
-                var distance = new Vector<double>(_distances, row);
-                var first = new Vector<double>(First, row);
-                Vector.ConditionalSelect(Vector.LessThan(distance, first), new Vector<long>(label), new(Labels, row)).CopyTo(Labels, row);
-                Vector.MinNative(new Vector<double>(Second, row), Vector.MaxNative(first, distance)).CopyTo(Second, row);
-                Vector.MinNative(first, distance).CopyTo(First, row);
+                var (distance, least) = (distances[i], first[i]);
+                labels[i] = Vector.ConditionalSelect(Vector.LessThan(distance, least), number, labels[i]);
+                first[i] = Vector.MinNative(least, distance);
             }
         }
     }

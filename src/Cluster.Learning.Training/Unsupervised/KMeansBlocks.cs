@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
@@ -24,46 +25,46 @@ internal sealed class KMeansBlocks : IProcessLocal
         Assignment Create(FeatureBlock rows) => new(rows.Rows, centers.Length, scales);
     }
 
-    /// <summary>
-    /// The cluster of each row, and its margin: how much farther the second nearest center is at least (Hamerly, 2010). A row is measured
-    /// again only when the centers' moves have used up its margin, and changes the sums only when it changes its cluster.
-    /// </summary>
+    /// <summary>The cluster of each row. A row changes the sums only when it changes its cluster.</summary>
     private sealed class Assignment(int rows, int clusters, double[] scales)
     {
-        /// <summary>Far above the relative rounding error of a distance, so that a skipped row never is a tie.</summary>
-        private const double Safety = 1 + 1e-9;
+        /// <summary>Clear clusters, and blocks that are not cached, see too few updates to repay a <see cref="RowScreen"/>.</summary>
+        private const int PlainUpdates = 2;
 
-        /// <summary>The squares of smaller distances underflow.</summary>
-        private const double Tiny = 1e-150;
-
-        private readonly short[] _labels = new short[rows];
-        private readonly double[] _margins = new double[rows];
+        private readonly int[] _labels = new int[rows];
         private readonly ClusterSums _sums = new(new long[clusters], new Int128[clusters * scales.Length]);
-        private double[][]? _centers;
+        private RowScreen? _screen;
+        private long _updates;
 
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         public ClusterSums Update(FeatureBlock block, double[][] centers)
         {
-            var (losses, nearest, count) = (Losses(centers), new NearestCenters(), 0);
-            var tile = Array.ConvertAll(block.Columns, _ => new double[NearestCenters.Rows]);
-            Span<int> open = stackalloc int[NearestCenters.Rows];
-            for (var row = 0; row < _margins.Length; row++)
+            var (isFirst, nearest) = (_updates++ == 0, new NearestCenters());
+            var open = _updates > PlainUpdates ? (_screen ??= new RowScreen(block)).FindOpen(centers, _labels) : null;
+            var columns = open is null ? block.Columns : Array.ConvertAll(block.Columns, _ => new double[NearestCenters.Rows]);
+            for (int start = 0, end = open?.Count ?? block.Rows; start < end; start += NearestCenters.Rows)
             {
-                open[count] = row;
-                count += (_margins[row] -= losses[_labels[row]]) > 0 ? 0 : 1;
-                if (count == open.Length || row == _margins.Length - 1)
+                var (first, count) = (open is null ? start : 0, Math.Min(NearestCenters.Rows, end - start));
+                if (open is not null)
+                    Gather(block.Columns, CollectionsMarshal.AsSpan(open).Slice(start, count), columns);
+
+                // Whole vectors are faster, even with unused rows.
+                nearest.Find(centers, columns, first, open is null ? count : (count + 31) & ~31);
+                for (var i = 0; i < count; i++)
                 {
-                    Gather(block.Columns, open[..count], tile);
-                    nearest.Find(centers, tile, 0, (count + 15) & ~15);
-                    Reassign(open[..count], tile, nearest);
-                    count = 0;
+                    ref var label = ref _labels[open?[start + i] ?? start + i];
+                    if (!isFirst && label == nearest.Labels[i])
+                        continue;
+                    if (!isFirst)
+                        _sums.Add(label, -1, columns, first + i, scales);
+                    label = (int)nearest.Labels[i];
+                    _sums.Add(label, 1, columns, first + i, scales);
                 }
             }
-            _centers = centers;
             return new ClusterSums([.. _sums.Sizes], [.. _sums.Sums]);
         }
 
-        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
         private static void Gather(double[][] columns, ReadOnlySpan<int> open, double[][] tile)
         {
             for (var column = 0; column < tile.Length; column++)
@@ -71,32 +72,6 @@ internal sealed class KMeansBlocks : IProcessLocal
                 var (from, to) = (columns[column], tile[column]);
                 for (var i = 0; i < open.Length; i++)
                     to[i] = from[open[i]];
-            }
-        }
-
-        // For each cluster, the most that its rows' margins can have shrunk: its own move, and the longest move of another center.
-        private double[] Losses(double[][] centers)
-        {
-            double[] moves = [.. centers.Zip(_centers ?? centers, (now, before) => Math.Sqrt(Distances.Between(now, before)))];
-            var (longest, second) = (moves.Max(), moves.OrderDescending().ElementAtOrDefault(1));
-            return Array.ConvertAll(moves, move => (move + (move == longest ? second : longest)) * Safety + Tiny);
-        }
-
-        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-        private void Reassign(ReadOnlySpan<int> open, double[][] tile, NearestCenters nearest)
-        {
-            for (var i = 0; i < open.Length; i++)
-            {
-                var (row, label) = (open[i], (short)nearest.Labels[i]);
-                _margins[row] = Math.Sqrt(nearest.Second[i]) * (2 - Safety) - Math.Sqrt(nearest.First[i]) * Safety;
-                if (_centers is not null)
-                {
-                    if (label == _labels[row])
-                        continue;
-                    _sums.Add(_labels[row], -1, tile, i, scales);
-                }
-                _sums.Add(label, 1, tile, i, scales);
-                _labels[row] = label;
             }
         }
     }

@@ -8,7 +8,7 @@ internal sealed record KMeansTrainer : IKept
     public const int MostClusters = 1000;
     public const int MostFeatures = 2000;
 
-    /// <summary>The most numbers in all centers. Each round sends them to every silo, and the journal keeps them.</summary>
+    /// <summary>The most numbers in all centers. Each round sends them to every silo.</summary>
     public const int MostNumbers = 250_000;
 
     public int NClusters { get; init; } = 8;
@@ -47,7 +47,7 @@ internal sealed record KMeansTrainer : IKept
 
     private sealed record RangePass(KMeansTrainer Options) : Pass<Clustering, TableRange>
     {
-        protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
+        protected override TableRange ComputeBlock(FeatureBlock block) => Reducer.RangeOf(block);
 
         protected override TrainingStep<Clustering> Next(TableRange merged)
         {
@@ -77,6 +77,9 @@ internal sealed record KMeansRun(KMeansTrainer Options, long Rows, double Diamet
 
     /// <summary>The best result of the earlier starts.</summary>
     public Clustering? Best { get; init; }
+
+    /// <summary>Hundreds of rounds with large centers would fill the journal.</summary>
+    public StepNote Note => Options.NClusters * Scales.Length > 2000 ? StepNote.Replace : StepNote.Append;
 
     public TrainingStep<Clustering> Begin() => Options.Init is { } centers ? new LloydPass(this, centers) : Seeding.Start(this);
 

@@ -12,19 +12,24 @@ internal sealed record LloydPass(KMeansRun Run, double[][] Centers, int Iteratio
 {
     public override double? Distance => Shift;
 
+    public override StepNote Note => Run.Note;
+
     protected override ClusterSums ComputeBlock(FeatureBlock block) => Run.Blocks.Sum(block, Centers, Run.Scales);
 
     protected override TrainingStep<Clustering> Next(ClusterSums merged) =>
-        Run.Tolerance is null ? new VariancePass(this, merged, new Centroids([merged.Mean(0, Centers.Length, Run.Scales)]))
-        : merged.Sizes.Count(size => size == 0) is > 0 and var empty ? new RefillPass(this, merged, empty)
-        : Move(merged);
+        merged.Sizes.Count(size => size == 0) is > 0 and var empty ? new RefillPass(this, merged, empty) : Move(merged);
 
     private TrainingStep<Clustering> Move(ClusterSums sums)
     {
         double[][] centers = [.. Centers.Select((center, i) => sums.Sizes[i] == 0 ? center : sums.Mean(i, 1, Run.Scales))];
         var shift = centers.Zip(Centers, Distances.Between).Sum();
-        return shift <= Run.Tolerance || Iteration == Run.Options.MaxIter
-            ? Run.End(centers, Iteration, shift <= Run.Tolerance)
+
+        // The variance costs a pass, so it is measured only when its bounds do not decide.
+        if (Run.Tolerance is null && shift > 0 && shift <= Run.Options.Tol * Run.Diameter / Run.Scales.Length)
+            return new VariancePass(this, sums, new Centroids([sums.Mean(0, Centers.Length, Run.Scales)]));
+        var hasConverged = shift <= (Run.Tolerance ?? 0);
+        return hasConverged || Iteration == Run.Options.MaxIter
+            ? Run.End(centers, Iteration, hasConverged)
             : new LloydPass(Run, centers, Iteration + 1, shift);
     }
 
@@ -36,7 +41,7 @@ internal sealed record LloydPass(KMeansRun Run, double[][] Centers, int Iteratio
         protected override TrainingStep<Clustering> Next(ClusterTotals merged)
         {
             var variance = merged.Distances.Mean(Lloyd.Run.Rows * Lloyd.Run.Scales.Length);
-            return (Lloyd with { Run = Lloyd.Run with { Tolerance = Lloyd.Run.Options.Tol * variance } }).Next(Sums);
+            return (Lloyd with { Run = Lloyd.Run with { Tolerance = Lloyd.Run.Options.Tol * variance } }).Move(Sums);
         }
     }
 

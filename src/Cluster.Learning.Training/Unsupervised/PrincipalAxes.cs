@@ -25,7 +25,9 @@ internal static class PrincipalAxes
     {
         var width = scatter.Origin.Length;
         var (vectors, others) = Factor(scatter, rank);
-        for (var sweep = 0; Sweep(vectors); sweep++)
+
+        // The first sweep rotates by the tiniest angles too. They matter between a column of nanoseconds and one of flags.
+        for (var sweep = 0; Sweep(vectors, sweep == 0 ? 0 : Orthogonal); sweep++)
         {
             if (sweep == MostSweeps)
                 throw new ArithmeticException("The principal components do not converge. Scale the columns with a StandardScaler.");
@@ -72,7 +74,7 @@ internal static class PrincipalAxes
     }
 
     // Rotates each pair that is not orthogonal yet, and returns whether there was one.
-    private static bool Sweep(List<double[]> all)
+    private static bool Sweep(List<double[]> all, double tolerance)
     {
         double[][] vectors = [.. all.OrderByDescending(vector => Dot(vector, vector))];
         var (squares, hasRotated) = (Array.ConvertAll(vectors, vector => Dot(vector, vector)), false);
@@ -81,7 +83,7 @@ internal static class PrincipalAxes
             for (var j = i + 1; j < vectors.Length; j++)
             {
                 var product = Dot(vectors[i], vectors[j]);
-                if (Math.Abs(product) <= Orthogonal * Math.Sqrt(squares[i]) * Math.Sqrt(squares[j]))
+                if (Math.Abs(product) <= tolerance * Math.Sqrt(squares[i]) * Math.Sqrt(squares[j]))
                     continue;
                 var ratio = (squares[j] - squares[i]) / (2 * product);
                 var tangent = 1 / (ratio + Math.CopySign(Math.Sqrt(1 + ratio * ratio), ratio));

@@ -11,6 +11,11 @@ internal abstract record Reducer : Transformer
     /// <summary>The names of the features that it makes, as in scikit-learn.</summary>
     public abstract string[] Names { get; }
 
+    public static TableRange RangeOf(FeatureBlock block) =>
+        new(block.Rows, Array.ConvertAll(block.Columns, column => ColumnRange.BoundsOf(column, block.FirstRow)), ColumnRange.Empty);
+
+    public static void Check(FeatureBlock block) => Check(RangeOf(block));
+
     /// <exception cref="InvalidCellException">A feature is missing or infinite.</exception>
     /// <exception cref="TableException">A feature is too large.</exception>
     public static void Check(TableRange range)
@@ -24,7 +29,7 @@ internal abstract record Reducer : Transformer
     {
         var block = new FeatureBlock(firstRow, columns, columns[0]);
         if (block.Rows > 0)
-            Check(TableRange.Of(block));
+            Check(block);
         return Reduce(block);
     }
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
+using System.Runtime.Intrinsics.X86;
 
 namespace Cluster.Learning.Training;
 
@@ -37,10 +38,10 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
             Lanes.Shift(columns[i].AsSpan(start, rows), scatter.Origin[i] = columns[i][start], 1, values);
             Lanes.Shift(values[..rows], scatter.Offsets[i] = Sum(values) / rows, 1, values);
         }
-        for (var i = 0; i < width; i += 4)
+        for (int i = 0, tile = 0; i < width; i += 4)
         {
             for (var j = 0; j < Math.Min(width, i + 4); j += 2)
-                scatter.SetTile(centered, i, j);
+                scatter.SetTile(centered, i, j, columns[Math.Min(tile++, width - 1)].AsSpan(start + rows));
         }
         ArrayPool<double>.Shared.Return(buffer);
         return scatter;
@@ -80,15 +81,18 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
         return Total(sum);
     }
 
-    // Four columns by two, whose sums stay in registers.
+    // Four columns by two, whose sums stay in registers. Meanwhile, it prefetches a column of the next group.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    private void SetTile(ReadOnlySpan<double> centered, int i, int j)
+    private unsafe void SetTile(ReadOnlySpan<double> centered, int i, int j, ReadOnlySpan<double> next)
     {
+        var ahead = (double*)Unsafe.AsPointer(ref MemoryMarshal.GetReference(next));
         ref var left = ref MemoryMarshal.GetReference(centered.Slice(i * Stride, 4 * Stride));
         ref var right = ref MemoryMarshal.GetReference(centered.Slice(j * Stride, 2 * Stride));
         Vector256<double> a0 = default, a1 = default, b0 = default, b1 = default, c0 = default, c1 = default, d0 = default, d1 = default;
         for (var row = 0; row < GroupRows; row += 4)
         {
+            if (Sse.IsSupported)
+                Sse.Prefetch1(ahead + row);
             var (one, two) = (Vector256.LoadUnsafe(ref right), Vector256.LoadUnsafe(ref right, Stride));
             Add(Vector256.LoadUnsafe(ref left), one, two, ref a0, ref a1);
             Add(Vector256.LoadUnsafe(ref left, Stride), one, two, ref b0, ref b1);

@@ -10,7 +10,7 @@ internal sealed record ScatterTree(Dictionary<long, Scatter> Nodes, List<Feature
 {
     private const int Group = Scatter.GroupRows;
 
-    /// <inheritdoc cref="Reducer.Check"/>
+    /// <inheritdoc cref="Reducer.Check(TableRange)"/>
     public static ScatterTree Of(FeatureBlock block)
     {
         var tree = new ScatterTree([], []);
@@ -26,8 +26,8 @@ internal sealed record ScatterTree(Dictionary<long, Scatter> Nodes, List<Feature
 
         // Bad values show in the sums, so a good block is read only once.
         if (!tree.Nodes.Values.All(node => node.Origin.Select((x, i) => Math.Abs(x) + 2 * Math.Sqrt(node[i, i])).All(IsSmall)))
-            Reducer.Check(TableRange.Of(block));
-        tree.Edges.ForEach(edge => Reducer.Check(TableRange.Of(edge)));
+            Reducer.Check(block);
+        tree.Edges.ForEach(Reducer.Check);
         return tree;
 
         static bool IsSmall(double bound) => bound <= Reducer.Largest;

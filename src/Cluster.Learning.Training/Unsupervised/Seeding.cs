@@ -1,4 +1,6 @@
+using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
@@ -31,6 +33,15 @@ internal sealed record Seeding(KMeansRun Run, double[][] Centers)
     private static double ScaleFor(double total) => Math.ScaleB(1, Bits - Math.Max(Math.ILogB(total), -960));
 
     private static long Weight(double distance, double scale) => double.ConvertToIntegerNative<long>(Math.Ceiling(distance * scale));
+
+    // AVX2 cannot convert doubles to longs. Adding a large constant moves each half of an integer to the low bits of a double.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static Vector<long> Integers(Vector<double> values)
+    {
+        var (low, high) = (Vector.Create(1.5 * (1L << 52)), Vector.Create(1.5 * (1L << 52) * (1L << 32)));
+        var upper = values + high;
+        return (Vector.AsVectorInt64(upper) << 32) + Vector.AsVectorInt64(values - (upper - high) + low) - Vector.AsVectorInt64(low);
+    }
 
     private long PositionOf(long row) => Run.Options.Positions is { } positions ? positions[row] : row;
 
@@ -67,21 +78,20 @@ internal sealed record Seeding(KMeansRun Run, double[][] Centers)
 
     private sealed record WeighPass(Seeding Seeding, double[][] Candidates, double Scale) : Pass<Clustering, BucketWeights>
     {
+        public override StepNote Note => Seeding.Run.Note;
+
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         protected override BucketWeights ComputeBlock(FeatureBlock block)
         {
             var sums = Array.ConvertAll(Candidates, _ => new long[(Seeding.Run.Rows >> Seeding.BucketBits) + 1]);
-            var (state, bits, scale) = (Seeding.Run.Blocks.Seeds(block), Seeding.BucketBits, Scale);
+            var state = Seeding.Run.Blocks.Seeds(block);
             Span<double> distances = stackalloc double[NearestCenters.Rows];
-            Span<int> buckets = stackalloc int[NearestCenters.Rows];
             lock (state)
             {
                 var added = state.Advance(Seeding.Centers);
                 for (var start = 0; start < block.Rows; start += NearestCenters.Rows)
                 {
                     var nearest = state.Nearest.AsSpan(start, Math.Min(NearestCenters.Rows, block.Rows - start));
-                    for (var row = 0; row < nearest.Length; row++)
-                        buckets[row] = (int)(Seeding.PositionOf(block.FirstRow + start + row) >> bits);
                     foreach (var center in added)
                     {
                         Distances.To(center, block.Columns, start, distances[..nearest.Length]);
@@ -90,14 +100,30 @@ internal sealed record Seeding(KMeansRun Run, double[][] Centers)
                     }
                     for (var candidate = 0; candidate < sums.Length; candidate++)
                     {
-                        Distances.To(Candidates[candidate], block.Columns, start, distances[..nearest.Length]);
-                        var weights = sums[candidate];
-                        for (var row = 0; row < nearest.Length; row++)
-                            weights[buckets[row]] += Weight(double.MinNative(nearest[row], distances[row]), scale);
+                        Distances.To(Candidates[candidate], block.Columns, start, distances[..nearest.Length], candidate + 1);
+                        Add(block.FirstRow + start, nearest, distances, sums[candidate]);
                     }
                 }
             }
             return new BucketWeights(sums);
+        }
+
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+        private void Add(long first, ReadOnlySpan<double> nearest, ReadOnlySpan<double> distances, long[] buckets)
+        {
+            var (bits, scale, positions, row) = (Seeding.BucketBits, Scale, Seeding.Run.Options.Positions, 0);
+            if (positions is null && first >> bits == (first + nearest.Length - 1) >> bits)
+            {
+                var ones = MemoryMarshal.Cast<double, Vector<double>>(nearest);
+                var others = MemoryMarshal.Cast<double, Vector<double>>(distances);
+                var (sum, scales) = (Vector<long>.Zero, Vector.Create(scale));
+                for (var i = 0; i < ones.Length; i++)
+                    sum += Integers(Vector.Ceiling(Vector.MinNative(ones[i], others[i]) * scales));
+                buckets[first >> bits] += Vector.Sum(sum);
+                row = ones.Length * Vector<double>.Count;
+            }
+            for (; row < nearest.Length; row++)
+                buckets[(positions?[first + row] ?? first + row) >> bits] += Weight(double.MinNative(nearest[row], distances[row]), scale);
         }
 
         protected override TrainingStep<Clustering> Next(BucketWeights merged)
@@ -141,6 +167,8 @@ internal sealed record Seeding(KMeansRun Run, double[][] Centers)
                 var position = Seeding.PositionOf(block.FirstRow + row);
                 if (isDrawn[position >> bits])
                     rows.Add(PickedRow.Of(block, row) with { Number = position });
+                else if (Seeding.Run.Options.Positions is null)
+                    row += (int)(~position & ((1 << bits) - 1));
             }
             return new PickedRows(rows);
         }

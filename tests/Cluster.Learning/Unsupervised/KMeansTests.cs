@@ -73,7 +73,7 @@ public sealed class KMeansTests
 
     [Fact]
     public void Fit_AnyBlocksAndProcessor_HasTheSameBits() => Assert.Equal(
-        "KHASH", Bits.HashOfAll(Tables.Read("diabetes"), () => new KMeansTrainer { NInit = 2 }.Start(10), Hash));
+        "F0D2849D2361A4B1", Bits.HashOfAll(Tables.Read("diabetes"), () => new KMeansTrainer { NInit = 2 }.Start(10), Hash));
 
     [Fact]
     public void Fit_BlocksForgottenAndPassesRepeated_HasTheSameBits()
@@ -90,6 +90,38 @@ public sealed class KMeansTests
         }
 
         Assert.Equal(Hash(Fit(options, table)), Hash(((Trained<Clustering>)step).Model));
+    }
+
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(1e12, true)]
+    [InlineData(1e-21, false)]
+    [InlineData(1e19, false)]
+    public void Screen_RowsNearBorders_NeverConfirmsAWrongCluster(double scale, bool fitsSinglePrecision)
+    {
+        var random = new Random(1);
+        var centers = Array.ConvertAll(new int[11], _ => Array.ConvertAll(new int[30], _ => scale * (1e6 + random.NextDouble())));
+        var table = new PickedRows([.. Enumerable.Range(0, 3003).Select(NearBorder)]).ToBlock();
+        var (screen, labels) = (new RowScreen(table), new Centroids(centers).Assign(table).Labels);
+
+        for (var step = 1; step < centers.Length; step++)
+            Assert.Equal(table.Rows, screen.FindOpen(centers, Array.ConvertAll(labels, label => (label + step) % 11)).Count);
+        Assert.Equal(fitsSinglePrecision, screen.FindOpen(centers, labels).Count < 0.8 * table.Rows);
+
+        PickedRow NearBorder(int row)
+        {
+            var share = 0.5 + Math.Pow(0.1, random.Next(1, 12));
+            return new(row, [.. centers[row % 11].Zip(centers[row % 7], (one, other) => one + share * (other - one))]);
+        }
+    }
+
+    [Fact]
+    public void Fit_RowsWeighedByVectorsOrSingly_HasTheSameBits()
+    {
+        // Only tables of this size have buckets that hold whole vectors of rows.
+        var (table, options) = (PcaTests.Noise(40_000, 2), new KMeansTrainer { MaxIter = 4 });
+
+        Assert.Equal(Hash(Fit(options with { Positions = [.. Enumerable.Range(0, table.Rows)] }, table)), Hash(Fit(options, table)));
     }
 
     [Fact]

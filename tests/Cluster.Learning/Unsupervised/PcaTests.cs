@@ -24,7 +24,7 @@ public sealed class PcaTests
     }
 
     [Fact]
-    public void Fit_AnyBlocksAndProcessor_HasTheSameBits() => Assert.Equal("PHASH", Bits.HashOfAll(
+    public void Fit_AnyBlocksAndProcessor_HasTheSameBits() => Assert.Equal("61CD3CF4337ED19D", Bits.HashOfAll(
         Noise(7001, 7), () => new PcaTrainer().Start(7), model => Bits.Hash([model.Mean, model.Variances, .. model.Components])[..16]));
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class PcaTests
         var noise = Noise(3000, 3).Columns;
         double[] flag = [.. noise[2].Select(Math.Floor)];
         var table = Table(
-            [.. noise[0].Select(x => 1.7e12 + 1e9 * x)], [.. noise[1].Zip(noise[0], (x, y) => 1e-6 * (x + y))],
+            [.. noise[0].Select(x => 1.7e18 + 1e16 * x)], [.. noise[1].Zip(noise[0], (x, y) => 1e-6 * (x + y))],
             flag, [.. flag.Select(x => 1 - x)], [.. flag.Select(_ => 0.1)]);
 
         var model = Fit(table, new() { Whiten = true });
@@ -87,7 +87,7 @@ public sealed class PcaTests
     private static Projection Fit(FeatureBlock table, PcaTrainer? options = null) =>
         Tables.Train((options ?? new()).Start(table.Columns.Length), Tables.Cut(table, 3));
 
-    private static FeatureBlock Noise(int rows, int columns)
+    internal static FeatureBlock Noise(int rows, int columns)
     {
         var random = new MersenneTwister(1);
         return Table([.. Enumerable.Range(0, columns).Select(_ => Array.ConvertAll(new int[rows], _ => 2 * random.NextDouble()))]);

@@ -58,7 +58,7 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
             await model.SaveOnnxAsync(file, Token);
             var loaded = await Client.Learning.LoadOnnxAsync(file, Token);
             await Client.Models.PublishAsync("points", loaded, Token);
-            await Client.Models.PredictToFileAsync("points", table, output, ["id"], null, Token);
+            await Client.Models.PredictToFileAsync("points", table, output, new() { Keep = ["id"] }, null, Token);
 
             Assert.Equal(JsonSerializer.Serialize(model.Report), JsonSerializer.Serialize(loaded.Report));
             Assert.Equal(answer, (await Client.Models.PredictAsync("points", new { x = 9, y = 7 }, Token)).ToString());

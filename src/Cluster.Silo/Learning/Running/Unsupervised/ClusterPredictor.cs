@@ -10,7 +10,7 @@ internal sealed record ClusterPredictor(Centroids Model) : Predictor
 
     public override double[] Predict(FeatureBlock block)
     {
-        Reducer.Check(TableRange.Of(block));
+        Reducer.Check(block);
         return Numbers(Model.Assign(block).Labels);
     }
 
@@ -36,7 +36,7 @@ internal sealed record InertiaWork(TableView View, Centroids Model) : ViewWork(V
 {
     protected override Partial Compute(FeatureBlock block)
     {
-        Reducer.Check(TableRange.Of(block));
+        Reducer.Check(block);
         return Model.Measure(block);
     }
 }
