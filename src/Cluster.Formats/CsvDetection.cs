@@ -26,6 +26,8 @@ internal static class CsvDetection
         var separators = (settings.Separator ?? declared) is { } given ? [given] : Separators;
         var (separator, rows) = separators.Select(candidate => (candidate, Rows: Read(text, candidate, firstLine, isCut)))
             .MaxBy(read => Clarity(read.Rows, settings));
+        if (settings.IsEdgeList && (separator == ' ' || (separators.Length > 1 && Width(rows) < 2)))
+            (separator, rows) = ((byte)' ', [.. Read(text, (byte)' ', firstLine, isCut).SkipWhile(IsComment)]);
         if (rows.Count == 0)
             throw new TableException($"{path} has no rows.");
 
@@ -51,6 +53,9 @@ internal static class CsvDetection
             width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
         else
             first = FirstOfData(rows, first, width, path);
+        // What looks like a title may be a lone vertex, or an edge without attributes.
+        if (settings.IsEdgeList && !hasHeader)
+            first = rows.Take(first).TakeWhile(IsComment).Count();
         var start = hasHeader ? rows[first].Next : rows[first].Start;
         var names = hasHeader
             ? Names(rows[first].Fields, width)
@@ -64,6 +69,9 @@ internal static class CsvDetection
     // Excel reads a first line such as "sep=;".
     private static (int Length, byte? Separator) DeclaredSeparator(ReadOnlySpan<byte> text) =>
         text.StartsWith("sep="u8) && text.IndexOf((byte)'\n') is var end and >= 5 ? (end + 1, text[4]) : (0, null);
+
+    // #tag may be a vertex.
+    private static bool IsComment(Row row) => row.Fields[0] is [(byte)'#' or (byte)'%'] or [(byte)'#' or (byte)'%', (byte)' ', ..];
 
     private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut)
     {
@@ -134,6 +142,8 @@ internal static class CsvDetection
 
     private static bool HasHeader(byte[][] first, List<Row> data, CsvSettings settings)
     {
+        if (settings.IsEdgeList && first.All(field => NumberText.IsNumber(field)))
+            return false;
         if (data.Count == 0 || (HasYears(first) && !HasYears(data[0].Fields)))
             return true;
         var isSame = false;

@@ -35,6 +35,9 @@ internal sealed record CsvSettings(
     /// <summary>Whether a column with two meanings is text, and not an error.</summary>
     public bool UnclearAsStrings { get; init; }
 
+    /// <summary>Whether the rows are edges. Graph tools separate with spaces, and write comments instead of titles.</summary>
+    public bool IsEdgeList { get; init; }
+
     /// <summary>Whether a field is missing even among categories. Numbers have more markers: <see cref="MissingValues"/>.</summary>
     public bool IsMissing(ReadOnlySpan<byte> field)
     {

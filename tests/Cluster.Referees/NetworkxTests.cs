@@ -14,9 +14,10 @@ public sealed class NetworkxTests(RefereedCluster cluster)
         def rows(file):
             r = random.Random(file)
             name = (lambda i: f'é "{i}",') if 'strings' in file else (lambda i: i * 1_000_003 - 5_000_000)
-            end = lambda: name(int(900 * r.random() ** 3))
-            edges = [(end(), end(), r.choice([0, 1, r.random() * 9])) for _ in range(1200)]
-            return name(0), edges + [(name(1000 + i), None, None) for i in range(5)]
+            size = 12_000 if 'large' in file else 1200
+            end = lambda: name(int(0.75 * size * r.random() ** 3))
+            edges = [(end(), end(), r.choice([0, 1, r.random() * 9])) for _ in range(size)]
+            return name(0), edges + [(name(size + i), None, None) for i in range(5)]
 
         """;
 
@@ -64,7 +65,7 @@ public sealed class NetworkxTests(RefereedCluster cluster)
     public async Task Algorithms_OnRandomGraphsInAllFormats_AgreeWithNetworkx()
     {
         using var folder = new TemporaryFolder();
-        string[] files = ["a.csv", "both.parquet", "strings.parquet", "strings-both.csv.gz", "a.json", "a.xlsx", "table.parquet"];
+        string[] files = ["large.csv", "both.parquet", "strings.parquet", "strings-both.csv.gz", "a.json", "a.xlsx", "table.parquet"];
         await Python.RunAsync(Write, [folder.Path, .. files]);
         await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText($"CREATE TABLE edges AS FROM '{folder.File(files[^1])}'"), Token);
 

@@ -36,6 +36,11 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         HelpName = "FILE",
     };
 
+    private readonly Option<bool> _spreadsheet = new("--spreadsheet")
+    {
+        Description = "Write --out for a spreadsheet: IDs such as =1+1 and 007 get a leading apostrophe, so that they stay text.",
+    };
+
     protected AlgorithmCommand(string name, string description, params string[] headers) : base(name, description)
     {
         _headers = headers;
@@ -43,6 +48,7 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         Add(_to);
         Add(_top);
         Add(_out);
+        Add(_spreadsheet);
         _table.AddTo(this);
     }
 
@@ -59,13 +65,18 @@ internal abstract class AlgorithmCommand<T> : CliCommand
             context.WriteNote($"warning: {warning}");
 
         var (query, count) = (Query(graph, context.Arguments), context.Arguments.GetValue(_top));
-        var result = await FitProgress.ShowAsync(context, progress => query.RunAsync(count, output, progress, cancellationToken), Name);
+        var result = await FitProgress.ShowAsync(
+            context, progress => query.RunAsync(count, output, context.Arguments.GetValue(_spreadsheet), progress, cancellationToken),
+            Name);
+        string[] warnings = [.. graph.Warnings, .. result.Warnings];
+        foreach (var warning in result.Warnings)
+            context.WriteNote($"warning: {warning}");
+
         var top = result.Top.Select(entry => new VertexDocument(entry.Key, double.CreateChecked(entry.Value))).ToList();
         if (context.Json)
         {
             context.WriteDocument(
-                new GraphDocument(
-                    graph.Vertices, graph.Edges, result.Count, result.Rounds, result.HasConverged, top, output, graph.Warnings),
+                new GraphDocument(graph.Vertices, graph.Edges, result.Count, result.Rounds, result.HasConverged, top, output, warnings),
                 CliJson.Documents.GraphDocument);
             return ExitCode.Ok;
         }

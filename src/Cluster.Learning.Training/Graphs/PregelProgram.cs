@@ -12,7 +12,7 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
 {
     public override VertexState Start() => new([.. Enumerable.Range(0, vertices).Select(vertex => Bits(Initial(vertex)))]);
 
-    public sealed override Frontier Send(VertexState state) =>
+    public override Frontier Send(VertexState state) =>
         new(state.Senders, state.Senders is null ? state.Values : Array.ConvertAll(state.Senders, vertex => state.Values[vertex]));
 
     public sealed override Inbox? Deliver(EdgeBlock block, Frontier senders)
@@ -53,7 +53,7 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
         return inbox;
     }
 
-    public sealed override VertexState Receive(VertexState state, IEnumerable<Inbox> inboxes)
+    public override VertexState Receive(VertexState state, IEnumerable<Inbox> inboxes)
     {
         var changed = new List<int>();
         foreach (var inbox in inboxes)
@@ -95,18 +95,4 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
         }
         return start;
     }
-}
-
-/// <summary>The distances from one vertex, by Bellman-Ford. No weight may be negative.</summary>
-internal sealed class PathsProgram(int vertices, int source) : PregelProgram<double>(vertices, onlyChanged: true)
-{
-    public override VertexState Start() => base.Start() with { Senders = [source] };
-
-    protected override double Initial(int vertex) => vertex == source ? 0 : double.PositiveInfinity;
-
-    protected override double? Message(int vertex, double value, double weight) => value + weight;
-
-    protected override double Combine(double left, double right) => Math.Min(left, right);
-
-    protected override double Update(int vertex, double value, double message) => Math.Min(value, message);
 }

@@ -34,11 +34,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     {
         services.Files.CheckInputs(task.Paths, cancellationToken);
         var (options, size) = (task.Options, services.Options.BlockBytes);
-        var source = Open(options.Format.Separator);
-
-        // Many graph tools separate with spaces, which other tables never do.
-        if (source.Files[0] is CsvTableFile { Names.Length: 1 } && options.Format.Separator is null)
-            source = Open(' ');
+        var source = TableSource.Find(new ReadTask(task.Paths, options.Format), services.Stores, size, isEdgeList: true, cancellationToken);
         if (source.Rows > MostRows)
             throw new TableException($"The table has {source.Rows:N0} rows, and a graph can have {MostRows:N0} edges. Filter it first.");
         if (source.Parts.MaxBy(part => part.Range.Rows) is { Range.Rows: > MostTogether } large)
@@ -57,9 +53,6 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         var chunks = source.Parts.Index().GroupBy(part => part.Item.FirstRow / rows, part => part.Index).Select(chunk => chunk.ToArray());
         return new EdgeTable(
             source, [.. chunks], from, to, options.Weight is { } weight ? ColumnOf(file, weight) : null, options.Undirected);
-
-        TableSource Open(char? separator) => TableSource.Find(
-            new ReadTask(task.Paths, options.Format with { Separator = separator }), services.Stores, size, cancellationToken);
     }
 
     public string PlaceOf(int chunk, int row) => Source.PlaceOf(Source.Parts[Chunks[chunk][0]].FirstRow + row);

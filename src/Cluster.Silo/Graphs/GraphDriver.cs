@@ -45,24 +45,30 @@ internal sealed class GraphDriver(
             _ => IterateAsync(run),
         });
         var values = new VertexValues(_algorithm.Kind, vertices, state);
-        if (path is not null)
-            await Task.Run(() => WriteAsync(values, path, format), cancellationToken);
-        return await Task.Run(() => values.Summarize(task.Top), cancellationToken);
+        var formulas = path is null ? 0 : await Task.Run(() => WriteAsync(values, path, format), cancellationToken);
+        string[] warnings = formulas == 0
+            ? []
+            : [$"A spreadsheet may run {formulas:N0} of the output's cells as formulas. Escape them (escapeFormulas; --spreadsheet)."];
+        return await Task.Run(() => values.Summarize(task.Top, warnings), cancellationToken);
     }
 
-    private async Task WriteAsync(VertexValues values, string path, TableFormat format)
+    // Returns how many cells a spreadsheet may run as formulas.
+    private async Task<long> WriteAsync(VertexValues values, string path, TableFormat format)
     {
         var id = task.Id.ToString("N");
         if (!StorePaths.IsStorePath(path))
             LocalResultFile.DeleteTemporaries(path, id);
         await using var file = ResultFile.Create(path, id, Random.Shared.NextInt64(), _services.Stores.Stores, cancellationToken);
         var output = new TableOutput(format, file);
-        foreach (var columns in values.Rows())
+
+        // A spreadsheet would round an integer ID to 15 digits.
+        foreach (var columns in values.Rows(idsAsStrings: task.EscapeFormulas && format != TableFormat.Parquet))
         {
-            output.Append(TableOutput.Encode(format, columns));
+            output.Append(TableOutput.Encode(format, columns, task.EscapeFormulas));
             cancellationToken.ThrowIfCancellationRequested();
         }
         output.Commit();
+        return output.Formulas;
     }
 
     private async Task<VertexState> FindComponentsAsync(GraphRun run, int vertices)
@@ -151,5 +157,5 @@ internal sealed class GraphDriver(
 
     private Task<Partial?> ComputeAsync(Work work, int units, bool isHere) => isHere
         ? workers.ComputeHereAsync(work, [.. Enumerable.Range(0, units)], cancellationToken)
-        : workers.ComputeAsync(work, [.. Enumerable.Range(0, units)], units, cancellationToken);
+        : workers.ComputeAsync(work, [.. Enumerable.Range(0, units)], units, isDirect: true, cancellationToken);
 }

@@ -12,7 +12,7 @@ internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices
 
     private IEnumerable<int> All => Enumerable.Range(0, vertices.Count);
 
-    public RunGraphResult Summarize(int top)
+    public RunGraphResult Summarize(int top, string[] warnings)
     {
         var values = kind == GraphAlgorithmKind.Components ? Sizes() : state.Values;
         var listed = kind switch
@@ -28,11 +28,13 @@ internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices
             _ => Largest(listed, top, vertex => values[vertex]),
         };
         var count = kind == GraphAlgorithmKind.Triangles ? values.Sum() / 3 : listed.Count();
-        return new([.. best.Select(vertices.IdOf)], [.. best.Select(vertex => values[vertex])], count, state.Rounds, state.HasConverged);
+        return new(
+            [.. best.Select(vertices.IdOf)], [.. best.Select(vertex => values[vertex])], count, state.Rounds, state.HasConverged, warnings);
     }
 
     /// <summary>The columns of the result file, some rows at a time.</summary>
-    public IEnumerable<Cells[]> Rows() => All.Chunk(RowsAtOnce).Select(rows => new[] { Ids("vertex", rows), Values(rows) });
+    public IEnumerable<Cells[]> Rows(bool idsAsStrings) =>
+        All.Chunk(RowsAtOnce).Select(rows => new[] { Ids("vertex", rows, idsAsStrings), Values(rows, idsAsStrings) });
 
     private static int[] Largest<T>(IEnumerable<int> listed, int top, Func<int, T> value)
     {
@@ -50,18 +52,19 @@ internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices
     private static Cells<T> Column<T>(string name, IEnumerable<int> rows, Func<int, T?> value)
         where T : struct => new(new DataField(name, typeof(T), isNullable: true), [.. rows.Select(value)]);
 
-    private Cells Values(int[] rows) => kind switch
+    private Cells Values(int[] rows, bool idsAsStrings) => kind switch
     {
         GraphAlgorithmKind.PageRank => Cells.Of("rank", rows.Select(Number)),
-        GraphAlgorithmKind.Components => Ids("component", rows.Select(vertex => (int)state.Values[vertex])),
+        GraphAlgorithmKind.Components => Ids("component", rows.Select(vertex => (int)state.Values[vertex]), idsAsStrings),
         GraphAlgorithmKind.Paths => Column("distance", rows, Distance),
         GraphAlgorithmKind.Triangles => Column<long>("triangles", rows, vertex => state.Values[vertex]),
         GraphAlgorithmKind.LongPregel => Column<long>("value", rows, vertex => state.Values[vertex]),
         _ => Cells.Of("value", rows.Select(Number)),
     };
 
-    private Cells Ids(string name, IEnumerable<int> rows) =>
-        vertices.Integers is { } ids ? Column<long>(name, rows, vertex => ids[vertex]) : Cells.Of(name, rows.Select(vertices.IdOf));
+    private Cells Ids(string name, IEnumerable<int> rows, bool asStrings) => vertices.Integers is { } ids && !asStrings
+        ? Column<long>(name, rows, vertex => ids[vertex])
+        : Cells.Of(name, rows.Select(vertices.IdOf));
 
     private double Number(int vertex) => BitConverter.Int64BitsToDouble(state.Values[vertex]);
 

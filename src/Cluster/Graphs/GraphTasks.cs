@@ -29,13 +29,14 @@ internal sealed record ReadGraphResult(
 /// <param name="Top">How many vertices to return.</param>
 /// <param name="Output">The file for all vertices, or null.</param>
 /// <param name="Format">The extension that stands for the file's format; null for the file's own.</param>
+/// <param name="EscapeFormulas">Whether IDs in a text file stay text in a spreadsheet.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Graphs.RunGraphTask")]
 internal sealed record RunGraphTask(
     [property: Id(0)] Guid Graph, [property: Id(1)] string Algorithm, [property: Id(2)] int Top, [property: Id(3)] string? Output,
-    [property: Id(4)] string? Format) : LearningTask, IOutputTask
+    [property: Id(4)] string? Format, [property: Id(5)] bool EscapeFormulas) : LearningTask, IOutputTask
 {
     /// <summary>Names the temporary files of all drivers of this task.</summary>
-    [Id(5)]
+    [Id(6)]
     public Guid Id { get; init; } = Guid.NewGuid();
 }
 
@@ -43,7 +44,7 @@ internal sealed record RunGraphTask(
 [GenerateSerializer, Immutable, Alias("Cluster.Graphs.RunGraphResult")]
 internal sealed record RunGraphResult(
     [property: Id(0)] string[] Vertices, [property: Id(1)] long[] Values, [property: Id(2)] long Count, [property: Id(3)] int Rounds,
-    [property: Id(4)] bool HasConverged) : LearningResult;
+    [property: Id(4)] bool HasConverged, [property: Id(5)] string[] Warnings) : LearningResult;
 
 internal enum GraphAlgorithmKind
 {

@@ -36,7 +36,7 @@ public sealed class GraphCluster : IAsyncLifetime
         where T : struct
     {
         var file = Write("");
-        await query.RunAsync(0, file, progress, TestContext.Current.CancellationToken);
+        await query.RunAsync(0, file, escapeFormulas: false, progress, TestContext.Current.CancellationToken);
         return await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
     }
 

@@ -35,6 +35,20 @@ public sealed class GraphQueryTests(GraphCluster cluster)
         Assert.Equal("vertex\tdistance\na\t0\nb\t1\nc\t\n", await File.ReadAllTextAsync(cluster.Store.File("paths.tsv"), Token));
     }
 
+    [Theory]
+    [InlineData("=1+1,a", "=1+1,=1+1\na,=1+1")]
+    [InlineData("=1+1,a", "'=1+1,'=1+1\na,'=1+1", "--spreadsheet")]
+    [InlineData("-5,9007199254740993", "-5,-5\n'9007199254740993,-5", "--spreadsheet")]
+    public async Task Ids_ThatASpreadsheetWouldChange_AreEscapedOrReported(string edge, string rows, params string[] options)
+    {
+        var file = cluster.Write("");
+
+        var run = await RunAsync($"src,dst\n{edge}", ["components", "--out", file, .. options]);
+
+        Assert.Equal($"vertex,component\n{rows}\n", await File.ReadAllTextAsync(file, Token));
+        Assert.Equal(options is [], run.Error.Contains("may run 3 of the output's cells"));
+    }
+
     [Fact]
     public async Task Query_ThatDoesNotSuitTheGraphOrItsFiles_IsRefused()
     {

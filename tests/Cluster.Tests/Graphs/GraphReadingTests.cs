@@ -12,6 +12,8 @@ public sealed class GraphReadingTests(GraphCluster cluster)
     [InlineData("\uFEFFsep=;\r\nKM;To;From;day\r\n1,5; 2 ;\"1\";01/02/2024\r\n2;10;2;03/04/2024\r\n;;;\r\n", "km")]
     [InlineData(",source,target,km\n0,1,2.0,1.5\n1,2,10.0,2", "km")]
     [InlineData("1 2 1.5\n2 10 2\n", "3")]
+    [InlineData("% asym posweighted\n% 2 3 3\n1 2 1.5 \n2 10 2 \n", "3")]
+    [InlineData("# Roads\n1\t2\t1.5\n2\t10\t2\n", "3")]
     [InlineData("# Directed graph, from SNAP\n# Nodes: 3 Edges: 2\n# FromNodeId\tToNodeId\tkm\n1\t2\t1.5\n2\t10\t2\n", "km")]
     public async Task File_AsUsersSaveIt_GivesTheSameGraph(string text, string weight)
     {
@@ -34,6 +36,18 @@ public sealed class GraphReadingTests(GraphCluster cluster)
         Assert.Equal($"vertex,component\n{components}\n", await cluster.CsvAsync(graph.ConnectedComponents()));
         Assert.Equal(warning is null ? 0 : 1, graph.Warnings.Count);
         Assert.All(graph.Warnings, text => Assert.Contains(warning!, text));
+    }
+
+    [Theory]
+    [InlineData("1,2", 2, 1)]
+    [InlineData("2001,2002\n5,7", 4, 2)]
+    [InlineData("9\n1 2\n2 3", 4, 2)]
+    [InlineData("#a,b,,\nb,c,1,2\nc,d,1,3", 4, 3)]
+    public async Task FirstRow_LikeAHeaderOrATitle_IsKept(string text, long vertices, long edges)
+    {
+        await using var graph = await cluster.ReadAsync(text);
+
+        Assert.Equal((vertices, edges), (graph.Vertices, graph.Edges));
     }
 
     [Fact]

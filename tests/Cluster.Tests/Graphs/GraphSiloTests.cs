@@ -13,22 +13,22 @@ public sealed class GraphSiloTests(GraphCluster two)
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public Task Files_OnOneTwoAndThreeSilos_AreTheSame() => CompareAsync(Edges(3_000, 9_000));
+    public Task Files_OnOneTwoAndThreeSilos_HaveTheSameBits() => CompareAsync(Edges(3_000, 9_000));
 
     [LongestFact]
-    public Task Files_WithMoreValuesThanAMessageOrABlockHolds_AreTheSame() => CompareAsync(Edges(150_000, 200_000));
+    public Task Files_WithMoreValuesThanAMessageOrABlockHolds_HaveTheSameBits() => CompareAsync(Edges(150_000, 200_000));
 
     [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task File_WhenASiloDies_IsTheSame_AndTheRunGoesOn(bool isDriver)
+    public async Task File_WhenASiloDies_HasTheSameBits_AndTheRunGoesOn(bool isDriver)
     {
         // Rank circles in the ring without settling, so a lost or repeated round would show.
         var text = Csv([.. Edges(3_000, 9_000), "0,-1,1", .. Enumerable.Range(1, 500).Select(i => $"-{i},-{i % 500 + 1},1")]);
         await using var three = new GraphCluster();
         await three.StartAsync(3, 1 << 10, losesASilo: true);
-        await using var graph = await three.ReadAsync(text);
-        await using var undisturbed = await two.ReadAsync(text);
+        await using var graph = await three.ReadAsync(text, Weighted);
+        await using var undisturbed = await two.ReadAsync(text, Weighted);
         Task? killed = null;
         var rounds = new List<int>();
 
@@ -36,13 +36,32 @@ public sealed class GraphSiloTests(GraphCluster two)
         {
             if (killed is not null)
                 rounds.Add(now.Round);
-            else if (now.Round >= 300 && three.Silos.Driver is var driver)
-                killed = three.Silos.Silos.KillSiloAsync(three.Silos.Silos.Silos.First(silo => (silo == driver) == isDriver), Token);
+            else if (now.Round >= 300)
+                killed = KillAsync(three, isDriver);
         }));
 
         await killed!;
         Assert.InRange(rounds.Min(), 100, 1000);
         Assert.Equal(await two.CsvAsync(undisturbed.PageRank(0.999, 1000)), file);
+        Assert.Equal(await RunAllAsync(two, undisturbed), await RunAllAsync(three, graph));
+    }
+
+    [LongestTheory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Graph_WhenASiloDiesWhileReading_HasTheSameBits(bool isDriver)
+    {
+        var rows = Edges(3_000, 100_000);
+        await using var three = new GraphCluster();
+        await three.StartAsync(3, 1 << 10, losesASilo: true);
+
+        var reading = three.ReadAsync(Csv(rows), Weighted);
+        while (!reading.IsCompleted && !Directory.EnumerateFiles(three.Store.Path, "vertices", SearchOption.AllDirectories).Any())
+            await Task.Delay(1, Token);
+        await KillAsync(three, isDriver);
+
+        await using var graph = await reading;
+        Assert.Equal(await RunAllAsync(two, rows), await RunAllAsync(three, graph));
     }
 
     [LongFact]
@@ -63,6 +82,13 @@ public sealed class GraphSiloTests(GraphCluster two)
         await Assert.ThrowsAsync<AccessDeniedException>(() => Spread(graph).TopAsync(1, Token));
     }
 
+    private static Task KillAsync(GraphCluster cluster, bool isDriver)
+    {
+        var (silos, driver) = (cluster.Silos.Silos, cluster.Silos.Driver);
+        Assert.NotNull(driver);
+        return silos.KillSiloAsync(silos.Silos.First(silo => (silo == driver) == isDriver), Token);
+    }
+
     private static string[] Edges(int vertices, int count)
     {
         var random = new Random(1);
@@ -79,10 +105,12 @@ public sealed class GraphSiloTests(GraphCluster two)
     private static async Task<string[]> RunAllAsync(GraphCluster cluster, IEnumerable<string> rows)
     {
         await using var graph = await cluster.ReadAsync(Csv(rows), Weighted);
-        return await Task.WhenAll(
-            cluster.CsvAsync(graph.PageRank(rounds: 5, weighted: true)), cluster.CsvAsync(graph.ConnectedComponents()),
-            cluster.CsvAsync(graph.ShortestPaths("0")), cluster.CsvAsync(graph.Triangles()), cluster.CsvAsync(Spread(graph)));
+        return await RunAllAsync(cluster, graph);
     }
+
+    private static Task<string[]> RunAllAsync(GraphCluster cluster, Graph graph) => Task.WhenAll(
+        cluster.CsvAsync(graph.PageRank(rounds: 5, weighted: true)), cluster.CsvAsync(graph.ConnectedComponents()),
+        cluster.CsvAsync(graph.ShortestPaths("0")), cluster.CsvAsync(graph.Triangles()), cluster.CsvAsync(Spread(graph)));
 
     private async Task CompareAsync(string[] rows)
     {

@@ -19,6 +19,11 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 {
     private const int MostWarnings = 10;
 
+    /// <summary>The images or sounds that are the rows, instead of <see cref="Files"/>; null for other tables.</summary>
+    public MediaFolder? Media { get; init; }
+
+    public SourceColumn[] Columns { get => Media?.Columns ?? field; init; } = Columns;
+
     /// <summary>The columns whose values are in the names of folders. They come after those of the files.</summary>
     public string[] Partitions { get; init; } = [];
 
@@ -28,18 +33,28 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>How many rows the table has.</summary>
     public long Rows => Parts.Length == 0 ? 0 : Parts[^1].FirstRow + Parts[^1].Range.Rows;
 
+    /// <summary>The user's markers for missing values that are numbers; null if there are none.</summary>
+    public double[]? MissingNumbers => Settings.Missing?.Select(text => FeatureText.TryNumber(text, out var number) ? number : double.NaN)
+        .Where(double.IsFinite).ToArray() is [_, ..] numbers ? numbers : null;
+
     private string[] Names => [.. Files[0].Names, .. Partitions];
 
     /// <summary>Looks for the files, finds out how they are written and cuts them into parts.</summary>
     /// <exception cref="TableException">A file is no table, or the files are different tables.</exception>
     /// <exception cref="InputException">A file is missing or cannot be read.</exception>
-    public static TableSource Find(ReadTask task, CachedStoreInputs cache, long partBytes, CancellationToken cancellationToken)
+    public static TableSource Find(
+        ReadTask task, CachedStoreInputs cache, long partBytes, bool isEdgeList, CancellationToken cancellationToken)
     {
         var options = task.Options;
         var settings = new CsvSettings(
             (byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues],
-            [.. options.Categories]);
-        settings = settings with { DayFirst = options.DayFirst, Texts = [.. options.Texts], UnclearAsStrings = options.UnclearAsStrings };
+            [.. options.Categories])
+        {
+            DayFirst = options.DayFirst,
+            Texts = [.. options.Texts],
+            UnclearAsStrings = options.UnclearAsStrings,
+            IsEdgeList = isEdgeList,
+        };
         var warnings = new List<string>();
         var files = new List<TableFile>();
         var parts = new List<TablePart>();
@@ -124,6 +139,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>Loads the columns of a part.</summary>
     public double[][] Load(int part)
     {
+        if (Media is not null)
+            return Media.Load(Parts[part].Range);
         var (place, file) = (Parts[part], Files[Parts[part].File]);
         var own = file.Load(place, Settings, [.. Columns.Zip(file.Places).OrderBy(column => column.Second).Select(column => column.First)]);
         var partitions = Columns[file.Places.Length..].Select(column =>
@@ -150,7 +167,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public string PlaceOf(long row)
     {
         var part = Parts[PartOf(row)];
-        return Files[part.File].PlaceOf(part.Range, row - part.FirstRow);
+        return Media?.FilesOf(part.Range)[row - part.FirstRow].Path ?? Files[part.File].PlaceOf(part.Range, row - part.FirstRow);
     }
 
     private static IEnumerable<InputFile> List(ReadTask task, StoreInputs stores, CancellationToken cancellationToken)

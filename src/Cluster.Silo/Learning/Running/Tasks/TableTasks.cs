@@ -10,8 +10,11 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
     public async Task<ReadResult> ReadAsync(ReadTask task)
     {
         await Task.Run(() => learner.Services.Files.CheckInputs(task.Paths, cancellationToken), cancellationToken);
+        if (task.Images is not null || task.Sounds is not null)
+            return await ReadMediaAsync(task.Paths[0], task.Images is { } images ? ImageFormat.Of(images) : SoundFormat.Of(task.Sounds!));
         var source = await Task.Run(
-            () => TableSource.Find(task, learner.Services.Stores, learner.Services.Options.BlockBytes, cancellationToken),
+            () => TableSource.Find(
+                task, learner.Services.Stores, learner.Services.Options.BlockBytes, isEdgeList: false, cancellationToken),
             cancellationToken);
         var profile = (TableProfile)(await learner.ComputeAsync(workers, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
@@ -22,6 +25,12 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
     {
         var table = new OpenTable(Open(rows), [], rows.Dropped);
         await Task.Run(() => learner.Services.Files.CheckRead(table.Source.Files.Select(file => file.File.Path)), cancellationToken);
+        if (table.Source.Media is { } folder)
+        {
+            await Task.Run(() => learner.Services.Files.CheckRead(folder.Files.Select(file => file.Path)), cancellationToken);
+            table = table with { Rows = [await Task.Run(folder.ByName, cancellationToken)] };
+        }
+
         foreach (var selection in rows.Selections)
         {
             var part = selection switch
@@ -34,6 +43,15 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
             table = table with { Rows = [.. table.Rows, part] };
         }
         return table;
+    }
+
+    private async Task<ReadResult> ReadMediaAsync(string path, MediaFormat format)
+    {
+        var source = await Task.Run(() => MediaListing.Find(path, format, learner.Services, cancellationToken), cancellationToken);
+        var found = (MediaFindings)(await learner.ComputeAsync(workers, new MediaSurvey(source), source))!;
+        source = source with { Warnings = [.. source.Warnings, .. await Task.Run(() => found.ToWarnings(path), cancellationToken)] };
+        var packed = await Task.Run(() => LearningServices.Packer.ToBytes(source), cancellationToken);
+        return new ReadResult(packed, source.Media!.ToSchema() with { FileWarnings = source.Warnings }, source.Rows, ReadResult.Newest);
     }
 
     private async Task<int[]> FindMissingAsync(OpenTable table, string name) =>
@@ -73,13 +91,16 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
     }
 
     private static Preparation Only(OpenTable table, string name) =>
-        new([Array.FindIndex(table.Source.Columns, column => column.Name == name)], []);
+        Array.FindIndex(table.Source.Columns, column => column.Name == name) is >= 0 and var index
+            ? new([index], [])
+            : throw new TableException($"Column '{name}' holds no classes to divide the rows by.");
 
     private TableSource Open(TableRows rows)
     {
         try
         {
-            return LearningServices.Packer.FromBytes<TableSource>(rows.Source, _ => learner.Services.Stores);
+            return LearningServices.Packer.FromBytes<TableSource>(
+                rows.Source, type => type == typeof(MediaDecoders) ? learner.Services.Media : learner.Services.Stores);
         }
         catch (OtherVersionException e)
         {
