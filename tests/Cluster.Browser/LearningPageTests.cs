@@ -64,6 +64,63 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
             await Expect(form.Locator(".clusters text")).ToHaveTextAsync(["0", "1", "2"]);
         });
 
+    [LongestFact]
+    public Task Texts_NeedNoChoices() =>
+        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-texts", async tab =>
+        {
+            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
+            await form.GetByLabel("CSV file").FillAsync(Repository.Table("books.csv"));
+            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+            await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+            await Expect(form.Locator(".bars")).ToContainTextAsync("text=elizabeth");
+        });
+
+    [LongestFact]
+    public Task Auto_RanksTheModels() =>
+        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-ranking", async tab =>
+        {
+            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
+            await form.GetByLabel("CSV file").FillAsync(Repository.Table("penguins.csv"));
+            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+            await form.GetByLabel("Column to predict").SelectOptionAsync("sex");
+            await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync("auto");
+            await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+
+            var ranking = form.GetByRole(AriaRole.Table, new() { Name = "Ranking" });
+            await Expect(ranking.Locator("tbody tr").First).ToContainTextAsync("(chosen)");
+            var scores = await ranking.Locator("td:nth-child(2)").AllTextContentsAsync();
+            Assert.All(scores, score => Assert.Matches(@"^0\.\d{4} ± ", score));
+            Assert.Equal(scores.OrderByDescending(score => score[..6], StringComparer.Ordinal), scores);
+        });
+
+    [LongestFact]
+    public Task Auto_RanksTheModels_AndExplainsAFailure() => chromium.ShootAllAsync(cluster.Url, "/learning", "learning-auto", async tab =>
+    {
+        var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
+        await form.GetByLabel("CSV file").FillAsync(Repository.Table("iris.csv"));
+        await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+        await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync("auto");
+        await form.GetByLabel("Settings").FillAsync("NEstimators=0; MaxIter=5");
+        await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+
+        var ranking = form.GetByRole(AriaRole.Table, new() { Name = "Ranking" }).Locator("tbody tr");
+        await Expect(ranking.First).ToContainTextAsync("(chosen)");
+        await Expect(ranking.Last).ToContainTextAsync("a forest needs at least one tree");
+    });
+
+    [LongestFact]
+    public async Task LearningSample_HasScikitLearnsScores_AndWritesItsFile()
+    {
+        await cluster.HealthyAsync();
+        var folder = cluster.CreateClientFolder();
+
+        await using var sample = ProgramRun.Start(Repository.LearningSample, folder, []);
+
+        Assert.True(await sample.HasEndedAsync(), sample.Output);
+        Assert.Contains("Accuracy 0.86 and ROC AUC 0.97 on 84 held-out", sample.Output, StringComparison.Ordinal);
+        Assert.Equal(345, File.ReadLines(Path.Combine(folder, "predicted-penguins.csv")).Count());
+    }
+
     [Fact]
     public async Task OnnxFile_IsPublishedOverHttp_AndWhatIsWrongIsSaid()
     {
@@ -85,6 +142,9 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
             """ "rows":150,"columns":["target","prediction","score_setosa", """.Trim(), await written.Content.ReadAsStringAsync(Cancel));
         using var noTable = await cluster.Http.PostAsJsonAsync("api/models/iris/predict-file", new { request.output }, Cancel);
         Assert.Equal(System.Net.HttpStatusCode.BadRequest, noTable.StatusCode);
+        using var misspelled = await cluster.Http.PostAsJsonAsync(
+            "api/models/iris/predict-file", new { request.paths, request.keep, request.output, options = new { sheets = "a" } }, Cancel);
+        Assert.Contains("sheets", await misspelled.Content.ReadAsStringAsync(Cancel));
         using var missing = await cluster.Http.GetAsync("api/models/roses", Cancel);
         Assert.Equal(System.Net.HttpStatusCode.NotFound, missing.StatusCode);
     }

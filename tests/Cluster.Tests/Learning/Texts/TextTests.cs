@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -108,12 +109,18 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         await RefusedAsync("MaxDf is 1.5", reviews, words with { MaxDf = 1.5 }, bayes);
         await RefusedAsync("NgramRange is (2, 1)", reviews, words with { NgramRange = (2, 1) }, bayes);
         await RefusedAsync("Alpha is 0", reviews, words, bayes with { Alpha = 0 });
+    }
 
-        static async Task RefusedAsync(string message, LearningTable table, params PipelineStep[] steps)
-        {
-            var fit = new Pipeline(steps).FitAsync(table, table.Schema.Columns[^1].Name, null, Token);
-            Assert.Contains(message, (await Assert.ThrowsAsync<LearningFailedException>(() => fit)).Message);
-        }
+    [LongFact]
+    public async Task Vocabulary_TooLargeForTheEstimator_IsRefused()
+    {
+        var path = Path.Combine(_folder.Path, "texts.csv.gz");
+        await using (var file = new StreamWriter(new GZipStream(File.Create(path), CompressionLevel.Fastest)))
+            await file.WriteAsync($"text,y\n{string.Concat(Enumerable.Range(0, 130_000).Select(i => $"w{i % 5000},{i % 900}\n"))}");
+        var (table, words) = (await ReadAsync(path, new() { Texts = ["text"] }), new TfidfVectorizer());
+
+        await RefusedAsync("reads 130,000 rows at once", table, words with { MaxFeatures = 2000 }, new Ridge());
+        await RefusedAsync("900 classes and 5,000 features", table, words, new MultinomialNB());
     }
 
     [LongestTheory]
@@ -145,14 +152,20 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         await kill;
     }
 
+    private static async Task RefusedAsync(string message, LearningTable table, params PipelineStep[] steps)
+    {
+        var fit = new Pipeline(steps).FitAsync(table, table.Schema.Columns[^1].Name, null, Token);
+        Assert.Contains(message, (await Assert.ThrowsAsync<LearningFailedException>(() => fit)).Message);
+    }
+
     private static string Hash(IEnumerable<string> lines) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Concat(lines.Select(line => line + "\n")))));
 
     private async Task AssertGoldenAsync(string name, TfidfVectorizer words, Estimator estimator, double tolerance)
     {
         using var goldens = JsonDocument.Parse(await File.ReadAllTextAsync(LearningCluster.File("text.json"), Token));
-        var golden = goldens.RootElement.GetProperty("results").GetProperty(name);
-        var (answers, file) = (golden.GetProperty(estimator.GetType().Name), Path.Combine(_folder.Path, "books.onnx"));
+        var golden = goldens.RootElement.GetProperty("results");
+        var (answers, file) = (golden.GetProperty($"{name}/{estimator.GetType().Name}"), Path.Combine(_folder.Path, "books.onnx"));
         var (train, test) = (await ReadAsync(Books)).TrainTestSplit(0.2, 42);
 
         var trained = await new Pipeline(words, estimator).FitAsync(train, "book", null, Token);
@@ -163,7 +176,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         var first = answers.GetProperty("first_probabilities").Deserialize<double[][]>()!;
         var probabilities = (await model.PredictProbabilitiesAsync(test, Token)).Take(first.Length).SelectMany(row => row);
         Assert.Equal(trained.Report.Coefficients, model.Report.Coefficients);
-        Assert.Equal(golden.GetProperty("tfidf").GetProperty("terms_sha256").GetString(), Hash(terms));
+        Assert.Equal(golden.GetProperty($"{name}/tfidf").GetProperty("terms_sha256").GetString(), Hash(terms));
         Assert.Equal(answers.GetProperty("predictions_sha256").GetString(), Hash(await model.PredictAsync(test, Token)));
         Assert.Equal(first.SelectMany(row => row), probabilities, (one, other) => Math.Abs(one - other) < tolerance);
     }
