@@ -2,11 +2,11 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>Linear models, support vector machines and forests, with their default settings.</summary>
+/// <summary>Linear models, support vector machines, trees and forests, with their default settings.</summary>
 internal sealed record EstimatorTask(string Name, int Rows, int Columns) : TrainingTask(Name, Rows, Columns)
 {
     /// <summary>Whether classes are predicted.</summary>
-    public bool IsClassifier => Name != "least squares";
+    public bool IsClassifier => Name is not ("least squares" or "regression tree");
 
     public override PeerProgram[] Peers =>
     [
@@ -15,6 +15,8 @@ internal sealed record EstimatorTask(string Name, int Rows, int Columns) : Train
             "least squares" => PeerProgram.ScikitLearn("linear_model", "LinearRegression()"),
             "logistic regression" => PeerProgram.ScikitLearn("linear_model", "LogisticRegression()"),
             "SVC" => PeerProgram.ScikitLearn("svm", "SVC()"),
+            "tree" => PeerProgram.ScikitLearn("tree", "DecisionTreeClassifier(random_state=1)"),
+            "regression tree" => PeerProgram.ScikitLearn("tree", "DecisionTreeRegressor(random_state=1)"),
             _ => PeerProgram.ScikitLearn("ensemble", "RandomForestClassifier(random_state=1)"),
         },
     ];
@@ -26,6 +28,8 @@ internal sealed record EstimatorTask(string Name, int Rows, int Columns) : Train
         "least squares" => R2(Run(new LinearRegressionTrainer().Start()).Predict),
         "logistic regression" => Accuracy(Run(new LogisticRegressionTrainer().Start()).Predict),
         "SVC" => Accuracy(Run(new SvcTrainer().Start()).Predict),
+        "tree" => Accuracy(Run(new TreeClassifierTrainer { RandomState = 1 }.Start()).Predict),
+        "regression tree" => R2(Run(new TreeRegressorTrainer { RandomState = 1 }.Start()).Predict),
         _ => Accuracy(Run(new ForestClassifierTrainer { RandomState = 1, MaxBins = Name == "forest" ? null : 256 }.Start()).Predict),
     };
 

@@ -74,8 +74,15 @@ internal static class Tables
             .. Enumerable.Range(0, blocks).Select(i => new FeatureBlock(
                 table.FirstRow + ends[i],
                 [.. table.Columns.Select(column => column[ends[i]..ends[i + 1]])],
-                table.Target[ends[i]..ends[i + 1]])),
+                table.Target[ends[i]..ends[i + 1]])
+            {
+                Weights = table.Weights?[ends[i]..ends[i + 1]],
+                Sparse = table.Sparse is { } sparse ? Part(sparse, sparse.Starts[ends[i]..(ends[i + 1] + 1)]) : null,
+            }),
         ];
+
+        static SparseRows Part(SparseRows rows, int[] at) =>
+            new(rows.Width, [.. at.Select(start => start - at[0])], rows.Indices[at[0]..at[^1]], rows.Values[at[0]..at[^1]]);
     }
 
     public static string PathOf(string file) => Path.Combine(AppContext.BaseDirectory, "data", file);

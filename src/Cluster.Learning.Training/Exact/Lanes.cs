@@ -1,6 +1,7 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Runtime.Intrinsics;
 
 namespace Cluster.Learning.Training;
 
@@ -42,6 +43,34 @@ internal static class Lanes
             ((Vector.LoadUnsafe(ref source, (nuint)row) - centres) * factors).StoreUnsafe(ref target, (nuint)row);
         for (; row < values.Length; row++)
             results[row] = (values[row] - centre) * factor;
+    }
+
+    /// <summary>The largest magnitude; 0 if there are no values, and NaN if one of them is.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public static double Largest(ReadOnlySpan<double> values)
+    {
+        // Without their signs, doubles are ordered like their bits.
+        var (lanes, largest) = (Vector<long>.Zero, 0.0);
+        foreach (var some in MemoryMarshal.Cast<double, Vector<long>>(values))
+            lanes = Vector.Max(lanes, some & Vector.Create(long.MaxValue));
+        for (var lane = 0; lane < Vector<long>.Count; lane++)
+            largest = Math.Max(largest, BitConverter.Int64BitsToDouble(lanes[lane]));
+        foreach (var value in values[(values.Length & -Vector<long>.Count)..])
+            largest = Math.Max(largest, Math.Abs(value));
+        return largest;
+    }
+
+    /// <summary>The sum of the products of two vectors, in four lanes on every processor.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public static double Dot(ReadOnlySpan<double> left, ReadOnlySpan<double> right)
+    {
+        var (lanes, i) = (Vector256<double>.Zero, 0);
+        for (; i <= left.Length - 4; i += 4)
+            lanes += Vector256.Create(left.Slice(i, 4)) * Vector256.Create(right.Slice(i, 4));
+        var sum = lanes[0] + lanes[1] + lanes[2] + lanes[3];
+        for (; i < left.Length; i++)
+            sum += left[i] * right[i];
+        return sum;
     }
 
     /// <summary>Multiplies two columns row by row.</summary>

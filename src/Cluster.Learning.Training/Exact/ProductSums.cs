@@ -34,7 +34,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
             // Of a symmetric matrix, tiles below the diagonal hold nothing new.
             for (var j = IsSymmetric ? i : 0; j < right.Width; j += Vector512.IsHardwareAccelerated ? 4 : 2)
             {
-                ReadOnlySpan<double> lefts = left.Values[(i * SlicedColumns.Rows)..], rights = right.Values[(j * SlicedColumns.Rows)..];
+                var lefts = left.Values[(i * SlicedColumns.Stride)..];
+                var rights = right.Values[(j * SlicedColumns.Stride)..];
                 if (Vector512.IsHardwareAccelerated)
                     AddTile(lefts, rights, _recent.AsSpan(i * right.Width + j), right.Width);
                 else
@@ -66,35 +67,35 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void AddTile(ReadOnlySpan<double> left, ReadOnlySpan<double> right, Span<long> sums, int stride)
     {
-        const int rows = SlicedColumns.Rows;
-        ref var l = ref MemoryMarshal.GetReference(left[..(4 * rows)]);
-        ref var r = ref MemoryMarshal.GetReference(right[..(4 * rows)]);
+        const int next = SlicedColumns.Stride;
+        ref var l = ref MemoryMarshal.GetReference(left[..(4 * next)]);
+        ref var r = ref MemoryMarshal.GetReference(right[..(4 * next)]);
         Vector512<double> s00 = default, s01 = default, s02 = default, s03 = default;
         Vector512<double> s10 = default, s11 = default, s12 = default, s13 = default;
         Vector512<double> s20 = default, s21 = default, s22 = default, s23 = default;
         Vector512<double> s30 = default, s31 = default, s32 = default, s33 = default;
-        for (nuint row = 0; row < rows; row += 8)
+        for (nuint row = 0; row < SlicedColumns.Rows; row += 8)
         {
             var r0 = Vector512.LoadUnsafe(ref r, row);
-            var r1 = Vector512.LoadUnsafe(ref r, row + rows);
-            var r2 = Vector512.LoadUnsafe(ref r, row + 2 * rows);
-            var r3 = Vector512.LoadUnsafe(ref r, row + 3 * rows);
+            var r1 = Vector512.LoadUnsafe(ref r, row + next);
+            var r2 = Vector512.LoadUnsafe(ref r, row + 2 * next);
+            var r3 = Vector512.LoadUnsafe(ref r, row + 3 * next);
             var value = Vector512.LoadUnsafe(ref l, row);
             s00 = Vector512.MultiplyAddEstimate(value, r0, s00);
             s01 = Vector512.MultiplyAddEstimate(value, r1, s01);
             s02 = Vector512.MultiplyAddEstimate(value, r2, s02);
             s03 = Vector512.MultiplyAddEstimate(value, r3, s03);
-            value = Vector512.LoadUnsafe(ref l, row + rows);
+            value = Vector512.LoadUnsafe(ref l, row + next);
             s10 = Vector512.MultiplyAddEstimate(value, r0, s10);
             s11 = Vector512.MultiplyAddEstimate(value, r1, s11);
             s12 = Vector512.MultiplyAddEstimate(value, r2, s12);
             s13 = Vector512.MultiplyAddEstimate(value, r3, s13);
-            value = Vector512.LoadUnsafe(ref l, row + 2 * rows);
+            value = Vector512.LoadUnsafe(ref l, row + 2 * next);
             s20 = Vector512.MultiplyAddEstimate(value, r0, s20);
             s21 = Vector512.MultiplyAddEstimate(value, r1, s21);
             s22 = Vector512.MultiplyAddEstimate(value, r2, s22);
             s23 = Vector512.MultiplyAddEstimate(value, r3, s23);
-            value = Vector512.LoadUnsafe(ref l, row + 3 * rows);
+            value = Vector512.LoadUnsafe(ref l, row + 3 * next);
             s30 = Vector512.MultiplyAddEstimate(value, r0, s30);
             s31 = Vector512.MultiplyAddEstimate(value, r1, s31);
             s32 = Vector512.MultiplyAddEstimate(value, r2, s32);
@@ -119,25 +120,25 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void AddNarrowTile(ReadOnlySpan<double> left, ReadOnlySpan<double> right, Span<long> sums, int stride)
     {
-        const int rows = SlicedColumns.Rows;
-        ref var l = ref MemoryMarshal.GetReference(left[..(4 * rows)]);
-        ref var r = ref MemoryMarshal.GetReference(right[..(2 * rows)]);
+        const int next = SlicedColumns.Stride;
+        ref var l = ref MemoryMarshal.GetReference(left[..(4 * next)]);
+        ref var r = ref MemoryMarshal.GetReference(right[..(2 * next)]);
         Vector<double> s00 =
             default, s01 = default, s10 = default, s11 = default, s20 = default, s21 = default, s30 = default, s31 = default;
-        for (nuint row = 0; row < rows; row += (nuint)Vector<double>.Count)
+        for (nuint row = 0; row < SlicedColumns.Rows; row += (nuint)Vector<double>.Count)
         {
             var r0 = Vector.LoadUnsafe(ref r, row);
-            var r1 = Vector.LoadUnsafe(ref r, row + rows);
+            var r1 = Vector.LoadUnsafe(ref r, row + next);
             var value = Vector.LoadUnsafe(ref l, row);
             s00 = Vector.MultiplyAddEstimate(value, r0, s00);
             s01 = Vector.MultiplyAddEstimate(value, r1, s01);
-            value = Vector.LoadUnsafe(ref l, row + rows);
+            value = Vector.LoadUnsafe(ref l, row + next);
             s10 = Vector.MultiplyAddEstimate(value, r0, s10);
             s11 = Vector.MultiplyAddEstimate(value, r1, s11);
-            value = Vector.LoadUnsafe(ref l, row + 2 * rows);
+            value = Vector.LoadUnsafe(ref l, row + 2 * next);
             s20 = Vector.MultiplyAddEstimate(value, r0, s20);
             s21 = Vector.MultiplyAddEstimate(value, r1, s21);
-            value = Vector.LoadUnsafe(ref l, row + 3 * rows);
+            value = Vector.LoadUnsafe(ref l, row + 3 * next);
             s30 = Vector.MultiplyAddEstimate(value, r0, s30);
             s31 = Vector.MultiplyAddEstimate(value, r1, s31);
         }

@@ -12,6 +12,9 @@ internal sealed class SlicedColumns
     /// <summary>How many rows are held at once: few enough to stay in the processor's cache.</summary>
     public const int Rows = 512;
 
+    /// <summary>The distance between slices. At a multiple of 4 KiB, they would compete for the same places in the cache.</summary>
+    public const int Stride = Rows + 8;
+
     // Adding and subtracting 1.5 * 2^52 rounds to a whole number.
     private const double Rounder = 6755399441055744;
 
@@ -31,7 +34,7 @@ internal sealed class SlicedColumns
 
         // Products are taken of four slices at a time; those beyond the last stay zero.
         Width = (Width + 3) & ~3;
-        _values = new double[Width * Rows + 8];
+        _values = new double[Width * Stride + 8];
 
         // A load across two cache lines costs double. Large arrays do not move; should a small one, only this gain is lost.
         _start = (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(_values, 0) & 63) / sizeof(double);
@@ -43,8 +46,8 @@ internal sealed class SlicedColumns
     /// <summary>Number of slices of all columns, rounded up to a multiple of four.</summary>
     public int Width { get; }
 
-    /// <summary>The slices, one after the other, each with <see cref="Rows"/> values.</summary>
-    public ReadOnlySpan<double> Values => _values.AsSpan(_start, Width * Rows);
+    /// <summary>The slices, <see cref="Stride"/> apart, each with <see cref="Rows"/> values.</summary>
+    public ReadOnlySpan<double> Values => _values.AsSpan(_start, Width * Stride);
 
     /// <summary>The index of the first slice of a column.</summary>
     public int Offset(int column) => _offsets[column];
@@ -61,7 +64,7 @@ internal sealed class SlicedColumns
         var scale = Vector.Create(Math.ScaleB(1, SliceFormat.FirstBits - format.Exponent));
         var further = Vector.Create((double)(1 << SliceFormat.FurtherBits));
         var rounder = Vector.Create(Rounder);
-        var slices = _values.AsSpan(_start + _offsets[column] * Rows, format.Slices * Rows);
+        var slices = _values.AsSpan(_start + _offsets[column] * Stride, format.Slices * Stride);
         if (values.Length < Rows)
         {
             slices.Clear();
@@ -83,13 +86,13 @@ internal sealed class SlicedColumns
             var rest = (isScaled
                 ? Vector.LoadUnsafe(ref source, row) * Vector.LoadUnsafe(ref factor, row)
                 : Vector.LoadUnsafe(ref source, row)) * scale;
-            for (var slice = 0; ; slice++)
+            var whole = rest + rounder - rounder;
+            whole.StoreUnsafe(ref first, row);
+            for (var place = row + Stride; place < (nuint)slices.Length; place += Stride)
             {
-                var whole = rest + rounder - rounder;
-                whole.StoreUnsafe(ref first, (nuint)(slice * Rows) + row);
-                if (slice == format.Slices - 1)
-                    break;
                 rest = (rest - whole) * further;
+                whole = rest + rounder - rounder;
+                whole.StoreUnsafe(ref first, place);
             }
         }
     }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>Logistic regression with the penalty, defaults and answers of scikit-learn's <c>LogisticRegression</c>.</summary>
@@ -29,23 +31,30 @@ internal sealed record LinearSvcTrainer
     /// <summary>Whether to fit an intercept.</summary>
     public bool FitIntercept { get; init; } = true;
 
+    /// <summary>
+    /// The weight of each class number, if any. As in scikit-learn, one of more than two classes has its weight only in its own function.
+    /// </summary>
+    public double[]? ClassWeights { get; init; }
+
     /// <summary>The first step of the training.</summary>
-    public TrainingStep<LinearClassifier> Start() => new ClassifierTraining(ClassifierLoss.SquaredHinge, C, FitIntercept).Start();
+    public TrainingStep<LinearClassifier> Start() =>
+        new ClassifierTraining(ClassifierLoss.SquaredHinge, C, FitIntercept, ClassWeights).Start();
 }
 
 /// <summary>
-/// Trains linear classifiers: a pass for the columns' ranges, one for means, variances and classes, then <see cref="NewtonPass"/> until the
-/// optimum.
+/// Trains linear classifiers: a pass for the columns' ranges, one for means, variances and classes, then <see cref="NewtonPass"/> and
+/// <see cref="QuasiNewtonPass"/> until the optimum.
 /// </summary>
 /// <param name="Loss">
 /// The loss; with two classes, <see cref="ClassifierLoss.Softmax"/> becomes <see cref="ClassifierLoss.Logistic"/>.
 /// </param>
 /// <param name="C">The weight of the losses.</param>
 /// <param name="FitIntercept">Whether functions have an intercept.</param>
-internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool FitIntercept)
+/// <param name="ClassWeights">See <see cref="LinearSvcTrainer.ClassWeights"/>.</param>
+internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool FitIntercept, double[]? ClassWeights = null)
 {
-    /// <summary>The most coefficients, intercepts included. Time grows with their cube, messages with their square, up to 64 MB.</summary>
-    public const int MostCoefficients = 2000;
+    /// <summary>The most coefficients, intercepts included. A model's report holds them all, and must fit a message.</summary>
+    public const int MostCoefficients = 4_000_000;
 
     private const int HighestClass = 65_535;
 
@@ -53,55 +62,86 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
     public TrainingStep<LinearClassifier> Start() =>
         double.IsFinite(C) && C > 0 ? new RangePass(this) : throw new InvalidOperationException($"C is {C}; it must be a positive number.");
 
-    private sealed record RangePass(ClassifierTraining Options) : Pass<LinearClassifier, TableRange>
+    private sealed record RangePass(ClassifierTraining Options) : Pass<LinearClassifier, WeightedRange>
     {
-        protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
+        protected override WeightedRange ComputeBlock(FeatureBlock block) => WeightedRange.Of(block);
 
-        protected override TrainingStep<LinearClassifier> Next(TableRange merged)
+        protected override TrainingStep<LinearClassifier> Next(WeightedRange merged)
         {
-            merged.CheckAll();
-            if (!merged.Target.IsWhole || merged.Target.Smallest < 0 || merged.Target.Largest > HighestClass)
+            merged.Check();
+            if (merged.All.Target is not { IsWhole: true, Smallest: >= 0, Largest: <= HighestClass })
                 throw new InvalidOperationException(
                     $"The target of a classifier must hold class numbers: integers from 0 to {HighestClass}.");
             return new MomentPass(Options, merged);
         }
     }
 
-    private sealed record MomentPass(ClassifierTraining Options, TableRange Range) : Pass<LinearClassifier, TableSums>
+    private sealed record MomentPass(ClassifierTraining Options, WeightedRange Range) : Pass<LinearClassifier, TableSums>
     {
-        private SliceFormat[] Formats => [.. Range.Columns.Select(range => SliceFormat.For(range))];
+        private const int WeightBits = 30;
 
-        // Moments only choose the scales in which Newton's method works: those of a sample do.
-        private int Sample => NewtonPass.SampleFor(Range.Rows, Range.Columns.Length + 1);
+        private TableRange Table => Range.Counted;
 
-        // The sums for the moments, then the rows of each class.
+        private SliceFormat[] Formats => [.. Table.Columns.Select(range => SliceFormat.For(range))];
+
+        // A sample goes by row numbers, which are lost where rows without weight are left out.
+        private bool CanSample => Table.Rows == Range.All.Rows;
+
+        // The sums for the moments, then the weight of each class, rounded up.
+        [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
-            var classes = new ExactSum[(int)Range.Target.Largest + 1];
-            foreach (var target in block.Target)
-                classes[(int)target] += ExactSum.Shifted(1, 0);
-            return new TableSums([.. ColumnMoments.Compute(block, Formats, Sample).Sums, .. classes]);
+            block = WeightedRange.CountedRows(block);
+            var (classes, factor) = (new long[(int)Table.Target.Largest + 1], (1 << WeightBits) / (Range.Heaviest ?? 1));
+            var (target, weights) = (block.Target, block.Weights);
+            for (var row = 0; row < target.Length; row++)
+                classes[(int)target[row]] += weights is null ? 1 << WeightBits : (long)(weights[row] * factor) + 1;
+
+            // Moments only choose the scales in which Newton's method works: those of a sample do.
+            var moments = ColumnMoments.Compute(block, Formats, CanSample ? (int)Math.Clamp(Table.Rows / 1000, 1, 64) : 1);
+            return new TableSums([.. moments.Sums, .. classes.Select(weight => ExactSum.Shifted(weight, 0))]);
         }
 
         protected override TrainingStep<LinearClassifier> Next(TableSums merged)
         {
-            var columns = Range.Columns.Length;
-            var counts = merged.Sums[^((int)Range.Target.Largest + 1)..];
-            var classes = Enumerable.Range(0, counts.Length).Where(number => counts[number] != default).ToArray();
-            if (classes.Length < 2)
-                throw new OneClassException(classes[0]);
-            var functions = classes.Length == 2 ? 1 : classes.Length;
-            if (functions * (columns + 1L) > MostCoefficients)
+            var problem = ProblemOf(merged);
+            var features = Table.Columns.Length + Range.SparseWidth;
+            var size = problem.Functions * (features + 1L);
+            if (size > MostCoefficients)
             {
                 throw new InvalidOperationException(
-                    $"{classes.Length} classes and {columns} columns need {functions * (columns + 1L)} coefficients; "
-                    + $"at most {MostCoefficients} can be trained.");
+                    $"{problem.Classes.Length:N0} classes and {features:N0} features need {size:N0} coefficients; at most "
+                    + $"{MostCoefficients:N0} can be trained. Drop columns, or set MaxFeatures or MinDf of the TfidfVectorizer.");
             }
+            if (problem.IsWide || Range.SparseWidth > 0)
+                return new WideScalePass(problem, Range);
 
+            // Newton's method takes the fewest rounds, which is what counts where its passes are cheap.
+            if (size < 12 || Table.Rows * size * size < 2_000_000)
+                return NewtonPass.From(problem, new double[size], CanSample ? NewtonPass.SampleFor(Table.Rows, (int)size) : 1);
+            var sample = CanSample ? (int)Math.Clamp(Table.Rows / (1000 + 40 * size), 1, 16) : 1;
+            return QuasiNewtonPass.From(problem, new double[size], CurvatureEstimate.Guess(problem), sample);
+        }
+
+        private LinearProblem ProblemOf(TableSums merged)
+        {
+            var weights = Array.ConvertAll(merged.Sums[^((int)Table.Target.Largest + 1)..], sum => sum.ToDouble(-WeightBits));
+            var classes = Enumerable.Range(0, weights.Length).Where(number => weights[number] > 0).ToArray();
+            if (classes.Length < 2)
+                throw new OneClassException(classes[0]);
             var loss = classes.Length == 2 && Options.Loss == ClassifierLoss.Softmax ? ClassifierLoss.Logistic : Options.Loss;
-            var scales = Range.Columns.Zip(
-                ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept));
-            return NewtonPass.First(new LinearProblem(loss, 1 / Options.C, Options.FitIntercept, Range.Rows, classes, [.. scales]));
+            var scales = Table.Columns.Zip(
+                ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept, Table.Rows));
+            var factor = 1 / ((Range.Heaviest ?? 1) * classes.Max(OfClass));
+            return new LinearProblem(loss, factor / Options.C, Options.FitIntercept, Table.Rows, classes, [.. scales])
+            {
+                WeightFactor = factor,
+                Weight = classes.Sum(number => weights[number] * OfClass(number)) / classes.Max(OfClass),
+                ClassWeights = Options.ClassWeights,
+            };
+
+            // The most that a class weighs in any function.
+            double OfClass(int number) => Math.Max(Options.ClassWeights?[number] ?? 1, classes.Length == 2 ? 0 : 1);
         }
     }
 }

@@ -14,7 +14,8 @@ internal static class LeastSquares
     /// <param name="matrix">A. Overwritten.</param>
     /// <param name="right">c.</param>
     /// <param name="exponents">Coefficient i is b_i times two to the power of minus this.</param>
-    public static DoubleDouble[] Solve(DoubleDoubleMatrix matrix, DoubleDouble[] right, int[] exponents)
+    /// <param name="bits">How many bits of the columns' values are free of rounding.</param>
+    public static DoubleDouble[] Solve(DoubleDoubleMatrix matrix, DoubleDouble[] right, int[] exponents, int bits)
     {
         var size = matrix.Size;
         var (values, units) = (new DoubleDouble[size], new int[size]);
@@ -32,7 +33,7 @@ internal static class LeastSquares
             units[i] += exponents[i];
 
         var order = Enumerable.Range(0, size).ToArray();
-        var rank = Factorise(matrix, order);
+        var rank = Factorise(matrix, order, bits);
         var solution = SolveLower(matrix, rank, [.. order.Select(i => values[i])]);
         var found = rank == size
             ? SolveUpper(matrix, rank, solution)
@@ -46,12 +47,12 @@ internal static class LeastSquares
 
     // Cholesky's R'R with the largest remaining diagonal first; row k of R replaces row k of the matrix. Returns the number of independent
     // columns.
-    private static int Factorise(DoubleDoubleMatrix matrix, int[] order)
+    private static int Factorise(DoubleDoubleMatrix matrix, int[] order, int bits = 50)
     {
         var size = matrix.Size;
         // A remaining diagonal is the square of a column's distance from the columns before it. Below this, the distance is rounding of the
         // input.
-        var negligible = Math.ScaleB(Math.Max(16, size), -100);
+        var negligible = Math.ScaleB(Math.Max(16, size), -2 * bits);
         for (var k = 0; k < size; k++)
         {
             var pivot = k;
@@ -107,8 +108,8 @@ internal static class LeastSquares
         var size = factor.Size;
         if (rank == 0)
             return new DoubleDouble[size];
-        // Only ratios of units matter: the largest becomes one.
-        var largest = units.Max();
+        // Only ratios of units matter: the largest becomes one. A constant column has no unit.
+        var largest = units.Where((_, j) => j < rank || Enumerable.Range(0, rank).Any(k => factor[k, j].High != 0)).Max();
         var scaled = new DoubleDoubleMatrix(size);
         for (var k = 0; k < rank; k++)
         {

@@ -46,42 +46,58 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
             ? new RangePass(this)
             : throw new InvalidOperationException($"Alpha is {Alpha}; it must be 0 or a positive number.");
 
-    private sealed record RangePass(LeastSquaresTraining Options) : Pass<LinearModel, TableRange>
+    private sealed record RangePass(LeastSquaresTraining Options) : Pass<LinearModel, WeightedRange>
     {
-        protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
+        protected override WeightedRange ComputeBlock(FeatureBlock block) => WeightedRange.Of(block);
 
-        protected override TrainingStep<LinearModel> Next(TableRange merged)
+        protected override TrainingStep<LinearModel> Next(WeightedRange merged)
         {
-            merged.CheckAll();
-            if (merged.Columns.Length > MostColumns)
+            merged.Check();
+            if (merged.All.Columns.Length > MostColumns)
                 throw new InvalidOperationException(
-                    $"The table has {merged.Columns.Length} columns; least squares takes at most {MostColumns}.");
+                    $"The table has {merged.All.Columns.Length} columns; least squares takes at most {MostColumns}.");
             // A column of ones first: its products are the sums of the columns.
-            return new ProductPass(
-                Options,
-                merged.Rows,
-                [
-                    SliceFormat.For(ColumnRange.One),
-                    .. merged.Columns.Select(range => SliceFormat.For(range)),
-                    SliceFormat.For(merged.Target),
-                ]);
+            ColumnRange[] ranges = [ColumnRange.One, .. merged.Counted.Columns, merged.Counted.Target];
+            if (merged.Heaviest is not { } heaviest)
+                return new ProductPass(Options, Array.ConvertAll(ranges, range => SliceFormat.For(range)), null);
+
+            // Rows are multiplied by the roots of their weights. That rounds, and a constant column would vary unless it is zero.
+            double[] origins = [0, .. ranges[1..].Select(range => Options.FitIntercept ? Math.Clamp(0, range.Smallest, range.Largest) : 0)];
+            var bounds = ranges.Zip(origins, (range, at) => Math.Max(range.Largest - at, at - range.Smallest) * Math.Sqrt(heaviest));
+            return bounds.ToList() is var all && all.TrueForAll(double.IsFinite)
+                ? new ProductPass(Options, [.. all.Select(bound => SliceFormat.For(ColumnRange.Within(bound)))], origins)
+                : throw new InvalidOperationException("The weighted values are too large to be summed. Scale the weights down.");
         }
     }
 
-    private sealed record ProductPass(LeastSquaresTraining Options, long Rows, SliceFormat[] Formats) : Pass<LinearModel, TableSums>
+    /// <param name="Options">The settings.</param>
+    /// <param name="Formats">How the ones, the features and the target are cut.</param>
+    /// <param name="Origins">What is subtracted from each of them; null if the table has no weights.</param>
+    private sealed record ProductPass(LeastSquaresTraining Options, SliceFormat[] Formats, double[]? Origins) : Pass<LinearModel, TableSums>
     {
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
+            block = WeightedRange.CountedRows(block);
             var slices = new SlicedColumns(Formats);
             var products = new ProductSums(slices, slices);
-            var ones = Enumerable.Repeat(1.0, Math.Min(block.Rows, SlicedColumns.Rows)).ToArray();
+            var (roots, shifted) = (Enumerable.Repeat(1.0, SlicedColumns.Rows).ToArray(), new double[SlicedColumns.Rows]);
             for (var start = 0; start < block.Rows; start += SlicedColumns.Rows)
             {
                 var count = Math.Min(SlicedColumns.Rows, block.Rows - start);
-                slices.Set(0, ones.AsSpan(0, count));
-                for (var column = 0; column < block.Columns.Length; column++)
-                    slices.Set(column + 1, block.Columns[column].AsSpan(start, count));
-                slices.Set(Formats.Length - 1, block.Target.AsSpan(start, count));
+                for (var row = 0; row < count && block.Weights is { } weights; row++)
+                    roots[row] = Math.Sqrt(weights[start + row]);
+                slices.Set(0, roots.AsSpan(0, count));
+                for (var column = 1; column < Formats.Length; column++)
+                {
+                    var values = (column > block.Columns.Length ? block.Target : block.Columns[column - 1]).AsSpan(start, count);
+                    if (Origins is null)
+                    {
+                        slices.Set(column, values);
+                        continue;
+                    }
+                    Lanes.Shift(values, Origins[column], 1, shifted);
+                    slices.Set(column, shifted.AsSpan(0, count), roots);
+                }
                 products.Add();
             }
             return new TableSums(products.ToArray());
@@ -90,10 +106,12 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
         protected override TrainingStep<LinearModel> Next(TableSums merged)
         {
             var (features, target) = (Formats.Length - 2, Formats.Length - 1);
+            // Without weights, a one is 2^(-unit) in its slice. Dividing by it leaves the number of rows and the sums of the columns.
+            var (shift, unit) = Origins is null ? (-Formats[0].Unit, 0) : (0, Formats[0].Unit);
             var sums = new BigInteger[Formats.Length];
-            // The ones are cut into slices, too: a one is 2^(-unit).
-            for (var column = 1; column <= target; column++)
-                sums[column] = Product(merged, 0, column) >> -Formats[0].Unit;
+            for (var column = 0; column <= target; column++)
+                sums[column] = Product(merged, 0, column) >> (column == 0 ? 2 * shift : shift);
+            var weight = DoubleDouble.From(sums[0]);
 
             var matrix = new DoubleDoubleMatrix(features);
             var right = new DoubleDouble[features];
@@ -102,29 +120,31 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
                 for (var j = i; j < features; j++)
                     matrix[i, j] = matrix[j, i] = DoubleDouble.From(Centred(merged, sums, i + 1, j + 1));
                 matrix[i, i] += DoubleDouble.Scale(
-                    (DoubleDouble)Options.Alpha * (Options.FitIntercept ? Rows : 1), -2 * Formats[i + 1].Unit);
+                    (DoubleDouble)Options.Alpha * (Options.FitIntercept ? weight : 1), -2 * Formats[i + 1].Unit);
                 right[i] = DoubleDouble.From(Centred(merged, sums, i + 1, target));
             }
 
             var units = Formats[1..target].Select(format => format.Unit - Formats[target].Unit).ToArray();
-            var coefficients = LeastSquares.Solve(matrix, right, units);
+            var coefficients = LeastSquares.Solve(matrix, right, units, Origins is null ? 50 : 36);
             DoubleDouble intercept = 0;
             if (Options.FitIntercept)
             {
-                intercept = DoubleDouble.From(sums[target], Formats[target].Unit);
+                intercept = Total(target);
                 for (var i = 0; i < features; i++)
-                    intercept -= coefficients[i] * DoubleDouble.From(sums[i + 1], Formats[i + 1].Unit);
-                intercept /= Rows;
+                    intercept -= coefficients[i] * Total(i + 1);
+                intercept /= weight;
             }
             return new Trained<LinearModel>(new LinearModel([.. coefficients.Select(value => value.High)], intercept.High));
+
+            DoubleDouble Total(int i) => DoubleDouble.From(sums[i], Formats[i].Unit - unit) + weight * (Origins?[i] ?? 0);
         }
 
-        // With an intercept, the sum of the products of both columns' distances from their means, times the number of rows: in integers, so
+        // With an intercept, the sum of the products of both columns' distances from their means, times the total weight: in integers, so
         // that nothing cancels.
         private BigInteger Centred(TableSums merged, BigInteger[] sums, int one, int other)
         {
             var product = Product(merged, one, other);
-            return Options.FitIntercept ? product * Rows - sums[one] * sums[other] : product;
+            return Options.FitIntercept ? product * sums[0] - sums[one] * sums[other] : product;
         }
 
         private BigInteger Product(TableSums merged, int one, int other) =>

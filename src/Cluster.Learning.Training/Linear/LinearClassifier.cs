@@ -9,6 +9,9 @@ namespace Cluster.Learning.Training;
 /// <param name="Functions">The linear functions.</param>
 internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, LinearModel[] Functions)
 {
+    /// <summary>Set if the training stopped before the optimum.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>The value of each linear function for each row, as scikit-learn's <c>decision_function</c>.</summary>
     public double[][] Decide(FeatureBlock block) => [.. Functions.Select(function => function.Predict(block))];
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Cluster.Learning.Training;
 
 /// <summary>
@@ -6,9 +8,10 @@ namespace Cluster.Learning.Training;
 /// <param name="Centre">Subtracted from each value.</param>
 /// <param name="Factor">Multiplies the difference: a power of two, which rounds nothing.</param>
 /// <param name="Bound">The largest magnitude of a scaled value.</param>
-internal readonly record struct ColumnScale(double Centre, double Factor, double Bound)
+/// <param name="Square">The mean square of the scaled values.</param>
+internal readonly record struct ColumnScale(double Centre, double Factor, double Bound, double Square)
 {
-    public static ColumnScale For(ColumnRange range, ColumnMoments moments, bool centred)
+    public static ColumnScale For(ColumnRange range, ColumnMoments moments, bool centred, double rows)
     {
         var centre = centred ? moments.Mean : 0;
         var bound = Math.Max(Math.Abs(range.Smallest - centre), Math.Abs(range.Largest - centre));
@@ -16,9 +19,11 @@ internal readonly record struct ColumnScale(double Centre, double Factor, double
         // The variance of huge or tiny numbers is out of a double's range.
         if (width == 0 || !double.IsFinite(width))
             width = bound;
+        // The moments may be those of a sample that misses the largest values.
+        width = Math.Max(width, bound / Math.Sqrt(2 * rows));
         // The square of the factor must stay finite.
         var factor = width > 0 ? Math.ScaleB(1, Math.Clamp(-Math.ILogB(width), -1000, 500)) : 1;
-        return new ColumnScale(centre, factor, factor * bound);
+        return new ColumnScale(centre, factor, factor * bound, factor * width * (factor * width));
     }
 }
 
@@ -33,8 +38,27 @@ internal readonly record struct ColumnScale(double Centre, double Factor, double
 /// <param name="Classes">The class numbers that occur, ascending.</param>
 /// <param name="Columns">The scale of each feature.</param>
 internal sealed record LinearProblem(
-    ClassifierLoss Loss, double Penalty, bool FitIntercept, long Rows, int[] Classes, ColumnScale[] Columns)
+    ClassifierLoss Loss, double Penalty, bool FitIntercept, long Rows, int[] Classes, ColumnScale[] Columns) : IKept
 {
+    /// <summary>How many of the last columns are sparse. Their factor is 1, and their common bound is that before centring.</summary>
+    public int SparseWidth { get; init; }
+
+    /// <summary>Multiplies the weights of the rows, so that none exceeds 1. The penalty includes this factor.</summary>
+    public double WeightFactor { get; init; } = 1;
+
+    /// <summary>The sum of the rows' weights, times that factor.</summary>
+    public double Weight { get; init; }
+
+    /// <inheritdoc cref="LinearSvcTrainer.ClassWeights"/>
+    public double[]? ClassWeights { get; init; }
+
+    public int DenseWidth => Columns.Length - SparseWidth;
+
+    public int Coefficients => Functions * Width;
+
+    /// <summary>Whether Newton's method is ruled out. Its time grows with the cube of the coefficients.</summary>
+    public bool IsWide => SparseWidth > 0 || Coefficients > 2000;
+
     /// <summary>Number of linear functions.</summary>
     public int Functions => Classes.Length == 2 ? 1 : Classes.Length;
 
@@ -56,7 +80,48 @@ internal sealed record LinearProblem(
         return new LinearClassifier(Loss, Classes, functions);
     }
 
-    /// <summary>Adds the derivatives of the penalty, which is on the unscaled coefficients.</summary>
+    /// <summary>Makes each column's values add up to zero over the functions of a softmax, as they do at the optimum.</summary>
+    public void Balance(double[] values)
+    {
+        if (Loss != ClassifierLoss.Softmax)
+            return;
+        var sums = new double[Width];
+        for (var start = 0; start < values.Length; start += Width)
+            Lanes.AddScaled(values.AsSpan(start), 1, sums);
+        for (var start = 0; start < values.Length; start += Width)
+            Lanes.AddScaled(sums, -1.0 / Functions, values.AsSpan(start, Width));
+    }
+
+    /// <summary>Adds the first derivatives of a share of the penalty, which is on the unscaled coefficients.</summary>
+    /// <returns>The value of that share.</returns>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public double AddPenalty(double[] point, double[] gradient, double share)
+    {
+        var (penalty, columns, sum) = (Penalty * share, Columns, 0.0);
+        for (var start = 0; start < point.Length; start += Width)
+        {
+            for (var column = 0; column < columns.Length; column++)
+            {
+                var slope = penalty * columns[column].Factor * columns[column].Factor * point[start + column];
+                gradient[start + column] += slope;
+                sum += slope * point[start + column];
+            }
+            if (!FitIntercept)
+            {
+                gradient[start + columns.Length] = 0;
+            }
+            else if (Loss == ClassifierLoss.SquaredHinge)
+            {
+                var intercept = Intercept(point.AsSpan(start, Width));
+                sum += penalty * intercept * intercept;
+                for (var i = 0; i <= columns.Length; i++)
+                    gradient[start + i] += penalty * intercept * Share(i);
+            }
+        }
+        return sum / 2;
+    }
+
+    /// <summary>Adds the first and second derivatives of the penalty.</summary>
     /// <param name="point">The coefficients.</param>
     /// <param name="gradient">The first derivatives of the losses.</param>
     /// <param name="curvature">Their second derivatives.</param>
@@ -67,15 +132,12 @@ internal sealed record LinearProblem(
         var last = Columns.Length;
         if (Loss == ClassifierLoss.Softmax)
             AddPenaltyOfSums(point, gradient, curvature, share);
+        AddPenalty(point, gradient, share);
         for (var function = 0; function < Functions; function++)
         {
             var start = function * Width;
             for (var column = 0; column < last; column++)
-            {
-                var square = penalty * Columns[column].Factor * Columns[column].Factor;
-                gradient[start + column] += square * point[start + column];
-                curvature[start + column, start + column] += square;
-            }
+                curvature[start + column, start + column] += penalty * Columns[column].Factor * Columns[column].Factor;
 
             if (!FitIntercept)
             {
@@ -84,16 +146,13 @@ internal sealed record LinearProblem(
                     curvature[i, start + last] = 0;
                 for (var i = start + last + 1; i < curvature.Size; i++)
                     curvature[start + last, i] = 0;
-                gradient[start + last] = 0;
                 curvature[start + last, start + last] = 1;
             }
             else if (Loss == ClassifierLoss.SquaredHinge)
             {
                 // The unscaled intercept depends on all coefficients.
-                var intercept = penalty * Intercept(point.AsSpan(start, Width));
                 for (var i = 0; i <= last; i++)
                 {
-                    gradient[start + i] += intercept * Share(i);
                     for (var j = i; j <= last; j++)
                         curvature[start + i, start + j] += penalty * Share(i) * Share(j);
                 }
@@ -105,7 +164,7 @@ internal sealed record LinearProblem(
     // zero. A penalty on the squares of these sums leaves the optimum where it is and keeps rounding errors from moving along them.
     private void AddPenaltyOfSums(double[] point, double[] gradient, SymmetricMatrix curvature, double share)
     {
-        var weight = share * Rows / (Functions * Functions);
+        var weight = share * Weight / (Functions * Functions);
         for (var column = 0; column < Width; column++)
         {
             var sum = 0.0;

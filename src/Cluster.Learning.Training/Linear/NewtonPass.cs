@@ -25,19 +25,17 @@ internal sealed record NewtonPass(
     private const int MostPasses = 500;
     private const int SampledGroups = 16;
     private const int MostSampledPasses = 20;
+    private const int MostRoughPasses = 30;
 
     /// <inheritdoc/>
     public override double? Distance => double.IsFinite(Size) ? Size : null;
 
     // A change of the sum of the losses that a double beside the number of rows does not show.
-    private double Negligible => Math.ScaleB(Problem.Rows, -60);
+    private double Negligible => Math.ScaleB(Problem.Weight, -60);
 
-    /// <summary>The pass that starts with all coefficients at zero.</summary>
-    public static NewtonPass First(LinearProblem problem)
-    {
-        var zero = new double[problem.Functions * problem.Width];
-        return new NewtonPass(problem, zero, zero, 1, 0, double.PositiveInfinity, 1, SampleFor(problem.Rows, zero.Length), 0);
-    }
+    /// <summary>The pass that starts at a point.</summary>
+    public static NewtonPass From(LinearProblem problem, double[] point, int sample) =>
+        new(problem, point, new double[point.Length], 1, 0, double.PositiveInfinity, 1, sample, 0);
 
     /// <summary>
     /// A sixteenth of a long table leads near the optimum at a sixteenth of the time, if it has many rows for each coefficient.
@@ -47,10 +45,10 @@ internal sealed record NewtonPass(
     /// <inheritdoc/>
     protected override TableSums ComputeBlock(FeatureBlock block)
     {
+        block = WeightedRange.CountedRows(block);
         var trial = Trial();
         var (columns, functions, width) = (Problem.Columns, Problem.Functions, Problem.Width);
-        var derivatives = new LossDerivatives(Problem.Loss, functions);
-        var pairs = LossDerivatives.Pairs(Problem.Loss, functions);
+        var derivatives = new LossDerivatives(Problem, SlicedColumns.Rows, withSecond: true);
 
         // A last column of ones gives the derivatives by the intercepts.
         var scaled = columns.Select(_ => new double[SlicedColumns.Rows]).Append([.. Enumerable.Repeat(1.0, SlicedColumns.Rows)]).ToArray();
@@ -58,14 +56,9 @@ internal sealed record NewtonPass(
         var first = new SlicedColumns([.. Enumerable.Repeat(formats.First, functions)]);
         var features = new SlicedColumns(formats.Features);
         var gradient = new ProductSums(first, features);
-        var weighted = new SlicedColumns(formats.Weighted);
-        var curvature = pairs.Select(_ => new ProductSums(weighted, weighted)).ToArray();
-        var places = Places();
-        var classes = new int[SlicedColumns.Rows];
+        var curvature = new CurvatureSums(Problem, Precision);
         foreach (var (start, rows) in block.Groups(Sample))
         {
-            for (var row = 0; row < rows; row++)
-                classes[row] = places[(int)block.Target[start + row]];
             foreach (var values in derivatives.Values)
                 values.AsSpan(0, rows).Clear();
             for (var column = 0; column < width; column++)
@@ -75,21 +68,16 @@ internal sealed record NewtonPass(
                 for (var function = 0; function < functions; function++)
                     Lanes.AddScaled(scaled[column], trial[function * width + column], derivatives.Values[function].AsSpan(0, rows));
             }
-            derivatives.Compute(classes.AsSpan(0, rows));
+            derivatives.Compute(block, start, rows);
 
             for (var function = 0; function < functions; function++)
                 first.Set(function, derivatives.First[function].AsSpan(0, rows));
             for (var column = 0; column < width; column++)
                 features.Set(column, scaled[column].AsSpan(0, rows));
             gradient.Add();
-            for (var pair = 0; pair < pairs.Length; pair++)
-            {
-                for (var column = 0; column < width; column++)
-                    weighted.Set(column, scaled[column].AsSpan(0, rows), derivatives.SecondRoots[pair]);
-                curvature[pair].Add();
-            }
+            curvature.Add(block, start, rows, derivatives.SecondRoots);
         }
-        return new TableSums([.. gradient.ToArray(), .. curvature.SelectMany(sums => sums.ToArray())]);
+        return new TableSums([.. gradient.ToArray(), .. curvature.ToArray()]);
     }
 
     /// <inheritdoc/>
@@ -102,17 +90,20 @@ internal sealed record NewtonPass(
         var slope = Product(gradient, Step);
         if (Size > 1e-6 && -Slope > Negligible && slope > -Slope / 4)
         {
+            var shorter = Fraction * Math.Max(0.1, Slope / (Slope - slope));
+            // A step that ends before a row reaches its margin would be repeated. The curvature here leads to just after that point.
+            if (Problem.Loss == ClassifierLoss.SquaredHinge && Fraction - slope / curvature.Along(Step) is var lowest && lowest < Fraction)
+                shorter = lowest > 0 ? lowest : shorter;
             return Sample > 1 && Number >= MostSampledPasses
                 ? (this with { Fraction = 0 }).WithAllRows()
-                : this with { Fraction = Fraction * Math.Max(0.1, Slope / (Slope - slope)), Number = CountPass() };
+                : Following() with { Fraction = shorter };
         }
 
-        var step = curvature.Solve(gradient);
+        var step = curvature.Factorise().Solve(gradient);
         for (var i = 0; i < step.Length; i++)
             step[i] = -step[i];
         var size = step.Max(Math.Abs) / Math.Max(1, trial.Max(Math.Abs));
-        var next =
-            this with { Point = trial, Step = step, Fraction = 1, Slope = Product(gradient, step), Size = size, Number = CountPass() };
+        var next = Following() with { Point = trial, Step = step, Fraction = 1, Slope = Product(gradient, step), Size = size };
         var isFlat = size < 0.01 || -next.Slope <= Negligible;
         // The optimum of a sample is off by more than a hundredth anyway.
         if (Sample > 1)
@@ -132,8 +123,8 @@ internal sealed record NewtonPass(
     private NewtonPass WithAllRows() =>
         this with { Point = Trial(), Step = new double[Step.Length], Fraction = 1, Slope = 0, Size = double.PositiveInfinity, Sample = 1 };
 
-    // How the first derivatives by the functions, the features and the features times roots of second derivatives are cut.
-    private (SliceFormat First, SliceFormat[] Features, SliceFormat[] Weighted) ChooseFormats(double[] trial)
+    // How the first derivatives by the functions and the features are cut.
+    private (SliceFormat First, SliceFormat[] Features) ChooseFormats(double[] trial)
     {
         var bounds = Problem.Columns.Select(column => column.Bound).Append(1).ToArray();
         var largest = 0.0;
@@ -149,8 +140,7 @@ internal sealed record NewtonPass(
         return (
             Format(LossDerivatives.LargestFirst(Problem.Loss, largest), isWide ? 3 : Math.Max(2, Precision)),
             // Of a column whose largest value lies far out, the others need more bits.
-            [.. bounds.Select(bound => Format(bound, bound > 64 ? 3 : Math.Max(2, Precision)))],
-            [.. bounds.Select(bound => Format(bound * LossDerivatives.LargestSecondRoot(Problem.Loss), Precision))]);
+            [.. bounds.Select(bound => Format(bound, bound > 64 ? 3 : Math.Max(2, Precision)))]);
     }
 
     private static double Product(double[] left, double[] right)
@@ -169,20 +159,12 @@ internal sealed record NewtonPass(
         return trial;
     }
 
-    private int CountPass() => Number < MostPasses
-        ? Number + 1
+    // Beside an outlier, few bits of a column's other values are left, and the steps go astray.
+    private NewtonPass Following() => Number < MostPasses
+        ? this with { Number = Number + 1, Precision = Number < MostRoughPasses ? Precision : 3 }
         : throw new InvalidOperationException(
             $"The training did not reach the optimum within {MostPasses} passes. "
-            + $"Use a smaller C, or leave out columns that nearly depend on others.");
-
-    // For each class number its place among the classes that occur.
-    private int[] Places()
-    {
-        var places = new int[Problem.Classes[^1] + 1];
-        for (var i = 0; i < Problem.Classes.Length; i++)
-            places[Problem.Classes[i]] = i;
-        return places;
-    }
+            + "Use a smaller C, remove extreme outliers, or leave out columns that nearly depend on others.");
 
     private (double[] Gradient, SymmetricMatrix Curvature) Derivatives(TableSums merged, double[] trial)
     {
@@ -192,23 +174,7 @@ internal sealed record NewtonPass(
         for (var i = 0; i < gradient.Length; i++)
             gradient[i] = merged.Sums[i].ToDouble(formats.First.Unit + formats.Features[i % width].Unit);
 
-        var curvature = new SymmetricMatrix(trial.Length);
-        var next = gradient.Length;
-        foreach (var (one, other) in LossDerivatives.Pairs(Problem.Loss, Problem.Functions))
-        {
-            for (var i = 0; i < width; i++)
-            {
-                for (var j = i; j < width; j++)
-                {
-                    var value = merged.Sums[next++].ToDouble(formats.Weighted[i].Unit + formats.Weighted[j].Unit);
-                    if (one != other)
-                        value = -value;
-                    curvature[one * width + i, other * width + j] = value;
-                    if (one != other)
-                        curvature[one * width + j, other * width + i] = value;
-                }
-            }
-        }
+        var curvature = CurvatureSums.Read(Problem, Precision, merged.Sums.AsSpan(gradient.Length));
         Problem.AddPenalty(trial, gradient, curvature, 1.0 / Sample);
         return (gradient, curvature);
     }

@@ -16,39 +16,26 @@ internal sealed class SymmetricMatrix(int size)
     public ref double this[int row, int column] => ref _rows[row][column];
 
     /// <summary>
-    /// Solves for the vector whose product with this matrix is <paramref name="right"/>, by Cholesky's method. Adds as little to the
-    /// diagonal as is needed where the matrix is not positive definite. The result has the same bits on every processor.
+    /// Returns Cholesky's factor. Adds as little to the diagonal as is needed where the matrix is not positive definite. The result has the
+    /// same bits on every processor.
     /// </summary>
-    public double[] Solve(ReadOnlySpan<double> right)
+    public CholeskyFactor Factorise()
     {
         for (var more = 0.0; ; more = Math.Max(more * 16, Math.ScaleB(1, -40)))
         {
             if (Factorise(more) is { } factor)
-                return Solve(factor, right);
+                return new CholeskyFactor(factor);
             if (more > 1e6)
                 throw new ArithmeticException(
                     "The columns' values are too far apart for this training. Scale them first, with StandardScaler for example.");
         }
     }
 
-    private static double[] Solve(double[][] factor, ReadOnlySpan<double> right)
-    {
-        var solution = right.ToArray();
-        for (var i = 0; i < solution.Length; i++)
-        {
-            solution[i] /= factor[i][i];
-            for (var j = i + 1; j < solution.Length; j++)
-                solution[j] -= factor[i][j] * solution[i];
-        }
-        for (var i = solution.Length - 1; i >= 0; i--)
-        {
-            for (var j = i + 1; j < solution.Length; j++)
-                solution[i] -= factor[i][j] * solution[j];
-            solution[i] /= factor[i][i];
-        }
-        return solution;
-    }
+    /// <summary>The product of a vector, this matrix and the vector again.</summary>
+    public double Along(double[] vector) =>
+        _rows.Select((row, i) => vector[i] * (row[i] * vector[i] + 2 * Lanes.Dot(vector.AsSpan(i + 1), row.AsSpan(i + 1)))).Sum();
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private double[][]? Factorise(double more)
     {
         var factor = _rows.Select(row => row.ToArray()).ToArray();
@@ -77,5 +64,29 @@ internal sealed class SymmetricMatrix(int size)
         var factors = Vector512.Create(factor);
         for (var column = (nuint)(from & ~7); column < (nuint)target.Length; column += 8)
             (Vector512.LoadUnsafe(ref to, column) - Vector512.LoadUnsafe(ref of, column) * factors).StoreUnsafe(ref to, column);
+    }
+}
+
+/// <summary>The upper triangular factor of a <see cref="SymmetricMatrix"/>.</summary>
+internal sealed class CholeskyFactor(double[][] factor) : IKept
+{
+    /// <summary>Solves for the vector whose product with the matrix is <paramref name="right"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public double[] Solve(ReadOnlySpan<double> right)
+    {
+        var solution = right.ToArray();
+        for (var i = 0; i < solution.Length; i++)
+        {
+            solution[i] /= factor[i][i];
+            for (var j = i + 1; j < solution.Length; j++)
+                solution[j] -= factor[i][j] * solution[i];
+        }
+        for (var i = solution.Length - 1; i >= 0; i--)
+        {
+            for (var j = i + 1; j < solution.Length; j++)
+                solution[i] -= factor[i][j] * solution[j];
+            solution[i] /= factor[i][i];
+        }
+        return solution;
     }
 }

@@ -28,12 +28,12 @@ internal sealed record FeatureBlock(long FirstRow, double[][] Columns, double[] 
     /// The rows in groups that stay in the processor's cache, or one group in <paramref name="sample"/>. They are counted over the whole
     /// table: a sample holds the same rows however it is cut.
     /// </summary>
-    public IEnumerable<(int Start, int Rows)> Groups(int sample = 1)
+    public IEnumerable<(int Start, int Rows)> Groups(int sample = 1, int size = SlicedColumns.Rows)
     {
         for (int start = 0, rows; start < Rows; start += rows)
         {
-            var (group, place) = Math.DivRem(FirstRow + start, SlicedColumns.Rows);
-            rows = Math.Min(SlicedColumns.Rows - (int)place, Rows - start);
+            var (group, place) = Math.DivRem(FirstRow + start, size);
+            rows = Math.Min(size - (int)place, Rows - start);
             if (group % sample == 0)
                 yield return (start, rows);
         }

@@ -15,6 +15,22 @@ internal abstract record TrainingStep
 {
     /// <summary>How far the model is from the optimum; null where that is not known.</summary>
     public virtual double? Distance => null;
+
+    /// <summary>How the step is kept for the next driver.</summary>
+    public virtual StepNote Note => StepNote.Append;
+}
+
+/// <summary>How another silo keeps a step, in case the driver dies.</summary>
+internal enum StepNote
+{
+    /// <summary>Beside the earlier steps.</summary>
+    Append,
+
+    /// <summary>In place of the earlier steps, which would fill its memory.</summary>
+    Replace,
+
+    /// <summary>Not at all: sending the step costs more than repeating it.</summary>
+    Skip,
 }
 
 /// <summary>The end of a training.</summary>
@@ -25,6 +41,9 @@ internal sealed record Trained<TModel>(TModel Model) : TrainingStep<TModel>;
 /// </summary>
 internal abstract record Pass<TModel> : TrainingStep<TModel>
 {
+    /// <summary>This pass without what only <see cref="Complete"/> needs.</summary>
+    public virtual Pass<TModel> ForSilos => this;
+
     /// <summary>Computes the partial result of one block, which depends on nothing but this pass and the block's rows.</summary>
     public abstract Partial Compute(FeatureBlock block);
 

@@ -105,16 +105,20 @@ public abstract record Estimator : PipelineStep
 
 /// <summary>Ordinary least squares.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LinearRegression")]
-public sealed record LinearRegression : Estimator
+public sealed record LinearRegression : Estimator, IWeighted
 {
     /// <summary>Gets whether to fit an intercept. Without one, the model passes through the origin.</summary>
     [Id(0)]
     public bool FitIntercept { get; init; } = true;
+
+    /// <inheritdoc cref="SupportVectorEstimator.SampleWeight"/>
+    [Id(1)]
+    public string? SampleWeight { get; init; }
 }
 
 /// <summary>Least squares with an L2 penalty on the coefficients.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Ridge")]
-public sealed record Ridge : Estimator
+public sealed record Ridge : Estimator, IWeighted
 {
     /// <summary>Gets the regularization strength. Larger values give smaller coefficients.</summary>
     [Id(0)]
@@ -123,12 +127,16 @@ public sealed record Ridge : Estimator
     /// <summary>Gets whether to fit an intercept. The intercept is not penalized.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
+
+    /// <inheritdoc cref="SupportVectorEstimator.SampleWeight"/>
+    [Id(2)]
+    public string? SampleWeight { get; init; }
 }
 
 /// <summary>Logistic regression for two or more classes.</summary>
 /// <remarks>The coefficients are those of the optimum. scikit-learn's default solver stops up to 0.001 short of it.</remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LogisticRegression")]
-public sealed record LogisticRegression : Estimator
+public sealed record LogisticRegression : Estimator, IWeighted
 {
     /// <summary>Gets the inverse of the L2 regularization strength. Smaller values give smaller coefficients.</summary>
     [Id(0)]
@@ -137,11 +145,19 @@ public sealed record LogisticRegression : Estimator
     /// <summary>Gets whether to fit an intercept. The intercept is not penalized.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
+
+    /// <inheritdoc cref="SupportVectorEstimator.SampleWeight"/>
+    [Id(2)]
+    public string? SampleWeight { get; init; }
+
+    /// <inheritdoc cref="SVC.ClassWeight"/>
+    [Id(3)]
+    public ClassWeight? ClassWeight { get; init; }
 }
 
 /// <summary>A linear support vector classifier with squared hinge loss.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LinearSVC")]
-public sealed record LinearSVC : Estimator
+public sealed record LinearSVC : Estimator, IWeighted
 {
     /// <summary>Gets the inverse of the L2 regularization strength. Smaller values give smaller coefficients.</summary>
     [Id(0)]
@@ -150,6 +166,14 @@ public sealed record LinearSVC : Estimator
     /// <summary>Gets whether to fit an intercept.</summary>
     [Id(1)]
     public bool FitIntercept { get; init; } = true;
+
+    /// <inheritdoc cref="SupportVectorEstimator.SampleWeight"/>
+    [Id(2)]
+    public string? SampleWeight { get; init; }
+
+    /// <inheritdoc cref="SVC.ClassWeight"/>
+    [Id(3)]
+    public ClassWeight? ClassWeight { get; init; }
 }
 
 /// <summary>The kernel of a support vector machine.</summary>

@@ -14,6 +14,7 @@ internal static class Estimators
         LogisticRegression => "logistic regression",
         LinearSVC or SVC or SVR => "support vectors",
         MultinomialNB => "naive Bayes",
+        HistGradientBoosting => "boosting",
         NeuralNet => "network",
         _ => "trees",
     };
@@ -27,8 +28,7 @@ internal static class Estimators
             await trainer.RunAsync(new RidgeTrainer { Alpha = options.Alpha, FitIntercept = options.FitIntercept }.Start())),
         LogisticRegression options => new LinearClassPredictor(
             await trainer.RunAsync(new LogisticRegressionTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
-        LinearSVC options => new LinearClassPredictor(
-            await trainer.RunAsync(new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept }.Start())),
+        LinearSVC options => new LinearClassPredictor(await SeparateAsync(options, trainer)),
         MultinomialNB options => await NaiveBayesTraining.TrainAsync(options, trainer),
         SVC options => new SupportClassPredictor(await trainer.RunAsync(With(new SvcTrainer(), options).Start())),
         SVR options => new SupportPredictor(await trainer.RunAsync(With(new SvrTrainer { Epsilon = options.Epsilon }, options).Start())),
@@ -43,10 +43,20 @@ internal static class Estimators
             await trainer.GrowAsync(
                 (ForestTraining<TreeRegressor>)With(new ForestRegressorTrainer { NEstimators = options.NEstimators }, options)),
             trainer.View.Features.Width)),
-        NeuralNet options => await trainer.Learner.TrainNetworkAsync(trainer.Workers, options, trainer.View),
+        HistGradientBoosting options => await new BoostingTraining(options, trainer).RunAsync(),
+        NeuralNet options => await new NetworkFitting(trainer, options).RunAsync(),
         _ => throw new NotSupportedException(
             $"This silo does not know the estimator {estimator.GetType().Name}. Use the client library in the silos' version."),
     };
+
+    // This trainer applies the weights of the classes itself.
+    private static Task<LinearClassifier> SeparateAsync(LinearSVC options, Trainer trainer)
+    {
+        var weights = trainer.View.Weights;
+        var view = trainer.View with { Weights = weights?.Column is null ? null : weights with { Classes = null } };
+        return (trainer with { View = view }).RunAsync(
+            new LinearSvcTrainer { C = options.C, FitIntercept = options.FitIntercept, ClassWeights = weights?.Classes }.Start());
+    }
 
     private static async Task<TModel> GrowAsync<TModel>(TreeTraining<TModel> tree, Trainer trainer)
     {

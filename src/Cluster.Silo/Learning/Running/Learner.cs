@@ -83,7 +83,7 @@ internal sealed class Learner(
         step = Recall<TModel>(part) ?? step;
         while (step is Pass<TModel> pass)
         {
-            var merged = await ComputeAsync(workers, new PassWork<TModel>(view, pass), view.Source, pass.Distance)
+            var merged = await ComputeAsync(workers, new PassWork<TModel>(view, pass.ForSilos), view.Source, pass.Distance)
                 ?? throw new TableException("The table has no rows to learn from.");
             try
             {
@@ -94,7 +94,9 @@ internal sealed class Learner(
                 throw await Task.Run(
                     () => view.Explain(e, RowPart.Select(view.Source.Rows, view.Selections)?.Order().ToArray()), cancellationToken);
             }
-            if (isNoted)
+            if (isNoted && step.Note == StepNote.Replace)
+                await journal.ReplaceAsync(new NotedStep(part, Rounds, step));
+            else if (isNoted && step.Note == StepNote.Append)
                 journal.Note(new NotedStep(part, Rounds, step));
         }
         return ((Trained<TModel>)step).Model;
@@ -131,27 +133,6 @@ internal sealed class Learner(
         return trees;
     }
 
-    /// <summary>
-    /// Trains a network. Each step is a round: the silos compute the gradients of their shards, and the driver changes the weights.
-    /// </summary>
-    public async Task<NetworkPredictor> TrainNetworkAsync(TrainingWorkers workers, NeuralNet options, TableView view)
-    {
-        var rows = (await TrainAsync(workers, new NetworkTraining.CheckPass(), view)).Rows;
-        var (part, shape) = (_parts++, new NetworkShape(options.Network, view.Features.Width, Classes: (int)view.Target!.Others));
-        var training = (Recall<NetworkTraining>(part) as Trained<NetworkTraining>)?.Model
-            ?? await Task.Run(() => NetworkTraining.Start(options, shape, rows, services.Networks), cancellationToken);
-        int[] shards = [.. Enumerable.Range(0, training.Batches.Shards)];
-        while (training.Step < training.Steps)
-        {
-            report(new TrainingProgress($"epoch {training.LossCurve.Length + 1} of {options.MaxEpochs}", ++Rounds, training.Loss));
-            var sums = await workers.ComputeAsync(
-                new GradientWork(view, shape, training.State, training.Batches, training.Step), shards, shards.Length, cancellationToken);
-            training = await Task.Run(() => training.After((ShardSums)sums!), cancellationToken);
-            await journal.ReplaceAsync(new NotedStep(part, Rounds, new Trained<NetworkTraining>(training)));
-        }
-        return new NetworkPredictor(services.Networks, shape, training.State, training.LossCurve);
-    }
-
     /// <summary>For each of the selected rows, in the order of the selection, its place among them in the order of the table.</summary>
     public static int[] Places(int[] rows)
     {
@@ -174,6 +155,10 @@ internal sealed class Learner(
         Rounds = noted.Rounds;
         return (TrainingStep<TModel>)noted.Step;
     }
+
+    /// <summary>Some rows of a view, by their places in its order: those to train on, or those to validate with.</summary>
+    public TableView Subset(TableView view, int[] places, bool isTest) =>
+        view with { Number = ++_views, Selections = [.. view.Selections, new RowPart(0, 0, isTest, false, Places: places)] };
 
     public TableView View(OpenTable table, Preparation features, TargetColumn? target) =>
         new(++_views, table.Source, table.Rows, features, target);

@@ -59,6 +59,7 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
     {
         Coefficients = [.. Model.Functions.Select(function => function.Coefficients)],
         Intercepts = [.. Model.Functions.Select(function => function.Intercept)],
+        Warnings = Model.Warning is null ? report.Warnings : [.. report.Warnings, Model.Warning],
     };
 }
 
@@ -104,6 +105,8 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
 
     public INetwork Network => Networks.Find(Shape);
 
+    public double[] ValidationScores { get; init; } = [];
+
     public override double[] Predict(FeatureBlock block) => PredictWithScores(block, Shape.Classes).Values;
 
     public override (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes)
@@ -122,5 +125,5 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
     }
 
     public override ModelReport Describe(ModelReport report) =>
-        report with { LossCurve = LossCurve, LayerWithoutOnnx = Network.FindLayerWithoutOnnx() };
+        report with { LossCurve = LossCurve, ValidationScores = ValidationScores, LayerWithoutOnnx = Network.FindLayerWithoutOnnx() };
 }
