@@ -21,10 +21,15 @@ internal static class FileTraining
             string.Join(',', task.Features.Append(task.Target).Select(column => column[row].ToString("F5", CultureInfo.InvariantCulture))));
         await File.WriteAllLinesAsync(file, rows.Prepend(string.Concat(task.Features.Select((_, i) => $"x{i},")) + "y"), cancellationToken);
         task.Write(one.Folder);
-        var program = task.Peers[0] with
+        Estimator estimator = task is BoostingTask
+            ? new HistGradientBoostingClassifier { EarlyStopping = false, RandomState = 1 }
+            : new LinearRegression();
+        var program = task.Peers[^1] with
         {
-            Setup = $"{task.Peers[0].Setup}; import pandas",
-            Fit = "LinearRegression().fit((read := pandas.read_csv('table.csv').to_numpy())[:, :-1], read[:, -1])",
+            Setup = $"{task.Peers[^1].Setup}; import pandas",
+            Fit = task.Peers[^1].Fit.Replace(
+                "(x, y)", "((read := pandas.read_csv('table.csv').to_numpy())[:, :-1], read[:, -1])", StringComparison.Ordinal),
+            Score = "model.score(x, y)",
         };
         using var peer = await PythonPeer.StartAsync(program, task, one.Folder, cancellationToken);
         var (ofOne, ofFour) = (await one.ConnectAsync(cancellationToken), await four.ConnectAsync(cancellationToken));
@@ -33,7 +38,7 @@ internal static class FileTraining
             [new("Cluster, 1 silo", () => TrainAsync(one, ofOne)), new("Cluster, 4 silos", () => TrainAsync(four, ofFour))];
         if (peer is not null)
             contenders.Add(new($"pandas, {peer.Name}", () => peer.TrainAsync(cancellationToken)));
-        for (var run = 0; run < WarmUps; run++)
+        for (var run = 0; run < Math.Min(WarmUps, runs); run++)
         {
             foreach (var contender in contenders)
                 await contender.Train();
@@ -46,7 +51,7 @@ internal static class FileTraining
             File.SetLastWriteTimeUtc(file, DateTime.UtcNow);
             var before = SecondsOf(silos);
             var table = await cluster.Learning.ReadAsync(file, cancellationToken: cancellationToken);
-            var model = await new LinearRegression().FitAsync(table, "y", cancellationToken: cancellationToken);
+            var model = await estimator.FitAsync(table, "y", cancellationToken: cancellationToken);
             return (SecondsOf(silos) - before, (await model.ScoreAsync(table, cancellationToken: cancellationToken)).Score);
         }
     }

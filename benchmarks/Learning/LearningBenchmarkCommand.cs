@@ -20,7 +20,7 @@ internal static class LearningBenchmarkCommand
         var growth = new Option<bool>("--growth") { Description = "Also measure with a tenth of the rows." };
         var file = new Option<bool>("--from-file")
         {
-            Description = "Least squares from a CSV file to the model: one and four silo processes beside pandas and scikit-learn.",
+            Description = "Least squares, or --only boosting, from a CSV file to the model: one and four silo processes beside Python.",
         };
         var predict = new Option<bool>("--predict") { Description = "Predictions from a CSV file to another, at two sizes." };
         var command = new Command("learning", "Trainings: Cluster beside the libraries in CLUSTER_PYTHON and ML.NET, in processor time.")
@@ -37,10 +37,10 @@ internal static class LearningBenchmarkCommand
 
             if (arguments.GetValue(file))
             {
+                var task = Array.Find(TrainingTask.All, task => task is BoostingTask && arguments.GetValue(only)!.Contains(task.Name))
+                    ?? TrainingTask.All[0];
                 await FileTraining.RunAsync(
-                    TrainingTask.All[0] with { Rows = (int)(TrainingTask.All[0].Rows * arguments.GetValue(scale)) },
-                    arguments.GetValue(runs),
-                    cancellationToken);
+                    task with { Rows = (int)(task.Rows * arguments.GetValue(scale)) }, arguments.GetValue(runs), cancellationToken);
                 return;
             }
 

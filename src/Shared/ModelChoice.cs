@@ -70,13 +70,15 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
     private List<ModelTrial> Candidates(LearningTable train, string target, bool isClass)
     {
         var (trials, settings) = (new List<ModelTrial>(), Pairs());
-        var hasDates = HasDates || train.Schema.Columns.Any(column => column.IsDate && column.Name != target);
+        var features = train.Schema.Columns.Where(column => column.Name != target).ToList();
+        var (hasDates, hasText) = (HasDates || features.Exists(column => column.IsDate), features.Exists(column => column.IsFreeText));
         foreach (var model in ModelPreset.Models.Where(model => (isClass ? model.Classifier : model.Regressor) is not null))
         {
             var estimator = ModelPreset.Estimator(model.Name, isClass, RandomState);
-            if (estimator is MultinomialNB && !train.Schema.Columns.Any(column => column.IsFreeText))
+            if (estimator is MultinomialNB && !hasText)
                 continue;
-            var needsScale = estimator is Ridge or LogisticRegression or LinearSVC or SupportVectorEstimator;
+            var needsScale = estimator is Ridge or LogisticRegression or LinearSVC or SupportVectorEstimator
+                && features.Exists(column => column.Kind == ColumnKind.Number);
             var choice = this with { IsScaled = IsScaled || needsScale, HasDates = hasDates };
             var pipeline = choice.Prepare(estimator, train.Schema, target);
             var isKnown = settings.ToLookup(setting => pipeline.HasSetting(setting.Name));
@@ -84,6 +86,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
             {
                 Error = isKnown[false].Select(setting => setting.Name).FirstOrDefault(IsWeight) is { } weight ? $"It has no {weight}."
                     : estimator is SupportVectorEstimator && train.Rows > MostKernelRows ? $"It is slow above {MostKernelRows:N0} rows."
+                    : estimator is HistGradientBoosting && hasText ? "It is slow on free text."
                     : null,
             });
         }

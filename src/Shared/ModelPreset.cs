@@ -23,6 +23,7 @@ internal static class ModelPreset
         new("svr", null, new SVR()),
         new("tree", new DecisionTreeClassifier(), new DecisionTreeRegressor()),
         new("forest", new RandomForestClassifier(), new RandomForestRegressor()),
+        new("boosting", new HistGradientBoostingClassifier(), new HistGradientBoostingRegressor()),
     ];
 
     /// <summary>The names.</summary>
@@ -60,6 +61,12 @@ internal static class ModelPreset
         {
             var isSparse = estimator is LogisticRegression or LinearSVC or MultinomialNB;
             yield return new TfidfVectorizer { MaxFeatures = isSparse ? null : DenseTerms / texts };
+        }
+
+        // Boosting takes missing values and categories as they are, unless a column has more categories than bins.
+        if (estimator is HistGradientBoosting boosting && features.TrueForAll(column => column.Categories.Count <= boosting.MaxBins))
+        {
+            features.Clear();
         }
 
         if (features.Exists(column => column.Missing > 0 && column.Kind is ColumnKind.Number or ColumnKind.Category))

@@ -20,7 +20,8 @@ namespace Cluster.Cli.Learning;
 /// <param name="Features">The names of the features after all preparation.</param>
 /// <param name="Coefficients">Those of a linear model by function and feature; else empty.</param>
 /// <param name="Intercepts">The intercept of each function.</param>
-/// <param name="FeatureImportances">Those of a tree or forest; else empty.</param>
+/// <param name="FeatureImportances">Those of trees, also boosted ones; else empty.</param>
+/// <param name="Iterations">Those of gradient boosting; else null.</param>
 /// <param name="Warnings">What in the table may not have been read as it was meant.</param>
 internal sealed record FitDocument(
     string Model,
@@ -41,6 +42,7 @@ internal sealed record FitDocument(
     IReadOnlyList<IReadOnlyList<double>> Coefficients,
     IReadOnlyList<double> Intercepts,
     IReadOnlyList<double> FeatureImportances,
+    int? Iterations,
     IReadOnlyList<string> Warnings)
 {
     /// <summary>The cross-validated models, the best first; empty without <c>--folds</c> or <c>--model auto</c>.</summary>
@@ -65,5 +67,6 @@ internal sealed record FitDocument(
         report.Coefficients,
         report.Intercepts,
         report.FeatureImportances,
+        report.Iterations,
         report.Warnings);
 }

@@ -64,6 +64,11 @@ internal static class FitReport
         }
 
         terminal.Output.WriteLine($"trained on {Count(report.Rows, "row")} in {Count(report.Rounds, "round")}");
+        if (report.Iterations is { } iterations)
+        {
+            terminal.Output.WriteLine(Count(iterations, "iteration") + (report.ValidationScores.Count > 0 ? " with early stopping" : ""));
+        }
+
         if (Preparation(all, table, report) is { Length: > 0 } preparation)
         {
             terminal.Output.WriteLine(preparation);
@@ -80,10 +85,11 @@ internal static class FitReport
         var texts = features.FindAll(column => column.IsFreeText);
         var terms = report.Features.Count(name => texts.Exists(text => name.StartsWith($"{text.Name}=", StringComparison.Ordinal)));
         used.RemoveAll(column => report.EmptyColumns.Contains(column.Name));
+        var changed = report.Iterations is not null && used.TrueForAll(column => report.Features.Contains(column.Name)) ? [] : used;
         return string.Join("; ", new[]
         {
-            Part("missing values filled", used.Where(column => column.Missing > 0)),
-            Part("one column for each category", used.Where(column => column.Kind == ColumnKind.Category)),
+            Part("missing values filled", changed.Where(column => column.Missing > 0)),
+            Part("one column for each category", changed.Where(column => column.Kind == ColumnKind.Category)),
             Part(terms > 0 ? $"TF-IDF of {Count(terms, "term")}" : "TF-IDF", texts),
             Part("weights", weights),
             Part("not used", features.Except(used).Except(texts)),

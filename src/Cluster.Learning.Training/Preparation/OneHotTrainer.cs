@@ -15,6 +15,9 @@ internal sealed record OneHotTrainer
     /// <summary>The first step of the training.</summary>
     public TrainingStep<FittedEncoder> Start() => new RangePass(IgnoreUnknown);
 
+    /// <summary>The first step towards an encoder that <see cref="FittedEncoder.IsOrdinal"/>. Values may be missing.</summary>
+    public static TrainingStep<FittedEncoder> StartOrdinal() => new CategoryPass(IgnoreUnknown: true, IsOrdinal: true);
+
     private sealed record RangePass(bool IgnoreUnknown) : Pass<FittedEncoder, TableRange>
     {
         protected override TableRange ComputeBlock(FeatureBlock block) => TableRange.Of(block);
@@ -26,7 +29,7 @@ internal sealed record OneHotTrainer
         }
     }
 
-    private sealed record CategoryPass(bool IgnoreUnknown) : Pass<FittedEncoder, ValueCounts>
+    private sealed record CategoryPass(bool IgnoreUnknown, bool IsOrdinal = false) : Pass<FittedEncoder, ValueCounts>
     {
         protected override ValueCounts ComputeBlock(FeatureBlock block) => ValueCounts.Of(block);
 
@@ -40,20 +43,30 @@ internal sealed record OneHotTrainer
                     + $"one-hot encoding takes at most {MostCategories}.");
             }
             return new Trained<FittedEncoder>(
-                new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown));
+                new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown, IsOrdinal));
         }
     }
 }
 
 /// <summary>Makes a column for each of <paramref name="Categories"/>, which are ascending in each column.</summary>
-internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown) : Transformer
+/// <remarks>If it <paramref name="IsOrdinal"/>, it replaces each value by its place among them instead, or by NaN.</remarks>
+internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, bool IsOrdinal = false) : Transformer
 {
+    /// <summary>What an unknown category stands for, in a message.</summary>
+    public string Unknown => IsOrdinal ? "a missing value" : "none of the known categories";
+
     /// <inheritdoc/>
     protected override int Inputs => Categories.Length;
 
     /// <inheritdoc/>
     protected override double[][] TransformColumns(double[][] columns, long firstRow)
     {
+        if (IsOrdinal)
+        {
+            return [.. columns.Zip(Categories, (values, known) =>
+                Array.ConvertAll(values, value => Array.BinarySearch(known, value) is >= 0 and var place ? place : double.NaN))];
+        }
+
         var encoded = new List<double[]>();
         for (var column = 0; column < columns.Length; column++)
         {

@@ -11,6 +11,9 @@ public sealed record ModelReport
     [Id(13)]
     private readonly IReadOnlyList<string>? _warnings;
 
+    [Id(60)]
+    private readonly IReadOnlyList<double>? _validationScores;
+
     /// <summary>Gets the name of the target column. Empty for an <see cref="UnsupervisedEstimator"/>.</summary>
     [Id(0)]
     public required string Target { get; init; }
@@ -41,7 +44,7 @@ public sealed record ModelReport
     [Id(5)]
     public IReadOnlyList<double> Intercepts { get; init; } = [];
 
-    /// <summary>Gets each feature's relative importance in the splits of a tree or forest. Empty for other models.</summary>
+    /// <summary>Gets each feature's relative importance in the splits of trees, also boosted ones. Empty for other models.</summary>
     [Id(6)]
     public IReadOnlyList<double> FeatureImportances { get; init; } = [];
 
@@ -75,6 +78,13 @@ public sealed record ModelReport
     /// <summary>Gets the principal components, or null if the model has no <see cref="Learning.PCA"/> step.</summary>
     [Id(41)]
     public PCAReport? PCA { get; init; }
+
+    /// <summary>Gets the number of iterations that gradient boosting ran, or null for other models.</summary>
+    [Id(70)]
+    public int? Iterations { get; init; }
+
+    /// <summary>Gets the successive scores of the rows that early stopping set aside. Higher is better. Empty without it.</summary>
+    public IReadOnlyList<double> ValidationScores { get => _validationScores ?? []; init => _validationScores = value; }
 
     /// <summary>Gets the columns that had no value in any training row. The model ignores them.</summary>
     public IReadOnlyList<string> EmptyColumns { get => _emptyColumns ?? []; init => _emptyColumns = value; }

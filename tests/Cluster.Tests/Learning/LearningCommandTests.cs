@@ -183,6 +183,17 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         Assert.Equal(alone.GetProperty("score").GetDouble(), fitted.GetProperty("score").GetDouble());
     }
 
+    [LongestFact]
+    public async Task Auto_OnText_LeavesOutSlowModels_AndThoseWithoutTheWeights()
+    {
+        var fitted = await FitAsync("books", "auto --folds 2 --set ClassWeight=balanced --set NEstimators=3", "book");
+
+        Assert.Equal(
+            ["bayes: It has no ClassWeight.", "boosting: It is slow on free text."],
+            fitted.GetProperty("ranking").EnumerateArray().Where(model => model.GetProperty("scores").GetArrayLength() == 0)
+                .Select(model => $"{model.GetProperty("model")}: {model.GetProperty("error")}"));
+    }
+
     [Theory]
     [InlineData("--set Depth=3", "RandomForestClassifier has no setting 'Depth'")]
     [InlineData("--set MaxDepth", "Write Name=Value")]
@@ -205,6 +216,21 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         var shares = pca.Document.GetProperty("pca").GetProperty("explainedVarianceRatio");
         Assert.Equal([0.9246, 0.0531], shares.EnumerateArray().Select(share => Math.Round(share.GetDouble(), 4)));
         Assert.Contains("1 principal component;", fit.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(255, "5 iterations\n\n")]
+    [InlineData(256, "5 iterations\nmissing values filled: x; one column for each category: shop\n")]
+    public async Task Boosting_PreparesOnlyATableWithMoreCategoriesThanBins(int shops, string lines)
+    {
+        using var folder = new TemporaryFolder();
+        var file = Path.Combine(folder.Path, "shops.csv");
+        var rows = Enumerable.Range(0, 2000).Select(i => $"s{i % shops},{(i % 9 == 0 ? null : i)},{i}");
+        await File.WriteAllLinesAsync(file, rows.Prepend("shop,x,y"), TestContext.Current.CancellationToken);
+
+        var run = await RunAsync("learning", "fit", file, "--target", "y", "--model", "boosting", "--set", "max_iter=5");
+
+        Assert.Contains(lines, run.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
     }
 
     private async Task<JsonElement> FitAsync(string table, string options, string target = "target") => (await RunAsync(

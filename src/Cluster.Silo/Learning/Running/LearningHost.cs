@@ -64,7 +64,8 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         }
 
         var answer = training.Answer;
-        await Task.WhenAny(answer, Task.Delay(wait, services.Time));
+        await ((Task)answer).WaitAsync(wait, services.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (!answer.IsCompleted)
             return new WorkAnswer(WorkState.Running);
         var done = await answer;

@@ -18,7 +18,7 @@ internal sealed partial class LearningServices(
     WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
     IOptions<ClusterLearningOptions> options,
     MessageLimit messages, TimeProvider time, ILogger<LearningGrain> logger, FileGuard files, FileStores stores, FileCache cache,
-    OutputGuard outputs, ModelLoader models, PregelCode pregel)
+    OutputGuard outputs, ModelLoader models, PregelCode pregel, MediaDecoders media)
 {
     private int _driven;
 
@@ -44,6 +44,8 @@ internal sealed partial class LearningServices(
 
     public ModelLoader Models { get; } = models;
 
+    public MediaDecoders Media { get; } = media;
+
     public PregelCode Pregel { get; } = pregel;
 
     public CachedStoreInputs Stores { get; } = new(stores, cache);
@@ -55,6 +57,9 @@ internal sealed partial class LearningServices(
     public ILogger Logger { get; } = logger;
 
     public BlockCache Blocks { get; } = new(options.Value.MemoryBytes, time);
+
+    /// <summary>How many units this silo works on at once.</summary>
+    public int Threads => workers.Count;
 
     /// <summary>How many tasks are driven from this silo.</summary>
     public int Driven => Volatile.Read(ref _driven);

@@ -21,6 +21,8 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         var groups = steps[0] is ColumnTransformer transformer ? Groups(transformer, offered) : [(offered, steps)];
         var (numbers, categories) = (new List<Preparation>(), new List<Preparation>());
         var dates = new List<Preparation>();
+        var isOrdinal = steps.OfType<Estimator>().First() is HistGradientBoosting
+            && !groups.Exists(group => group.Steps.Any(step => step is OneHotEncoder));
         var texts = new TextPreparer(source, steps, trainer);
         foreach (var (all, own) in groups)
         {
@@ -35,7 +37,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             if (own.OfType<DateEncoder>().FirstOrDefault() is { } calendar)
                 dates.Add(await FitNumbersAsync(DateFeature.Of(calendar, source, DatesAmong(columns)), own));
             if (OfKind(columns, SourceColumnKind.Category) is [_, ..] others)
-                categories.Add(await FitCategoriesAsync(others, own));
+                categories.Add(await FitCategoriesAsync(others, own, isOrdinal));
         }
 
         numbers.AddRange(dates);
@@ -102,7 +104,8 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
 
     private int[] DatesAmong(int[] columns) => Array.FindAll(columns, column => source.Columns[column].IsDate) is [_, ..] dates
         ? [.. dates.Except(_empty)]
-        : throw new TableException("The DateEncoder (--dates) finds no column of dates. Write dates as 2025-01-31, or remove the step.");
+        : throw new TableException(string.Join(' ', columns.Select(column => source.Columns[column].Warning).OfType<string>()
+            .Prepend("The DateEncoder (--dates) finds no column of dates. Write dates as 2025-01-31, or remove the step.")));
 
     private async Task<Preparation> FitNumbersAsync(Preparation numbers, IReadOnlyList<PipelineStep> steps)
     {
@@ -117,20 +120,18 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         return numbers;
     }
 
-    private async Task<Preparation> FitCategoriesAsync(int[] columns, IReadOnlyList<PipelineStep> steps)
+    private async Task<Preparation> FitCategoriesAsync(int[] columns, IReadOnlyList<PipelineStep> steps, bool isOrdinal)
     {
-        var encoder = steps.OfType<OneHotEncoder>().FirstOrDefault()
-            ?? throw new TableException(
+        var start = isOrdinal ? OneHotTrainer.StartOrdinal()
+            : steps.OfType<OneHotEncoder>().FirstOrDefault() is { } step ? new OneHotTrainer { IgnoreUnknown = step.IgnoreUnknown }.Start()
+            : throw new TableException(
                 $"Column '{source.Columns[columns[0]].Name}' holds strings. Put a OneHotEncoder into the pipeline, or drop the column.");
         var categories = new Preparation([], Array.ConvertAll(columns, column => new CategoryColumn(column)));
         if (steps.Any(step => step is SimpleImputer))
             categories = await FillAsync(categories, ImputerStrategy.MostFrequent);
         if (categories.Width == 0)
             return categories;
-        return categories with
-        {
-            Encoder = await trainer("categories", categories).RunAsync(new OneHotTrainer { IgnoreUnknown = encoder.IgnoreUnknown }.Start()),
-        };
+        return categories with { Encoder = await trainer("categories", categories).RunAsync(start) };
     }
 
     // The columns are all numbers or all categories. As in scikit-learn, those without any value are left out.

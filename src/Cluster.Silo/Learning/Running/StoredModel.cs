@@ -16,7 +16,15 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
     /// rooms 1 and 2 are numbers until 3+ occurs.
     /// </summary>
     /// <exception cref="TableException">The table lacks a column, or has values in it that the model cannot use.</exception>
-    public Preparation FeaturesOf(TableSource source) => Features with
+    public Preparation FeaturesOf(TableSource source)
+    {
+        MediaFormat.CheckSame(Names.Media, source.Media?.Format);
+        return source.Media is { } folder
+            ? Features with { Numbers = [.. Enumerable.Range(folder.FirstValue, folder.Format.Values)] }
+            : FeaturesByName(source);
+    }
+
+    private Preparation FeaturesByName(TableSource source) => Features with
     {
         Numbers = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => Find(source, name)),
         NumberCodes = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => AsNumbers(source.Columns[Find(source, name)])),
@@ -91,6 +99,15 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
     /// <summary>The column that each numeric feature is made from.</summary>
     public string[] NumbersWith(DateFeature[] dates) => [.. Numbers, .. dates.Select(date => date.Column)];
 
+    /// <summary>Those of <see cref="Numbers"/> that held dates; null if none did, or an earlier version trained the model.</summary>
+    public string[]? Dates { get; init; }
+
+    /// <summary>The numbers that marked missing values in training, such as -999. Predictions warn of them.</summary>
+    public double[]? MissingNumbers { get; init; }
+
+    /// <summary>How a file becomes all <see cref="Numbers"/>; null unless the model takes images or sounds.</summary>
+    public MediaFormat? Media { get; init; }
+
     /// <summary>The text columns; null if there are none.</summary>
     public string[]? Texts { get; init; }
 
@@ -99,8 +116,8 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
         [
             .. Numbers,
             .. features.Dates.Select(date => date.ToString()),
-            .. Categories.SelectMany(
-                (category, i) => features.Encoder!.Categories[i].Select(code => $"{category.Name}={category.Categories[(int)code]}")),
+            .. Categories.SelectMany((category, i) =>
+                features.OneHot?[i].Select(code => $"{category.Name}={category.Categories[(int)code]}") ?? [category.Name]),
             .. features.Texts?.Names(Texts!) ?? [],
         ];
 }

@@ -17,6 +17,9 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     /// <summary>The weights of the rows; null where all count alike.</summary>
     public RowWeights? Weights { get; init; }
 
+    /// <summary>The text columns of the view's only part, for a caller that needs them repeatedly; otherwise null.</summary>
+    public Dictionary<int, string[]>? LoadedTexts { get; init; }
+
     /// <summary>Makes the features of a part's rows.</summary>
     /// <param name="part">The number of the part.</param>
     /// <param name="columns">All columns of the part.</param>
@@ -80,7 +83,10 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     }
 
     private Func<int, string[]> TextsOf(int part, int[]? rows) => column =>
-        Source.LoadTexts(part, column) is var texts && rows is not null ? Array.ConvertAll(rows, row => texts[row]) : texts;
+    {
+        var texts = LoadedTexts?[column] ?? Source.LoadTexts(part, column);
+        return rows is null ? texts : Array.ConvertAll(rows, row => texts[row]);
+    };
 
     // Where a row stands in the list, or would stand.
     private static int IndexOf(int[] sorted, long row)
@@ -178,7 +184,7 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>Fills missing categories.</summary>
     public FittedImputer? CategoryFill { get; init; }
 
-    /// <summary>Makes a column for each category.</summary>
+    /// <summary>Makes a column for each category, or numbers the categories.</summary>
     public FittedEncoder? Encoder { get; init; }
 
     /// <summary>Makes a feature for each term of the text columns. These features come last.</summary>
@@ -190,7 +196,14 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>How many features are made.</summary>
     public int Width => Reducers is [.., var last]
         ? last.Names.Length
-        : Numbers.Length + (Encoder?.Categories.Sum(categories => categories.Length) ?? Categories.Length) + (Texts?.Width ?? 0);
+        : Numbers.Length + (OneHot?.Sum(categories => categories.Length) ?? Categories.Length) + (Texts?.Width ?? 0);
+
+    /// <summary>The categories of each column, if each of them is a feature.</summary>
+    public double[][]? OneHot => Encoder is { IsOrdinal: false } ? Encoder.Categories : null;
+
+    /// <summary>How many categories a feature numbers; null if it is a quantity.</summary>
+    public int? CategoriesOf(int feature) =>
+        Encoder is { IsOrdinal: true } ? Encoder.Categories.ElementAtOrDefault(feature - Numbers.Length)?.Length : null;
 
     /// <summary>Makes the features of some rows.</summary>
     public FeatureBlock Make(long firstRow, Func<int, double[]> column, double[] target, Func<int, string[]> texts)
@@ -227,8 +240,8 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
             return Numbers[feature];
         feature -= Numbers.Length;
         var category = 0;
-        while (Encoder is not null && feature >= Encoder.Categories[category].Length)
-            feature -= Encoder.Categories[category++].Length;
-        return Categories[Encoder is null ? feature : category].Index;
+        while (OneHot is not null && feature >= OneHot[category].Length)
+            feature -= OneHot[category++].Length;
+        return Categories[OneHot is null ? feature : category].Index;
     }
 }

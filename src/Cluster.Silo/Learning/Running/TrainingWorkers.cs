@@ -17,6 +17,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     /// <summary>How often all silos may be lost before the training fails.</summary>
     private const int MostGatherings = 3;
 
+    private static readonly Task<Partial?> Nothing = Task.FromResult<Partial?>(null);
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
 
     /// <summary>A silo that is alive but does not answer for so long takes no part any more.</summary>
@@ -32,59 +33,43 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     private int _orders;
     private int _gathered;
 
+    /// <summary>What the driver's silo keeps of the work that it does without a message.</summary>
+    public TrainingMemory Here => _here ??= new TrainingMemory(Guid.NewGuid(), services);
+
     /// <summary>Does units of some work and merges their results; null if there is nothing in them.</summary>
     /// <param name="work">The work.</param>
     /// <param name="numbers">The numbers of the units to do, ascending.</param>
     /// <param name="units">How many units the work has in all.</param>
+    /// <param name="isDirect">Whether the driver's silo does its share in <see cref="Here"/>, copying neither work nor result.</param>
     /// <param name="cancellationToken">Stops the work.</param>
     /// <exception cref="TableException">A unit failed.</exception>
-    public async Task<Partial?> ComputeAsync(Work work, IReadOnlyList<int> numbers, int units, CancellationToken cancellationToken)
+    public async Task<Partial?> ComputeAsync(
+        Work work, IReadOnlyList<int> numbers, int units, bool isDirect, CancellationToken cancellationToken)
     {
         Partial? merged = null;
         for (List<int> open = [.. numbers], lost = []; open.Count > 0; (open, lost) = (lost, []))
         {
             var shares = Share(open, units);
-            var known = shares.Min(share => _known.GetValueOrDefault(share.Key));
-            var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
-            if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
-            {
-                _here ??= new TrainingMemory(Guid.NewGuid(), services);
-                var here = await services.ComputeAsync(work, open, _here, cancellationToken);
-                return merged is null ? here : here is null ? merged : merged.Merge(here);
-            }
-
-            var count = _kept.Count;
-            var answers = await Task.WhenAll(shares.Select(share => AskAsync(share.Key, work, packed, [.. share], cancellationToken)));
-            foreach (var (share, answer) in shares.Zip(answers))
-            {
-                if (answer is null)
-                {
-                    _silos.Remove(share.Key);
-                    lost.AddRange(share);
-                }
-                else if (answer.Error is { } error)
-                {
-                    throw new TableException(error);
-                }
-                else
-                {
-                    _known[share.Key] = count;
-                    if (answer.Result is not { } bytes)
-                        continue;
-                    merged = await Task.Run(
-                        () => LearningServices.Packer.FromBytes<Partial>(bytes) is var result && merged is not null
-                            ? merged.Merge(result)
-                            : result,
-                        cancellationToken);
-                }
-            }
+            var own = shares.Find(share => isDirect && share.Key.Equals(services.Here));
+            shares.Remove(own!);
+            var results = await Task.WhenAll(
+                shares.Count == 0 ? Nothing : SendAsync(work, shares, lost, cancellationToken),
+                own is null ? Nothing : ComputeHereAsync(work, [.. own], cancellationToken));
+            Partial[] parts = [.. results.Prepend(merged).OfType<Partial>()];
+            merged = parts.Length < 2
+                ? parts.FirstOrDefault()
+                : await Task.Run(() => parts.Aggregate((all, part) => all.Merge(part)), cancellationToken);
         }
         return merged;
     }
 
+    /// <inheritdoc cref="ComputeAsync(Work, IReadOnlyList{int}, int, bool, CancellationToken)"/>
+    public Task<Partial?> ComputeAsync(Work work, IReadOnlyList<int> numbers, int units, CancellationToken cancellationToken) =>
+        ComputeAsync(work, numbers, units, isDirect: false, cancellationToken);
+
     /// <summary>Does units of some work on the driver's silo, without a message.</summary>
     public Task<Partial?> ComputeHereAsync(Work work, IReadOnlyList<int> numbers, CancellationToken cancellationToken) =>
-        services.ComputeAsync(work, numbers, _here ??= new TrainingMemory(Guid.NewGuid(), services), cancellationToken);
+        services.ComputeAsync(work, numbers, Here, cancellationToken);
 
     /// <summary>Lets the silos forget the training. What does not arrive, they do by themselves after some minutes.</summary>
     public async ValueTask DisposeAsync()
@@ -111,6 +96,34 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
                 : _silos.MinBy(silo => _owners.Count(owned => owned.Key.Units == units && owned.Value.Equals(silo)))!;
         }
         return [.. open.GroupBy(unit => _owners[(units, unit)])];
+    }
+
+    // Adds the units of silos that do not answer to the lost ones.
+    private async Task<Partial?> SendAsync(
+        Work work, List<IGrouping<SiloAddress, int>> shares, List<int> lost, CancellationToken cancellationToken)
+    {
+        var known = shares.Min(share => _known.GetValueOrDefault(share.Key));
+        var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
+        if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
+            return await ComputeHereAsync(work, [.. shares.SelectMany(share => share)], cancellationToken);
+
+        var count = _kept.Count;
+        var answers = await Task.WhenAll(shares.Select(share => AskAsync(share.Key, work, packed, [.. share], cancellationToken)));
+        foreach (var (share, answer) in shares.Zip(answers))
+        {
+            if (answer is null)
+            {
+                _silos.Remove(share.Key);
+                lost.AddRange(share);
+            }
+            else
+            {
+                _known[share.Key] = answer.Error is { } error ? throw new TableException(error) : count;
+            }
+        }
+        var results = answers.Select(answer => answer?.Result).OfType<byte[]>()
+            .Select(bytes => LearningServices.Packer.FromBytes<Partial>(bytes));
+        return await Task.Run(() => results.Aggregate(default(Partial), (all, part) => all?.Merge(part) ?? part), cancellationToken);
     }
 
     // Null if the silo is lost.

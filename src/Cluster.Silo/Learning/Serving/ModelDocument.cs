@@ -31,6 +31,11 @@ internal sealed record ModelDocument
 
     public bool IgnoreUnknown { get; init; }
 
+    public bool? IsOrdinal { get; init; }
+
+    /// <summary>The classes and the baseline of boosted trees.</summary>
+    public BoostingLoss? Boosting { get; init; }
+
     public Vocabulary[]? Vocabularies { get; init; }
 
     public bool? IsSparse { get; init; }
@@ -69,6 +74,7 @@ internal sealed record ModelDocument
     {
         { Features.Dates.Length: > 0 } => 2,
         { Features.Texts: not null } => 2,
+        { Names.Media: not null } => 2,
         { Features.Reducers: [_, ..] } => 2,
         _ => 1,
     };
@@ -84,6 +90,7 @@ internal sealed record ModelDocument
         Deviations = features.Scaler?.Deviations,
         CategoryFill = features.CategoryFill?.Values,
         Encoded = features.Encoder?.Categories,
+        IsOrdinal = features.Encoder is { IsOrdinal: true } ? true : null,
         IgnoreUnknown = features.Encoder?.IgnoreUnknown ?? false,
     };
 
@@ -99,6 +106,6 @@ internal sealed record ModelDocument
         Reducers = Array.ConvertAll(Reducers ?? [], kind => ReducerFitting.Read(kind, Report)),
         Scaler = Means is null ? null : new FittedScaler(Means, Deviations!),
         CategoryFill = CategoryFill is null ? null : new FittedImputer(CategoryFill),
-        Encoder = Encoded is null ? null : new FittedEncoder(Encoded, IgnoreUnknown),
+        Encoder = Encoded is null ? null : new FittedEncoder(Encoded, IgnoreUnknown, IsOrdinal == true),
     };
 }

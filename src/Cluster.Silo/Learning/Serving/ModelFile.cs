@@ -63,6 +63,10 @@ internal static class ModelFile
                 AddMostProbable(TreeGraph.Add(graph, features, trees.Model), trees.Model.Trees[0].Outputs);
                 document = document with { Outputs = trees.Model.Trees[0].Outputs };
                 break;
+            case BoostingPredictor boosting:
+                AddScores(BoostingGraph.Add(graph, features, boosting.Model), boosting.Model.Loss.Classes);
+                document = document with { Boosting = boosting.Model.Loss };
+                break;
             case NetworkPredictor network:
                 AddNetwork(network);
                 document = document with { Network = network.Shape, Layout = network.State.Layout, Weights = network.State.Weights.Length };
@@ -81,6 +85,17 @@ internal static class ModelFile
         return graph.ToFile(new Dictionary<string, string> { [Key] = JsonSerializer.Serialize(document, Options) });
 
         void AddNumber(string number) => graph.AddOutput("prediction", number, OnnxType.Double, 1);
+
+        void AddScores(string scores, int[] present)
+        {
+            if (present.Length == 0)
+            {
+                AddNumber(scores);
+                return;
+            }
+            var best = graph.Add("ArgMax", [scores], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0));
+            AddClasses(best, graph.Add("Softmax", [scores], OnnxAttribute.Of("axis", 1)), present);
+        }
 
         void AddNetwork(NetworkPredictor network)
         {
@@ -160,6 +175,8 @@ internal static class ModelFile
                 new SupportClassPredictor(SupportGraph.ReadClassifier(file, document.Kernel, width, document.Rows!, document.Order!)),
             nameof(TreePredictor) => new TreePredictor(new TreeRegressor(TreeGraph.Read(file, 0), width)),
             nameof(TreeClassPredictor) => new TreeClassPredictor(new TreeClassifier(TreeGraph.Read(file, document.Outputs), width)),
+            nameof(BoostingPredictor) when document.Preparation() is var features =>
+                new BoostingPredictor(BoostingGraph.Read(file, document.Boosting!, feature => features.CategoriesOf(feature) >= 0), []),
             nameof(ClusterPredictor) => new ClusterPredictor((Centroids)ReducerFitting.Read(nameof(Centroids), report)),
             nameof(TransformPredictor) => new TransformPredictor(ReducerFitting.Read(nameof(Projection), report)),
             nameof(NetworkPredictor) when file.Singles(State) is var state =>

@@ -10,7 +10,9 @@ internal static class PreparationGraph
     public static string Add(OnnxGraph graph, StoredModel model)
     {
         var (names, features, parts) = (model.Names, model.Features, new List<string>());
-        string[] numbers = [.. names.Numbers.Select(name => graph.AddInput(name, OnnxType.Double))];
+        string[] numbers = names.Media is { } media
+            ? [graph.Cast(graph.Add("Flatten", [graph.AddInput(media.Column, OnnxType.Single, media.Shape)]), OnnxType.Double)]
+            : [.. names.Numbers.Select(name => graph.AddInput(name, OnnxType.Double))];
         string[] categories = [.. names.Categories.Select(category => graph.AddInput(category.Name, OnnxType.Text))];
         var freeTexts = Array.ConvertAll(names.Texts ?? [], name => graph.AddInput(name, OnnxType.Text));
         if (numbers.Length > 0)
@@ -38,9 +40,21 @@ internal static class PreparationGraph
                 texts.Add("");
                 places.Add(filled);
             }
+            else if (known.Length == 0)
+            {
+                // The operation needs a key.
+                (texts, places) = ([""], [-1]);
+            }
             var codes = graph.AddLearned(
                 "LabelEncoder", categories[i], 1, OnnxAttribute.Of("keys_strings", texts),
                 OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
+            if (features.Encoder.IsOrdinal)
+            {
+                // The place -1 is the last one.
+                double[] values = [.. Enumerable.Range(0, known.Length), double.NaN];
+                parts.Add(graph.Add("Gather", [graph.AddConstant(values, values.Length), codes]));
+                continue;
+            }
             var isOne = graph.Add(
                 "Equal", [codes, graph.AddConstant([.. Enumerable.Range(0, known.Length).Select(place => (long)place)], 1, known.Length)]);
             parts.Add(graph.Cast(isOne, OnnxType.Double));

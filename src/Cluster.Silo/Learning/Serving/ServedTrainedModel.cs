@@ -93,10 +93,11 @@ internal sealed class ServedTrainedModel : ServedModel
 
         ThrowIfMissing(columns);
         WarnOfUnknownTexts(texts, warnings);
+        WarnOfMarkers(columns, warnings);
         try
         {
             var predictions = _onnx?.Predict([.. rows.Select((_, row) => Spell(columns, texts, row))])
-                ?? Predict(columns, texts, rows.Length);
+                ?? Predict(_model, columns, texts, rows.Length);
             return predictions.Select((prediction, row) => warnings[row] is { } some ? prediction with { Warnings = some } : prediction);
         }
         catch (InvalidCellException e) when (e.Column is { } feature)
@@ -110,14 +111,14 @@ internal sealed class ServedTrainedModel : ServedModel
         }
     }
 
-    private IEnumerable<ModelPrediction> Predict(double[][] columns, string[][] texts, int rows)
+    public static IEnumerable<ModelPrediction> Predict(StoredModel model, double[][] columns, string[][] texts, int rows)
     {
-        var features = _model.Features.Make(0, column => columns[column], new double[rows], column => texts[column - columns.Length]);
-        var (values, scores) = _model.Model.PredictWithScores(features, _model.Classes.Length);
+        var features = model.Features.Make(0, column => columns[column], new double[rows], column => texts[column - columns.Length]);
+        var (values, scores) = model.Model.PredictWithScores(features, model.Classes.Length);
         return values.Select((value, row) => new ModelPrediction
         {
-            Label = _model.Classes.Length > 0 ? _model.Classes[(int)value] : null,
-            Number = _model.Classes.Length > 0 || _model.Model is TransformPredictor ? null : value,
+            Label = model.Classes.Length > 0 ? model.Classes[(int)value] : null,
+            Number = model.Classes.Length > 0 || model.Model is TransformPredictor ? null : value,
             Scores = scores is null ? [] : [.. scores.Select(column => column[row])],
         });
     }
@@ -160,7 +161,7 @@ internal sealed class ServedTrainedModel : ServedModel
         var unknown = $"'{text}' did not occur in column '{field.Name}' during the training.";
         if (_model.Features.Encoder!.IgnoreUnknown)
         {
-            (warnings ??= []).Add($"{unknown} The prediction treats it as none of the known categories.");
+            (warnings ??= []).Add($"{unknown} The prediction treats it as {_model.Features.Encoder.Unknown}.");
             return -1;
         }
         var names = Description.Inputs[_model.Names.Numbers.Length + index].Categories;
@@ -186,10 +187,23 @@ internal sealed class ServedTrainedModel : ServedModel
         }
     }
 
+    private void WarnOfMarkers(double[][] columns, List<string>?[] warnings)
+    {
+        if (_model.Names.MissingNumbers is not { } markers)
+            return;
+        foreach (var (name, values) in _model.Names.Numbers.Zip(columns))
+        {
+            foreach (var (row, value) in values.Index().Where(cell => markers.Contains(cell.Item)))
+                (warnings[row] ??= []).Add($"Column '{name}' has {Scores.Text(value)}, which marked missing values in training. "
+                    + "The prediction takes it for a number. Leave a missing value out, or pass null.");
+        }
+    }
+
     private void ThrowIfMissing(double[][] columns)
     {
         var numbers = _model.Names.Numbers.Length;
-        for (var column = 0; column < columns.Length; column++)
+        var takesMissing = _model is { Model: BoostingPredictor, Features.Reducers: [] };
+        for (var column = !takesMissing ? 0 : _model.Features.OneHot is null ? columns.Length : numbers; column < columns.Length; column++)
         {
             if ((column < numbers
                 ? _model.Features.NumberFill?.Values[column]

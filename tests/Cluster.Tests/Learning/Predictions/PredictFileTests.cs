@@ -9,6 +9,7 @@ using Cluster.Tests.Locks;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Hosting;
 using Orleans.Storage;
+using Parquet.Serialization;
 
 namespace Cluster.Tests.Learning;
 
@@ -16,6 +17,8 @@ namespace Cluster.Tests.Learning;
 public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
 {
     private const string Header = "id,prediction,probability_no,probability_yes";
+
+    private static readonly PredictionOptions Ids = new() { Keep = ["id"] };
 
     private readonly TemporaryFolder _folder = new();
 
@@ -44,7 +47,8 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             "id,X,note,day,prediction,probability_no,probability_yes\n007,\"0,0\",NA,01/02/2024,no,1,0\n"
                 + "9007199254740993,\"1,0\",\" a\n\"\"é\"\"\",03/04/2024,yes,0,1\n1e3,1,,,yes,0,1\n",
             await File.ReadAllTextAsync(Output, Token));
-        var json = await RunAsync(input, "--output", Output, "--keep", "ID", "--json");
+        var json = await RunAsync(input, "--output", Output, "--keep", "ID", "--spreadsheet", "--json");
+        Assert.Contains("'007,no,1,0", await File.ReadAllLinesAsync(Output, Token));
         Assert.Equal(Header, string.Join(',', json.Document.GetProperty("columns").EnumerateArray()));
         Assert.Contains("together with --output", (await RunAsync(input)).Error);
         Assert.Contains("--drop needs --output", (await RunAsync("x=1", "--drop", "city")).Error);
@@ -64,10 +68,10 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
     {
         var (model, table) = (await TrainAsync(), await ReadAsync(name, 9000));
 
-        await model.PredictToFileAsync(table, Output, ["id"], null, Token);
+        await model.PredictToFileAsync(table, Output, Ids, null, Token);
         Assert.Equal(Expected(9000), await File.ReadAllLinesAsync(Output, Token));
 
-        await model.PredictToFileAsync(table.TrainTestSplit(4001, shuffle: false).Test, Output, ["id"], null, Token);
+        await model.PredictToFileAsync(table.TrainTestSplit(4001, shuffle: false).Test, Output, Ids, null, Token);
         Assert.Equal(Expected(9000)[^4001..].Prepend(Header), await File.ReadAllLinesAsync(Output, Token));
     }
 
@@ -78,7 +82,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         _folder.Write("all/city=B/1.csv", "x,id\n0,02\n");
         var table = await Cluster.Learning.ReadAsync(_folder.File("all"), null, Token);
 
-        await (await TrainAsync()).PredictToFileAsync(table, Output, ["city", "id"], null, Token);
+        await (await TrainAsync()).PredictToFileAsync(table, Output, new() { Keep = ["city", "id"] }, null, Token);
 
         Assert.Equal([$"city,{Header}", "A,01,yes,0,1", "B,02,no,1,0"], await File.ReadAllLinesAsync(Output, Token));
     }
@@ -113,6 +117,72 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Assert.Contains("has a column 'Prediction'", failure.Message);
     }
 
+    [Fact]
+    public async Task Formulas_AreCountedOrEscaped_AndNumbersStay()
+    {
+        var model = await TrainAsync("=yes");
+        var table = await Cluster.Learning.ReadAsync(_folder.Write("in.csv", "@id,x,city\n-1+A1,-1e-3,A\na;=1,1,A\n"), null, Token);
+
+        var plain = await model.PredictToFileAsync(table, Output, null, null, Token);
+        var escaped = await model.PredictToFileAsync(table, Output, new() { EscapeFormulas = true }, null, Token);
+
+        Assert.Contains("may run 3 of the output's cells", Assert.Single(plain.Warnings));
+        Assert.Empty(escaped.Warnings);
+        Assert.Equal(
+            ["'@id,x,city,prediction,probability_=yes,probability_no", "'-1+A1,-1e-3,A,no,0,1", "\"a;=1\",1,A,'=yes,1,0"],
+            await File.ReadAllLinesAsync(Output, Token));
+    }
+
+    [Fact]
+    public async Task MarkersOfTheTraining_AndTextsWithoutKnownTerms_AreReported()
+    {
+        var options = new TableOptions { MissingValues = ["-999"], Texts = ["note"] };
+        var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "x,note,y\n1,good day,a\n-999,bad,b\n"), options, Token);
+        var pipeline = new Pipeline(new SimpleImputer(), new TfidfVectorizer(), new DecisionTreeClassifier());
+        await Cluster.Models.PublishAsync("marked", await pipeline.FitAsync(train, "y", null, Token), Token);
+        var input = _folder.Write("in.csv", "x,note\n-999,good\n2,guten Tag\n3,\n");
+
+        Assert.Collection(
+            await WarningsAsync(null),
+            text => Assert.StartsWith("In 2 of 3 rows, column 'note' has no term", text),
+            text => Assert.StartsWith("In 1 of 3 rows, column 'x' has a number that marked missing values in training", text));
+        Assert.Single(await WarningsAsync(options));
+        var single = await Cluster.Models.PredictAsync("marked", new { x = -999, note = "good" }, Token);
+        Assert.StartsWith("Column 'x' has -999", Assert.Single(single.Warnings));
+
+        async Task<IReadOnlyList<string>> WarningsAsync(TableOptions? given) => (await Cluster.Models.PredictToFileAsync(
+            "marked", await Cluster.Learning.ReadAsync(input, given, Token), Output, null, null, Token)).Warnings;
+    }
+
+    [Theory]
+    [InlineData("2024-01-01", "31.01.2024", null)]
+    [InlineData("2024-01-01", "1704067200000", "Column 'Day' held dates in training, and holds numbers here")]
+    [InlineData("45292", "2024-01-01", "Column 'Day' holds dates")]
+    public async Task Dates_InOnlyOneOfTheTables_AreReported(string trained, string given, string? warning)
+    {
+        var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", $"day,y\n{trained},1\n{trained},2\n"), null, Token);
+        var table = await Cluster.Learning.ReadAsync(_folder.Write("in.csv", $"id,Day\n1,{given}\n"), null, Token);
+
+        var file = await (await new Ridge().FitAsync(train, "y", null, Token)).PredictToFileAsync(table, Output, null, null, Token);
+
+        Assert.Equal(warning, file.Warnings.SingleOrDefault()?.Split('.')[0]);
+    }
+
+    [LongFact]
+    public async Task RowGroup_WithManyFeatures_IsPredictedInBatches()
+    {
+        var train = _folder.Write("train.csv", "city,y\n" + string.Concat(Enumerable.Range(0, 900).Select(i => $"c{i},{i % 100 == 0}\n")));
+        var model = await new Pipeline(new OneHotEncoder(), new DecisionTreeClassifier())
+            .FitAsync(await Cluster.Learning.ReadAsync(train, null, Token), "y", null, Token);
+        var rows = Enumerable.Range(0, 10_000).Select(i => new { city = $"c{i % 900}" }).ToList();
+        await ParquetSerializer.SerializeAsync(rows, _folder.File("in.parquet"), cancellationToken: Token);
+        var table = await Cluster.Learning.ReadAsync(_folder.File("in.parquet"), null, Token);
+
+        await model.PredictToFileAsync(table, Output, null, null, Token);
+
+        Assert.Equal(rows.Select((row, i) => $"{row.city},{(i % 100 == 0 ? "True,0,1" : "False,1,0")}"), File.ReadLines(Output).Skip(1));
+    }
+
     [LongFact]
     public async Task EveryKindOfModel_WritesWhatItPredicts()
     {
@@ -121,6 +191,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         foreach (var (estimator, target, columns) in new (Estimator, string, int)[]
         {
             (new Pipeline([.. steps, new LogisticRegression()]), "species", 4),
+            (new HistGradientBoostingClassifier { MaxIter = 3 }, "species", 4),
             (new Pipeline([.. steps, new SVC()]), "sex", 1),
             (new Pipeline([.. steps, new Ridge()]), "body_mass_g", 1),
         })
@@ -134,13 +205,13 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         await CheckAsync(bayes, books, 1 + bayes.Report.Classes.Count);
 
         var pca = await new Pipeline([.. steps, new PCA { NComponents = 2 }]).FitAsync(table, null, Token);
-        Assert.Equal(["pca0", "pca1"], (await pca.PredictToFileAsync(table, Output, [], null, Token)).Columns);
+        Assert.Equal(["pca0", "pca1"], (await pca.PredictToFileAsync(table, Output, new() { Keep = [] }, null, Token)).Columns);
         Assert.Equal(await pca.TransformAsync(table, Token), File.ReadLines(Output).Skip(1).Select(line => Numbers(line.Split(','))));
 
         async Task CheckAsync(TrainedModel model, LearningTable rows, int columns)
         {
             await Cluster.Models.PublishAsync("any-kind", model, Token);
-            var file = await Cluster.Models.PredictToFileAsync("any-kind", rows, Output, [], null, Token);
+            var file = await Cluster.Models.PredictToFileAsync("any-kind", rows, Output, new() { Keep = [] }, null, Token);
             var written = (await File.ReadAllLinesAsync(Output, Token)).Skip(1).Select(line => line.Split(',')).ToList();
             Assert.Equal((columns, 0), (file.Columns.Count, file.Warnings.Count));
             Assert.Equal(await model.PredictAsync(rows, Token), written.Select(row => row[0]));
@@ -161,11 +232,29 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         Cluster = cluster.Client;
         var (model, table) = (await TrainAsync(), await ReadAsync("in.csv", 9000));
 
-        var file = await model.PredictToFileAsync(table, _folder.File("open/out.csv"), ["id"], null, Token);
+        var file = await model.PredictToFileAsync(table, _folder.File("open/out.csv"), Ids, null, Token);
         var failure = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictToFileAsync(table, Output, null, null, Token));
 
         Assert.Equal(Expected(9000), await File.ReadAllLinesAsync(file.Path, Token));
         Assert.Contains("WritableFolders", failure.Message);
+    }
+
+    [LongestFact]
+    public async Task Probabilities_BeyondTheLimits_GiveOnlyLogLoss()
+    {
+        var file = _folder.Write("in.csv", "x,y\n" + string.Concat(Enumerable.Range(0, 100_001).Select(i => $"{i % 100},c{i % 200}\n")));
+        var table = await Cluster.Learning.ReadAsync(file, null, Token);
+        var most = table.TrainTestSplit(100_000, shuffle: false).Test;
+        var model = await new DecisionTreeClassifier().FitAsync(most, "y", null, Token);
+
+        var (within, beyond) = (await model.ScoreAsync(most, Token), await model.ScoreAsync(table, Token));
+        var failure = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictProbabilitiesAsync(table, Token));
+
+        // Each class ties with one of the 199 others.
+        Assert.Equal(1 - (0.5 / 199), within.RocAuc!.Value, 1e-12);
+        Assert.Equal((null, null, 0), (beyond.RocAuc, beyond.AveragePrecision, beyond.Curves.Count));
+        Assert.Equal(Math.Log(2), beyond.LogLoss!.Value, 1e-12);
+        Assert.Contains("at most 25,000 can be predicted at once", failure.Message);
     }
 
     [LongestTheory]
@@ -193,7 +282,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             _ = cluster.Silos.KillSiloAsync(isDriver ? driver! : cluster.Silos.Silos.First(silo => silo != driver), Token);
         });
 
-        var file = await Cluster.Models.PredictToFileAsync("changing", table, Output, ["id"], progress, Token);
+        var file = await Cluster.Models.PredictToFileAsync("changing", table, Output, Ids, progress, Token);
 
         Assert.Equal((true, 2), (killed, file.Version));
         Assert.Equal(Expected(300_000), await File.ReadAllLinesAsync(Output, Token));

@@ -1,0 +1,63 @@
+namespace Cluster.Learning.Training;
+
+/// <summary>The result of one iteration.</summary>
+/// <param name="Trees">A tree for each score. None in iteration 0, which only measures the baseline.</param>
+/// <param name="Largest">The largest derivatives after these trees.</param>
+/// <param name="Loss">The mean loss of the validation rows after them; null without early stopping.</param>
+internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] Largest, double? Loss);
+
+/// <summary>Drives gradient boosting. It sees histograms, and no rows.</summary>
+/// <param name="settings">The settings.</param>
+/// <param name="plan">The plan that the shards were made with.</param>
+/// <param name="ask">Sends an order to all shards and merges their answers.</param>
+internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask)
+{
+    private readonly List<BoostedNode[]> _trees = [];
+    private readonly List<double> _losses = [];
+    private RowGradient[] _largest = [];
+    private int _sent;
+
+    public int Iterations => _trees.Count / plan.Loss.Baseline.Length;
+
+    /// <summary>The validation loss of the baseline and after each iteration.</summary>
+    public IReadOnlyList<double> Losses => _losses;
+
+    public BoostedModel Model => new(plan.Loss, [.. _trees]);
+
+    public bool IsDone => Iterations == settings.MaxIter
+        || (_losses.Count > settings.NIterNoChange
+            && _losses.TakeLast(settings.NIterNoChange).Min() >= _losses[^(settings.NIterNoChange + 1)] - settings.Tol);
+
+    /// <summary>Computes the next iteration, which the caller then adds.</summary>
+    public async Task<BoostingIteration> NextAsync()
+    {
+        var grown = new List<BoostedNode[]>();
+        foreach (var largest in _largest)
+        {
+            var grower = new LeafGrower(settings, plan, GradientUnits.For(largest, plan.Rows), async wanted =>
+                ((ShardHistograms)await AskAsync(grown, wanted).ConfigureAwait(false)).Nodes);
+            grown.Add(await grower.GrowAsync().ConfigureAwait(false));
+            if (Array.Exists(grown[^1], node => node.IsLeaf && !float.IsFinite((float)node.Value)))
+                throw new ArithmeticException("The scores exceed 3e38, the limit of gradient boosting. Lower LearningRate.");
+        }
+        var summary = (ShardSummary)await AskAsync(grown, null).ConfigureAwait(false);
+        return new([.. grown], summary.Largest, plan.Validation.Length > 0 ? summary.Loss.Mean(1) / summary.Weight.Mean(1) : null);
+    }
+
+    /// <summary>Adds an iteration that this driver or an earlier one computed.</summary>
+    public void Add(BoostingIteration iteration)
+    {
+        _trees.AddRange(iteration.Trees);
+        _largest = iteration.Largest;
+        if (iteration.Loss is { } loss)
+            _losses.Add(loss);
+    }
+
+    private async Task<Partial> AskAsync(List<BoostedNode[]> grown, WantedNodes? wanted)
+    {
+        var order = new ShardOrder(_trees.Count + grown.Count, [.. _trees.Skip(_sent), .. grown.Skip(_sent - _trees.Count)], wanted);
+        _sent = order.Finished;
+        var answer = await ask(order).ConfigureAwait(false);
+        return answer is ShardBehind ? await ask(order with { Recent = [.. _trees, .. grown] }).ConfigureAwait(false) : answer;
+    }
+}

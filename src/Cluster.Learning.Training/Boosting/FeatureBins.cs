@@ -1,0 +1,96 @@
+using System.Runtime.CompilerServices;
+
+namespace Cluster.Learning.Training;
+
+/// <summary>Maps the values of a feature to at most 255 bins, as scikit-learn 1.9 does.</summary>
+/// <param name="Edges">The largest value of each bin but the last, ascending.</param>
+/// <param name="IsCategory">Whether the bins are categories, which have no order.</param>
+internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
+{
+    /// <summary>The bin of missing values.</summary>
+    public const int Missing = 255;
+
+    /// <summary>The number of bins, without that of missing values.</summary>
+    public int Count => Edges.Length + 1;
+
+    /// <summary>One bin for each of the codes from 0.</summary>
+    public static FeatureBins OfCategories(int count) =>
+        new([.. Enumerable.Range(0, count).SkipLast(1).Select(code => (double)code)], IsCategory: true);
+
+    /// <summary>One bin for each value if there are few, and quantiles otherwise. Overwrites <paramref name="sample"/>.</summary>
+    public static FeatureBins OfNumbers(double[] sample, double[]? weights, int most)
+    {
+        if (weights is null)
+        {
+            Array.Sort(sample);
+        }
+        else
+        {
+            for (var row = 0; row < sample.Length; row++)
+                sample[row] = weights[row] > 0 ? sample[row] : double.NaN;
+            Array.Sort(sample, weights = [.. weights]);
+        }
+
+        var missing = sample.TakeWhile(double.IsNaN).Count();
+        var values = missing == 0 ? sample : sample[missing..];
+        double[] distinct = [.. values.Distinct().Take(most + 1)];
+        var shares = Enumerable.Range(1, most - 1).Select(bin => bin * (100.0 / most) / 100);
+        var edges = distinct.Length <= most ? distinct.Zip(distinct.Skip(1), Middle)
+            : weights is null ? shares.Select(share => Quantile(values, share))
+            : Quantiles(values, weights[missing..], shares);
+        return new FeatureBins([.. edges.Distinct()]);
+    }
+
+    /// <summary>Finds the bin of each value.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    public void Map(ReadOnlySpan<double> values, Span<byte> bins)
+    {
+        Span<double> edges = stackalloc double[Missing];
+        edges.Fill(double.PositiveInfinity);
+        Edges.CopyTo(edges);
+        bins = bins[..values.Length];
+        bins.Clear();
+
+        // A binary search, each step for all rows: no branch, and no row waits for its last step. NaN passes all 255 edges.
+        for (var shift = 7; shift >= 0; shift--)
+        {
+            ref var middle = ref edges[(1 << shift) - 1];
+            for (var row = 0; row < values.Length; row++)
+                bins[row] += (byte)(Unsafe.BitCast<bool, byte>(!(values[row] <= Unsafe.Add(ref middle, bins[row]))) << shift);
+        }
+    }
+
+    private static double Middle(double low, double high) => low / 2 + high / 2;
+
+    // NumPy's method "averaged_inverted_cdf", with its rounding.
+    private static double Quantile(double[] sorted, double share)
+    {
+        var place = sorted.Length * share - 1;
+        var (low, high) = (sorted[(int)place], sorted[(int)place + 1]);
+        return double.IsInteger(place) ? high - (high / 2 - low / 2) : high;
+    }
+
+    private static IEnumerable<double> Quantiles(double[] sorted, double[] weights, IEnumerable<double> shares)
+    {
+        var (total, below, row) = (weights.Sum(), weights[0], 0);
+        foreach (var share in shares)
+        {
+            while (below < share * total)
+                below += weights[++row];
+            var isInside = below - share * total > BoostingLoss.Epsilon || row == sorted.Length - 1;
+            yield return isInside ? sorted[row] : Middle(sorted[row], sorted[row + 1]);
+        }
+    }
+}
+
+/// <summary>A set of bins.</summary>
+internal readonly record struct BinSet(UInt128 Low, UInt128 High)
+{
+    public static BinSet Of(IEnumerable<int> bins) => bins.Aggregate(default(BinSet), (set, bin) => set.With(bin));
+
+    public BinSet With(int bin) => bin < 128 ? new(Low | UInt128.One << bin, High) : new(Low, High | UInt128.One << (bin - 128));
+
+    /// <summary>1 if the set has the bin, and 0 otherwise.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public int Bit(byte bin) => (int)(Unsafe.Add(ref Unsafe.As<BinSet, ulong>(ref Unsafe.AsRef(in this)), bin >> 6) >> bin) & 1;
+}

@@ -1,0 +1,89 @@
+namespace Cluster.Learning.Training;
+
+/// <summary>Grows one tree, always at the leaf with the largest gain.</summary>
+/// <remarks>
+/// To save rounds, the shards also divide the leaves that will probably be next. They work on a draft, of which the tree is a part. The
+/// tree does not depend on how well the grower guesses.
+/// </remarks>
+internal sealed class LeafGrower(
+    BoostingSettings settings, BoostingPlan plan, GradientUnits units, Func<WantedNodes, Task<Histogram[]>> build)
+{
+    private const int BytesPerRound = 4 << 20;
+
+    private readonly List<BoostedNode> _draft = [default];
+
+    public async Task<BoostedNode[]> GrowAsync()
+    {
+        var all = (await build(new WantedNodes([.. _draft], [0], units)).ConfigureAwait(false))[0];
+        var search = new BinSearch(settings, plan.Features, units, all);
+        var root = new Leaf(0, 0, all.Features[0].Aggregate((sum, bin) => sum + bin));
+        Examine(search, root, all);
+
+        List<BoostedNode> tree = [default];
+        var open = new SortedDictionary<(double Loss, int Node), Leaf>();
+        if (root.Split is not null)
+            open.Add((0, 0), root);
+        for (var splits = (settings.MaxLeafNodes ?? int.MaxValue) - 1; splits > 0 && open.Count > 0; splits--)
+        {
+            var (key, leaf) = open.First();
+            if (leaf.Children is null)
+            {
+                var likely = open.Values.Take((int)Math.Max(1, Math.Min(splits / 3, BytesPerRound / plan.HistogramBytes)));
+                await DivideAsync(search, [.. likely.Where(next => next.Children is null)], isLast: splits == 1).ConfigureAwait(false);
+            }
+            open.Remove(key);
+            tree[key.Node] = leaf.Split!.Node with { Left = tree.Count };
+            foreach (var child in leaf.Children!)
+            {
+                if (child.Split is { } split)
+                    open.Add((-split.Node.Gain, tree.Count), child);
+                tree.Add(new BoostedNode(search.Value(child.Sums) * settings.LearningRate));
+            }
+        }
+        return [.. tree];
+    }
+
+    // Only the smaller child's rows are summed. The other child has the rest of the parent's histogram.
+    private async Task DivideAsync(BinSearch search, Leaf[] leaves, bool isLast)
+    {
+        var wanted = new List<(Histogram Parent, Leaf Small, Leaf Large)>();
+        foreach (var leaf in leaves)
+        {
+            var left = new Leaf(_draft.Count, leaf.Depth + 1, leaf.Split!.Left);
+            var right = new Leaf(_draft.Count + 1, leaf.Depth + 1, leaf.Sums - left.Sums);
+            _draft[leaf.Node] = leaf.Split.Node with { Left = left.Node };
+            _draft.AddRange(default(BoostedNode), default);
+            if (!isLast && (CanSplit(left) || CanSplit(right)))
+                wanted.Add(left.Sums.Rows < right.Sums.Rows ? (leaf.Histogram!, left, right) : (leaf.Histogram!, right, left));
+            (leaf.Children, leaf.Histogram) = ([left, right], null);
+        }
+        if (wanted.Count == 0)
+            return;
+
+        var built = await build(new WantedNodes([.. _draft], [.. wanted.Select(pair => pair.Small.Node)], units)).ConfigureAwait(false);
+        foreach (var ((parent, small, large), histogram) in wanted.Zip(built))
+        {
+            parent.Subtract(histogram);
+            Examine(search, small, histogram);
+            Examine(search, large, parent);
+        }
+    }
+
+    private bool CanSplit(Leaf leaf) => leaf.Depth != settings.MaxDepth && leaf.Sums.Rows >= 2L * settings.MinSamplesLeaf;
+
+    private void Examine(BinSearch search, Leaf leaf, Histogram histogram)
+    {
+        if (CanSplit(leaf) && search.Find(histogram, leaf.Sums, isRoot: leaf.Depth == 0) is { } split)
+            (leaf.Split, leaf.Histogram) = (split, histogram);
+    }
+
+    /// <summary>A node of the draft.</summary>
+    private sealed record Leaf(int Node, int Depth, BinSums Sums)
+    {
+        public BinSplit? Split { get; set; }
+
+        public Histogram? Histogram { get; set; }
+
+        public Leaf[]? Children { get; set; }
+    }
+}

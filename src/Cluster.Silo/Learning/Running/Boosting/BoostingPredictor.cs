@@ -1,0 +1,29 @@
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Boosted trees, with the validation losses of their training.</summary>
+internal sealed record BoostingPredictor(BoostedModel Model, double[] Losses) : Predictor
+{
+    private const string NoSplit =
+        "No tree found a split, so the model predicts the same for all rows. Lower MinSamplesLeaf, or train on more rows.";
+
+    public override double[] Predict(FeatureBlock block) => Model.Predict(block);
+
+    public override (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes)
+    {
+        if (classes == 0)
+            return (Predict(block), null);
+        var scores = Model.Scores(block);
+        var known = Model.Loss.Classes.Zip(Model.Loss.Probabilities(scores)).ToDictionary();
+        return (Model.Decide(scores), [.. Enumerable.Range(0, classes).Select(i => known.GetValueOrDefault(i) ?? new double[block.Rows])]);
+    }
+
+    public override ModelReport Describe(ModelReport report) => report with
+    {
+        FeatureImportances = Model.FeatureImportances(report.Features.Count),
+        Iterations = Model.Trees.Length / Model.Loss.Baseline.Length,
+        ValidationScores = Array.ConvertAll(Losses, loss => -loss),
+        Warnings = Array.TrueForAll(Model.Trees, tree => tree.Length == 1) ? [.. report.Warnings, NoSplit] : report.Warnings,
+    };
+}
