@@ -92,16 +92,16 @@ public sealed class TrainedModel
     /// </summary>
     /// <param name="table">A table with the model's features.</param>
     /// <param name="output">A .csv, .tsv or .parquet file: a path in a store, or an absolute path that all silos can write to.</param>
-    /// <param name="keep">The columns to copy to the output, such as IDs. The default is all columns of the table.</param>
+    /// <param name="options">Which columns to copy to the output, and how. By default, all are copied unchanged.</param>
     /// <param name="progress">Receives a report for each round.</param>
     /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="LearningFailedException">The table does not match the model, or the output cannot be written.</exception>
     /// <exception cref="AccessDeniedException">The silos have access rules, and this program may not write the output.</exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public Task<PredictionFile> PredictToFileAsync(
-        LearningTable table, string output, IReadOnlyList<string>? keep = null, IProgress<TrainingProgress>? progress = null,
+        LearningTable table, string output, PredictionOptions? options = null, IProgress<TrainingProgress>? progress = null,
         CancellationToken cancellationToken = default) =>
-        PredictionFile.WriteAsync(_model, null, table, output, keep, progress, cancellationToken);
+        PredictionFile.WriteAsync(_model, null, table, output, options, progress, cancellationToken);
 
     /// <summary>
     /// Saves the model and its preprocessing as an ONNX file that any ONNX runtime can use. The file has one named input per column.
@@ -140,17 +140,16 @@ public sealed class TrainedModel
             (_, "") => throw new ArgumentException($"{last.GetType().Name} needs a target. Name the column to predict."),
             _ => train.Schema.Find(target).Name,
         };
-        train.Selected.Require(estimator.NewFeature);
+        var rows = train.Selected.Require(estimator.NewFeature);
         var result = await train.Work.RunAsync<FitResult>(
-            new FitTask(train.Selected, target, estimator), progress, cancellationToken).ConfigureAwait(false);
+            new FitTask(rows, target, estimator), progress, cancellationToken).ConfigureAwait(false);
         return new TrainedModel(train.Work, result);
     }
 
     private async Task<IReadOnlyList<IReadOnlyList<double>>> PredictScoresAsync(LearningTable table, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
-        table.Selected.Require("probabilities");
-        var task = new PredictTask(table.Selected, _model) { WantsScores = true };
+        var task = new PredictTask(table.Selected.Require("probabilities"), _model) { WantsScores = true };
         var result = await _work.RunAsync<PredictResult>(task, null, cancellationToken).ConfigureAwait(false);
         return [.. result.Values.Chunk(result.Width)];
     }

@@ -17,6 +17,8 @@ internal static class Repository
 
     public static string OwnJob => Path.Combine(Root, "samples", "OwnJob", "bin", Flavour, "OwnJob.dll");
 
+    public static string LearningSample => Path.Combine(Root, "samples", "Learning", "bin", Flavour, "Learning.dll");
+
     public static string StreamsSample => Path.Combine(Root, "samples", "Streams", "bin", Flavour, "Streams.dll");
 
     public static string File(params string[] path) => Path.Combine([Root, .. path]);

@@ -69,7 +69,16 @@ internal sealed record LargeModelTask([property: Id(0)] LearningTask Task) : Lea
 
 /// <summary>Find out what the files of a table hold.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadTask")]
-internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [property: Id(1)] TableOptions Options) : LearningTask;
+internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [property: Id(1)] TableOptions Options) : LearningTask
+{
+    /// <summary>Set if the only path is a folder of images. An earlier silo ignores this, and refuses the files as binary.</summary>
+    [Id(2)]
+    public ImageOptions? Images { get; init; }
+
+    /// <summary>Likewise for sounds.</summary>
+    [Id(3)]
+    public SoundOptions? Sounds { get; init; }
+}
 
 /// <summary>Train a model.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.FitTask")]
@@ -124,16 +133,23 @@ internal sealed record TableRows(
     [property: Id(2)] IReadOnlyList<string> Dropped,
     [property: Id(3)] string Name)
 {
+    // A silo that forwards a call drops the fields that it does not know. This name of no column travels in one that all silos know.
+    private const string NeedsRevision = "\0revision";
+
     /// <summary>The <see cref="ReadResult.Revision"/> of the silo that read the table.</summary>
     [Id(4)]
     public int Revision { get; init; }
 
-    /// <summary>Refuses a feature that the table's silos would ignore. Null passes.</summary>
-    public void Require(string? feature)
+    /// <summary>Whether the task had a new setting, and an earlier silo removed it on the way.</summary>
+    public bool HasLostSettings => Revision == 0 && Dropped.Contains(NeedsRevision);
+
+    /// <summary>Refuses a feature that the table's silos would ignore, and returns the rows for a task that uses it. Null passes.</summary>
+    public TableRows Require(string? feature)
     {
         if (feature is not null && Revision < ReadResult.Newest)
             throw new LearningFailedException(
                 $"The silo that read this table does not support {feature}. Update all silos, and read the table again.");
+        return feature is null ? this : this with { Dropped = [.. Dropped, NeedsRevision] };
     }
 }
 

@@ -72,6 +72,12 @@ public sealed class DateTests(SharedLearningCluster shared) : TuningTest(shared)
     public async Task Encoder_WithoutDates_IsRefused() =>
         await AssertRefusedAsync("no column of dates", new Pipeline(new DateEncoder(), new Ridge()), await ReadAsync(Write("x,y", "1,2")));
 
+    [Fact]
+    public async Task Encoder_DatesAboveATotal_NamesThatValue() => await AssertRefusedAsync(
+        "Total",
+        new Pipeline(new DateEncoder(), new Ridge()),
+        await ReadAsync(Write(["day,y", .. Enumerable.Range(1900, 120).Select(year => $"{year}-01-31,1"), "Total,120"])));
+
     // 6 January 2025 is a Monday.
     private Task<LearningTable> SalesAsync() => ReadAsync(Write(Enumerable.Range(0, 3000)
         .Select(row => $"{"ab"[row % 2]},{new DateOnly(2025, 1, 6).AddDays(row % 700):O},{row % 3},{(row % 7 < 5 ? 1 : 9)}")

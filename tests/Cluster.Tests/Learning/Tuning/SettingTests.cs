@@ -58,11 +58,13 @@ public sealed class SettingTests
     public void EverySetting_ThatReleasedSilosWouldIgnore_DeclaresItself()
     {
         var released = File.ReadAllText(Path.Combine(Repository.Root, "src", "Cluster", "PublicAPI.Shipped.txt"));
+        string[] onlyWithEarlyStopping = [nameof(NeuralNet.ValidationFraction), nameof(NeuralNet.NIterNoChange), nameof(NeuralNet.Tol)];
 
         Assert.Empty(
             from setting in Settings()
             let step = setting.ReflectedType!
             where !released.Contains($"{step}.{setting.Name}.init") && !released.Contains($"{step.BaseType}.{setting.Name}.init")
+            where step.BaseType != typeof(NeuralNet) || !onlyWithEarlyStopping.Contains(setting.Name)
             where Values(setting).Any(value => IsSilent(setting, value))
             select $"{step.Name}.{setting.Name}");
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cluster.Learning;
+using Cluster.Learning.Protocol;
 
 namespace Cluster.Tests.Learning;
 
@@ -9,8 +10,9 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
     private const string Script = """
         import json, sys, pandas
         from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
+        from sklearn.linear_model import LinearRegression, LogisticRegression, Ridge
         from sklearn.model_selection import train_test_split
-        from sklearn.svm import SVC, SVR
+        from sklearn.svm import SVC, SVR, LinearSVC
         from sklearn.tree import DecisionTreeClassifier, DecisionTreeRegressor
         table = pandas.read_csv(sys.argv[1], float_precision='round_trip')
         train, test = train_test_split(table, test_size=0.1, random_state=3, stratify=table.y)
@@ -29,6 +31,11 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         ("RandomForestRegressor(5, random_state=1)", new RandomForestRegressor { NEstimators = 5 }),
         ("SVC(tol=1e-6, class_weight={2: 7.5})", new SVC { Tol = 1e-6, ClassWeight = new ClassWeight { ["2"] = 7.5 } }),
         ("SVC(tol=1e-6, class_weight='balanced')", new SVC { Tol = 1e-6, ClassWeight = ClassWeight.Balanced }),
+        ("LinearRegression()", new LinearRegression()),
+        ("Ridge(30, fit_intercept=False)", new Ridge { Alpha = 30, FitIntercept = false }),
+        ("LogisticRegression(solver='newton-cholesky', tol=1e-15, class_weight='balanced')",
+            new LogisticRegression { ClassWeight = ClassWeight.Balanced }),
+        ("LinearSVC(tol=1e-12, class_weight='balanced')", new LinearSVC { ClassWeight = ClassWeight.Balanced }),
         ("SVR(tol=1e-6)", new SVR { Tol = 1e-6 }),
     ];
 
@@ -43,7 +50,7 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         foreach (var ((name, estimator), expected) in Cases.Zip(answers))
         {
             var model = await FitAsync(Weighted(estimator), train);
-            var got = estimator is TreeEstimator { IsClassifier: true }
+            var got = estimator is TreeEstimator { IsClassifier: true } or LogisticRegression
                 ? [.. (await model.PredictProbabilitiesAsync(test, Token)).SelectMany(row => row)]
                 : await model.PredictValuesAsync(test, Token);
 
@@ -134,6 +141,21 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         var dates = new ColumnTransformer { ["x"] = [new DateEncoder()] };
         await AssertRefusedAsync("does not support DateEncoder", new Pipeline(dates, new SVC()), table);
         Assert.Throws<LearningFailedException>(() => table.StratifiedSplit("y"));
+    }
+
+    [LongFact]
+    public async Task Weights_ThatAnEarlierGatewayDrops_FailTheTraining()
+    {
+        await using var silos = await LearningCluster.StartAsync(1, configureClient: client => client.AddOutgoingGrainCallFilter(call =>
+        {
+            if (call.Request.GetArgumentCount() > 0 && call.Request.GetArgument(0) is FitTask fit)
+                call.Request.SetArgument(0, fit with { Train = fit.Train with { Revision = 0 }, Estimator = new SVC() });
+            return call.Invoke();
+        }));
+        var table = await silos.Client.Learning.ReadAsync(Write("x,y", "1,a", "2,b"), cancellationToken: Token);
+
+        await FitAsync(new SVC(), table);
+        await AssertRefusedAsync("Update all silos", new SVC { ClassWeight = ClassWeight.Balanced }, table);
     }
 
     private static Estimator Weighted(Estimator estimator) => estimator.WithRandomState(1).WithSetting("SampleWeight", "w");

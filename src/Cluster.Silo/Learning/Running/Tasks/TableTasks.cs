@@ -23,6 +23,8 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
 
     public async Task<OpenTable> OpenAsync(TableRows rows)
     {
+        if (rows.HasLostSettings)
+            throw new TableException("The call passed through a silo that does not support its settings. Update all silos.");
         var table = new OpenTable(Open(rows), [], rows.Dropped);
         await Task.Run(() => learner.Services.Files.CheckRead(table.Source.Files.Select(file => file.File.Path)), cancellationToken);
         if (table.Source.Media is { } folder)
