@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using System.Text.Json;
+using Cluster.Learning.Running;
 using Cluster.Learning.Serving;
 using Microsoft.ML.OnnxRuntime;
 using Microsoft.ML.OnnxRuntime.Tensors;
@@ -48,11 +49,19 @@ internal sealed class ServedOnnxModel : ServedModel
 
     private string Names => string.Join(", ", _session.InputMetadata.Keys);
 
-    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows)
+    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) => Predict(rows, some => [.. _session.InputMetadata
+        .Select(input => Tensor(input.Key, input.Value, [.. some.Select((row, number) => Values(row, number, input.Key))]))]);
+
+    public override IEnumerable<ModelPrediction> Predict(float[][] rows, MediaFormat format) =>
+        _session.InputMetadata.ToList() is [var (name, input)]
+            ? Predict(rows, some => [MediaTensor.Of(name, input, some, format)])
+            : throw new LearningFailedException($"The model has the inputs {Names}. A folder needs a model with one input.");
+
+    private ModelPrediction[] Predict<T>(T[] rows, Func<T[], NamedOnnxValue[]> inputs)
     {
         try
         {
-            return _takesManyRows ? Run(rows) : [.. rows.SelectMany(row => Run([row]))];
+            return _takesManyRows && rows.Length > 0 ? Run(inputs(rows), rows.Length) : [.. rows.SelectMany(row => Run(inputs([row]), 1))];
         }
         catch (OnnxRuntimeException e)
         {
@@ -81,13 +90,8 @@ internal sealed class ServedOnnxModel : ServedModel
                 $"The model has {labels.Length} classes, from {labels.Min()} to {labels.Max()}, and there are {count} names. Name all.");
     }
 
-    private ModelPrediction[] Run(JsonElement[] rows)
+    private ModelPrediction[] Run(NamedOnnxValue[] inputs, int rows)
     {
-        if (rows.Length == 0)
-            return [];
-        var inputs = _session.InputMetadata
-            .Select(input => Tensor(input.Key, input.Value, [.. rows.Select((row, number) => Values(row, number, input.Key))]))
-            .ToList();
         using var results = _session.Run(inputs);
         var (labels, numbers, scores, names) = ((string[]?)null, (long[]?)null, (double[][]?)null, _options.Classes);
         foreach (var result in results)
@@ -111,10 +115,10 @@ internal sealed class ServedOnnxModel : ServedModel
                     numbers ??= [.. result.AsTensor<long>()];
                     break;
                 case TensorElementType.Float:
-                    scores ??= Chunk([.. result.AsTensor<float>().Select(value => (double)value)], rows.Length);
+                    scores ??= Chunk([.. result.AsTensor<float>().Select(value => (double)value)], rows);
                     break;
                 case TensorElementType.Double:
-                    scores ??= Chunk([.. result.AsTensor<double>()], rows.Length);
+                    scores ??= Chunk([.. result.AsTensor<double>()], rows);
                     break;
             }
         }
@@ -125,9 +129,9 @@ internal sealed class ServedOnnxModel : ServedModel
             labels = [.. numbers.Select(Name)];
         if (labels is null && scores is null)
             throw new LearningFailedException("The model gives neither numbers nor strings.");
-        if (labels?.Length != rows.Length)
+        if (labels?.Length != rows)
             labels = null;
-        return [.. Enumerable.Range(0, rows.Length).Select(row => Predicted(labels?[row], scores?[row] ?? []))];
+        return [.. Enumerable.Range(0, rows).Select(row => Predicted(labels?[row], scores?[row] ?? []))];
 
         string Name(long label, int row)
         {

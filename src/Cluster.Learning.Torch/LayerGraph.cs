@@ -45,24 +45,31 @@ internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string stat
 
     private string? Add(nn.Module layer, string input, long[] shape) => layer switch
     {
-        Dropout or Dropout2d or Identity => input,
-        ReLU => graph.Add("Relu", [input]),
-        Tanh => graph.Add("Tanh", [input]),
-        Sigmoid => graph.Add("Sigmoid", [input]),
+        Dropout or Dropout1d or Dropout2d or AlphaDropout or Identity => input,
+        PReLU prelu => graph.Add(
+            "PRelu", [input, graph.Add("Reshape", [.. Slices(prelu.weight), Numbers([-1, .. shape.Skip(2).Select(_ => 1L)])])]),
         Flatten or Unflatten when shape[0] == 1 => graph.Add("Reshape", [input, Numbers([-1, .. shape[1..]])]),
         Linear linear when shape.Length == 2 =>
             graph.Add("Gemm", [input, .. Slices(linear.weight, linear.bias)], OnnxAttribute.Of("transB", 1)),
-        Conv2d { padding_mode: PaddingModes.Zeros, padding_type: null } conv => graph.Add(
+        (Conv1d or Conv2d) and Convolution { padding_mode: PaddingModes.Zeros, padding_type: null } conv => graph.Add(
             "Conv",
             [input, .. Slices(conv.weight, conv.bias)],
             [.. Window(conv.kernel_size, conv.stride, conv.padding, conv.dilation), OnnxAttribute.Of("group", conv.groups)]),
         MaxPool2d { ceil_mode: false } pool =>
             graph.Add("MaxPool", [input], Window(pool.kernel_size, pool.stride, pool.padding, pool.dilation)),
+        MaxPool1d { ceil_mode: false } pool when shape.Length == 3 => graph.Add(
+            "MaxPool", [input], Window([pool.kernel_size], [pool.stride ?? pool.kernel_size], [pool.padding ?? 0], [pool.dilation ?? 1])),
+        AdaptiveAvgPool2d when shape is [_, _, 1, 1] => graph.Add("GlobalAveragePool", [input]),
+        LayerNorm norm => graph.Add(
+            "LayerNormalization",
+            norm.elementwise_affine ? [input, .. Slices(norm.weight, norm.bias)] : [input, Ones(norm.normalized_shape)],
+            OnnxAttribute.Of("axis", -norm.normalized_shape.Length),
+            OnnxAttribute.OfSingle("epsilon", norm.eps)),
         BatchNorm { affine: true, track_running_stats: true } norm => graph.Add(
             "BatchNormalization",
             [input, .. Slices(norm.weight, norm.bias, norm.running_mean, norm.running_var)],
             OnnxAttribute.OfSingle("epsilon", norm.eps)),
-        _ => null,
+        _ => new ActivationGraph(graph, input).Add(layer),
     };
 
     private IEnumerable<string> Slices(params Tensor?[] tensors) => tensors.OfType<Tensor>().Select(tensor =>
@@ -71,6 +78,8 @@ internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string stat
         return graph.Add(
             "Reshape", [graph.Add("Slice", [state, Numbers([start]), Numbers([start + tensor.numel()])]), Numbers(tensor.shape)]);
     });
+
+    private string Ones(long[] shape) => graph.Cast(graph.Add("Expand", [Numbers([1]), Numbers(shape)]), OnnxType.Single);
 
     private string Numbers(long[] values) => graph.AddConstant(values, values.Length);
 }

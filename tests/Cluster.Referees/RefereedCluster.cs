@@ -46,7 +46,7 @@ public sealed class RefereedCluster : IAsyncLifetime
             silo.AddClusterData(options => options.JobAssemblies = _jobs);
             silo.AddClusterSql(options => options.Worker = Path.GetFullPath(worker));
             silo.AddClusterLearning();
-            silo.AddOnnxModels();
+            silo.AddOnnxModels().AddMedia();
         });
         _silos = builder.Build();
         await _silos.DeployAsync();

@@ -15,7 +15,7 @@ internal static class Networks
     public static Task<LearningCluster> StartAsync(short silos, bool losesASilo = false)
     {
         Assert.SkipWhen(TorchRuntime.Problem is not null, TorchRuntime.Problem ?? "");
-        return LearningCluster.StartAsync(silos, silo => silo
+        return LearningCluster.StartAsync(silos, silo => silo.AddMedia()
             .AddTorchNetwork("perceptron", Perceptron)
             .AddTorchNetwork("images", (_, outputs) => Sequential(
                 Unflatten(1, [1, 8, 8]), Sequential(Conv2d(1, 8, 3, padding: 1), BatchNorm2d(8), ReLU(), MaxPool2d(2)), Flatten(),

@@ -10,7 +10,8 @@ using static TorchSharp.torch;
 
 namespace Cluster.Torch;
 
-/// <summary>One class, so that its tests run one after the other: some draw from Torch's one random generator themselves.</summary>
+/// <summary>The tests of this project run one after the other: some draw from Torch's one random generator themselves.</summary>
+[Collection(nameof(Networks))]
 public sealed class NeuralNetTests : IDisposable
 {
     private static readonly NeuralNetClassifier Images = new("images") { MaxEpochs = 5, LearningRate = 0.01, RandomState = 1 };
@@ -111,7 +112,7 @@ public sealed class NeuralNetTests : IDisposable
     {
         await using var cluster = await Networks.StartAsync(3, losesASilo: true);
         var table = await ReadAsync(cluster, "digits");
-        var options = Images with { MaxEpochs = 20 };
+        var options = Images with { MaxEpochs = 20, EarlyStopping = !isGraceful };
         var expected = await HashAsync(await options.FitAsync(table, "target", null, Token));
         var (rounds, killing) = (new List<int>(), Task.CompletedTask);
 

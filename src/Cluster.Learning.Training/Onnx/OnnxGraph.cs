@@ -24,13 +24,13 @@ internal sealed class OnnxGraph
     private int _last;
     private bool _hasTexts;
 
-    /// <summary>A column that the model is given: one value for each row.</summary>
-    public string AddInput(string name, OnnxType type)
+    /// <summary>A column that the model is given: one value for each row, or a tensor of some shape.</summary>
+    public string AddInput(string name, OnnxType type, int[]? shape = null)
     {
         // Columns may lack a name, or share one.
         while (name.Length == 0 || !_names.Add(name))
             name += "_";
-        _graph.Message(Input, Value(name, type, 1));
+        _graph.Message(Input, Value(name, type, shape ?? [1]));
         return name;
     }
 
@@ -44,7 +44,7 @@ internal sealed class OnnxGraph
         while (!_names.Add(name))
             name += "_";
         AddNode("Identity", [part], name);
-        _graph.Message(Output, Value(name, type, width));
+        _graph.Message(Output, Value(name, type, width is { } columns ? [columns] : []));
     }
 
     /// <summary>Numbers that the model knows.</summary>
@@ -122,11 +122,11 @@ internal sealed class OnnxGraph
         return file.ToArray();
     }
 
-    private static ProtoWriter Value(string name, OnnxType type, int? width)
+    private static ProtoWriter Value(string name, OnnxType type, int[] sizes)
     {
         var shape = new ProtoWriter().Message(1, new ProtoWriter().Text(2, "rows"));
-        if (width is { } columns)
-            shape.Message(1, new ProtoWriter().Number(1, columns));
+        foreach (var size in sizes)
+            shape.Message(1, new ProtoWriter().Number(1, size));
         return new ProtoWriter().Text(1, name)
             .Message(2, new ProtoWriter().Message(1, new ProtoWriter().Number(1, (long)type).Message(2, shape)));
     }

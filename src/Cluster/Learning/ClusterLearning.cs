@@ -49,6 +49,27 @@ public sealed class ClusterLearning
     }
 
     /// <summary>
+    /// Reads a folder of JPEG, PNG, WebP, GIF or BMP files as a table with the columns <c>file</c>, <c>label</c> and <c>image</c>. The
+    /// label is the name of the subfolder; without subfolders there is none. The silos need the <c>Cluster.Learning.Media</c> package.
+    /// </summary>
+    /// <param name="folder">A store path, or an absolute path that every silo can read.</param>
+    /// <param name="options">How a file becomes numbers. A trained model takes only tables with the options of its training.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <exception cref="LearningFailedException">An option is out of range, or files are damaged. The message names them.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
+    public Task<LearningTable> ReadImagesAsync(
+        string folder, ImageOptions? options = null, CancellationToken cancellationToken = default) =>
+        ReadMediaAsync(folder, options ?? new ImageOptions(), null, cancellationToken);
+
+    /// <summary>
+    /// Reads a folder of WAV files as a table with the columns <c>file</c>, <c>label</c> and <c>sound</c>. See
+    /// <see cref="ReadImagesAsync"/>.
+    /// </summary>
+    public Task<LearningTable> ReadSoundsAsync(
+        string folder, SoundOptions? options = null, CancellationToken cancellationToken = default) =>
+        ReadMediaAsync(folder, null, options ?? new SoundOptions(), cancellationToken);
+
+    /// <summary>
     /// Reads the current rows of a SQL table or view, sorted by all columns. See <see cref="ReadQueryAsync"/>.
     /// </summary>
     public Task<LearningTable> ReadTableAsync(string name, TableOptions? options = null, CancellationToken cancellationToken = default)
@@ -88,6 +109,17 @@ public sealed class ClusterLearning
         new(_work, await _work.RunAsync<
             FitResult>(new OpenTask(await _work.Files.ReadAsync(path, cancellationToken).ConfigureAwait(false)), null, cancellationToken)
                 .ConfigureAwait(false));
+
+    private async Task<LearningTable> ReadMediaAsync(
+        string folder, ImageOptions? images, SoundOptions? sounds, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(folder);
+        var task = new ReadTask([folder], new TableOptions()) { Images = images, Sounds = sounds };
+        var read = await _work.RunAsync<ReadResult>(task, null, cancellationToken).ConfigureAwait(false);
+        return read.Schema.Columns[^1].Kind == ColumnKind.Tensor
+            ? new LearningTable(_work, new TableRows(read.Source, [], [], folder) { Revision = read.Revision }, read.Schema, read.Rows)
+            : throw new LearningFailedException("A silo does not support images and sounds. Update all silos.");
+    }
 
     private async Task<LearningTable> ReadRowsAsync(SqlQuery query, string name, TableOptions? options, CancellationToken cancellationToken)
     {

@@ -73,6 +73,28 @@ public abstract record NeuralNet : Estimator
     [Id(9)]
     public ReadOnlyMemory<byte> StateDict { get; init; }
 
+    /// <summary>
+    /// Gets whether to set rows aside, score them after each epoch, and stop when the score no longer improves, as scikit-learn's
+    /// <c>MLPClassifier</c> does. The model has the weights of the best epoch. <see cref="MaxEpochs"/> must exceed
+    /// <see cref="NIterNoChange"/> by more than 2 for training to end sooner.
+    /// </summary>
+    [Id(10)]
+    public bool EarlyStopping { get; init; }
+
+    /// <summary>Gets the fraction of the rows that <see cref="EarlyStopping"/> sets aside. The default is 0.1.</summary>
+    [Id(11)]
+    public double ValidationFraction { get; init; } = 0.1;
+
+    /// <summary>Gets how many epochs in a row without improvement <see cref="EarlyStopping"/> tolerates. The default is 10.</summary>
+    [Id(12)]
+    public int NIterNoChange { get; init; } = 10;
+
+    /// <summary>Gets the smallest gain in the score that <see cref="EarlyStopping"/> counts. The default is 0.0001.</summary>
+    [Id(13)]
+    public double Tol { get; init; } = 1e-4;
+
+    internal override string? NewFeature => EarlyStopping ? nameof(EarlyStopping) : base.NewFeature;
+
     internal override Estimator WithRandomState(uint randomState) => this with { RandomState = RandomState ?? randomState };
 }
 

@@ -63,6 +63,7 @@ public sealed record TableColumn(
             ColumnKind.Text => "text, not used",
             ColumnKind.Empty => "no values, not used",
             ColumnKind.RowNames => "row names, not used",
+            ColumnKind.Tensor => "tensor",
             _ => "number",
         };
         var missing = Missing > 0 && Kind is ColumnKind.Number or ColumnKind.Category
@@ -92,4 +93,7 @@ public enum ColumnKind
 
     /// <summary>The row numbers or row names that R and pandas write. The column is not used.</summary>
     RowNames,
+
+    /// <summary>An image or a sound: many numbers in each row.</summary>
+    Tensor,
 }

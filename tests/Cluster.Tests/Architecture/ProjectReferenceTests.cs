@@ -18,6 +18,7 @@ public sealed class ProjectReferenceTests
         ["Cluster.Stores.Azure"] = ["Cluster.Silo"],
         ["Cluster.Stores.S3"] = ["Cluster.Silo"],
         ["Cluster.Testing"] = ["Cluster.Silo"],
+        ["Cluster.Learning.Media"] = ["Cluster.Silo"],
         ["Cluster.Learning.Onnx"] = ["Cluster.Silo"],
         ["Cluster.Learning.Torch"] = ["Cluster.Silo"],
         ["Cluster.Query"] = ["Cluster.Formats"],
@@ -57,6 +58,7 @@ public sealed class ProjectReferenceTests
         Assert.NotEmpty(projects);
         Assert.All(projects, project => Assert.Empty(References(project)
             .Except(["Cluster", "ServiceDefaults", .. projects.Select(Path.GetFileNameWithoutExtension)])
+            .Except(Path.GetFileName(project) == "Images.csproj" ? ["Cluster.Learning.Media"] : [])
             .Except(Path.GetFileName(project) == "Bank.csproj" ? ["Cluster.Silo"] : [])));
     }
 

@@ -161,7 +161,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         var file = File.ReadAllBytes(LearningCluster.File("onnx/tree_wine.onnx"));
         Assert.Contains(
             "AddOnnxModels",
-            Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]))).Message);
+            Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]), new())).Message);
     }
 
     [LongFact]

@@ -8,9 +8,14 @@ namespace Cluster.Learning.Running;
 internal sealed class TrainingMemory(Guid training, LearningServices services) : IDisposable
 {
     private readonly ConcurrentDictionary<Type, object> _locals =
-        new() { [typeof(NetworkRegistry)] = services.Networks, [typeof(IStoreInputs)] = services.Stores };
+        new()
+        {
+            [typeof(NetworkRegistry)] = services.Networks,
+            [typeof(IStoreInputs)] = services.Stores,
+            [typeof(MediaDecoders)] = services.Media,
+        };
 
-    private readonly ConcurrentDictionary<int, Lazy<int[]?>> _rows = [];
+    private readonly ConcurrentDictionary<(int Selections, bool IsTest), Lazy<int[]?>> _rows = [];
 
     public Guid Id => training;
 
@@ -24,15 +29,19 @@ internal sealed class TrainingMemory(Guid training, LearningServices services) :
     /// <summary>The object of this silo that stands for one that is not sent.</summary>
     public object Local(Type type) => _locals.GetOrAdd(type, static type => Activator.CreateInstance(type)!);
 
+    /// <summary>The columns of a part of a table, which all trainings share.</summary>
+    public double[][] Columns(TableSource source, int part, Func<double[][]> load) =>
+        services.Blocks.Get(new BlockKey(source.Id, 0, part), load, Bytes);
+
     /// <summary>The features of a part of a table.</summary>
     public FeatureBlock Features(TableView view, int part) => services.Blocks.Get(
         new BlockKey(training, view.Number, part),
-        () => view.Make(part, services.Blocks.Get(new BlockKey(view.Source.Id, 0, part), () => view.Source.Load(part), Bytes), Rows(view)),
+        () => view.Make(part, Columns(view.Source, part, () => view.Source.Load(part)), Rows(view)),
         block => Bytes(block.Columns) + (block.Sparse?.Bytes ?? 0));
 
     /// <summary>The numbers of a view's rows in ascending order; null for all rows of the table.</summary>
-    /// <remarks>All views of a training have the same selections, or the first ones of them.</remarks>
-    public int[]? Rows(TableView view) => _rows.GetOrAdd(view.Selections.Length, _ => new Lazy<int[]?>(() =>
+    /// <remarks>All views of a training have the same selections, or the first ones of them. The last may have two sides.</remarks>
+    public int[]? Rows(TableView view) => _rows.GetOrAdd((view.Selections.Length, view.Selections is [.., { IsTest: true }]), _ => new(() =>
     {
         var rows = RowPart.Select(view.Source.Rows, view.Selections);
         if (rows is not null)

@@ -1,10 +1,11 @@
 using Cluster.Learning.Protocol;
+using Cluster.Learning.Running;
 using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Serving;
 
 /// <summary>Loads versions of published models on this silo.</summary>
-internal sealed class ModelLoader(IGrainFactory grains, NetworkRegistry networks, IOnnxRuntime? runtime = null)
+internal sealed class ModelLoader(IGrainFactory grains, NetworkRegistry networks, MediaDecoders media, IOnnxRuntime? runtime = null)
 {
     /// <exception cref="LearningFailedException">The model was deleted, or this silo cannot run it.</exception>
     public async Task<ServedModel> LoadAsync(ModelUpload file)
@@ -15,7 +16,7 @@ internal sealed class ModelLoader(IGrainFactory grains, NetworkRegistry networks
             bytes.Write(await grains.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).ReadAsync(CancellationToken.None)
                 ?? throw new LearningFailedException("The model was deleted."));
         }
-        return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, runtime, networks));
+        return await Task.Run(() => ServedModel.Open(bytes.GetBuffer(), file.Options, runtime, networks, media));
     }
 }
 

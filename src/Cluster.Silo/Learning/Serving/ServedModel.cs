@@ -13,8 +13,9 @@ internal abstract class ServedModel
     /// <param name="options">What it does not say.</param>
     /// <param name="runtime">Runs the models of other programs, where the silo can.</param>
     /// <param name="networks">The networks of this silo.</param>
+    /// <param name="media">Its decoders.</param>
     /// <exception cref="LearningFailedException">The file is damaged, or this silo cannot run it.</exception>
-    public static ServedModel Open(byte[] file, OnnxOptions options, IOnnxRuntime? runtime, NetworkRegistry networks)
+    public static ServedModel Open(byte[] file, OnnxOptions options, IOnnxRuntime? runtime, NetworkRegistry networks, MediaDecoders media)
     {
         try
         {
@@ -22,13 +23,13 @@ internal abstract class ServedModel
             if (read is ({ Model: NetworkPredictor network } model, var report))
             {
                 if (!networks.Has(network.Shape.Name) && report.LayerWithoutOnnx is null && runtime is not null)
-                    return new ServedTrainedModel(model, report, runtime.Load(file, new OnnxOptions()));
+                    return Serve(model, report, runtime.Load(file, new OnnxOptions()));
 
                 // A network that is missing or has changed is refused now, and not at each call.
                 network.Network.Predict(network.State, new float[network.Shape.Features]);
             }
 
-            return read is { } trained ? new ServedTrainedModel(trained.Model, trained.Report)
+            return read is { } trained ? Serve(trained.Model, trained.Report, null)
                 : runtime?.Load(file, options) ?? throw new TableException(
                     "Another program made this ONNX model, and this silo has nothing to run it with. "
                     + "Add the package Cluster.Learning.Onnx to the silos' project and call siloBuilder.AddOnnxModels().");
@@ -37,6 +38,9 @@ internal abstract class ServedModel
         {
             throw new LearningFailedException(e.Message);
         }
+
+        ServedModel Serve(StoredModel model, ModelReport report, ServedModel? onnx) =>
+            model.Names.Media is null ? new ServedTrainedModel(model, report, onnx) : new ServedMediaModel(model, report, onnx, media);
     }
 
     /// <summary>What it needs and gives.</summary>
@@ -45,6 +49,11 @@ internal abstract class ServedModel
     /// <summary>Predicts some rows.</summary>
     /// <exception cref="LearningFailedException">A row does not fit the model.</exception>
     public abstract IEnumerable<ModelPrediction> Predict(JsonElement[] rows);
+
+    /// <summary>Predicts decoded images or sounds, at least one.</summary>
+    /// <exception cref="LearningFailedException">The model does not take this format.</exception>
+    public virtual IEnumerable<ModelPrediction> Predict(float[][] rows, MediaFormat format) =>
+        throw new LearningFailedException($"The model was trained on a table of columns, and takes no {format.Column}s.");
 
     /// <summary>Predicts some rows, or throws what <paramref name="blame"/> makes of the first one that fails by itself.</summary>
     public ModelPrediction[] PredictOrBlame(JsonElement[] rows, Func<int, LearningFailedException, Exception> blame)

@@ -26,7 +26,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         var plan = await Task.Run(() => Plan(table, served, format), cancellationToken);
 
         await using var file = await Task.Run(() => Create(path, table.Source), cancellationToken);
-        var output = new TableOutput(format, file);
+        var output = new TableOutput(format, file, task.EscapeFormulas);
         using var slices = TableSlice.Of(table.Source, _services.Options.BlockBytes).GetEnumerator();
         var width = table.Source.Columns.Length + plan.Classes.Length;
         while (await Task.Run(() => NextRound(slices, width), cancellationToken) is [var first, ..] round)
@@ -39,8 +39,10 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
 
         await Task.Run(output.Commit, cancellationToken);
         _warnings.AddRange(_unknown.Values.Select(values =>
-            $"In {values.Rows:N0} of {output.Rows:N0} rows, column '{values.Column}' has a category that did not occur in training, "
-            + $"such as '{values.Example}'. The model treats it as none of the known categories."));
+            $"In {values.Rows:N0} of {output.Rows:N0} rows, column '{values.Column}' has {values.Problem}"));
+        if (output.Formulas > 0)
+            _warnings.Add($"A spreadsheet may run {output.Formulas:N0} of the output's cells as formulas. "
+                + "PredictionOptions.EscapeFormulas (--spreadsheet) keeps them as text.");
         return new PredictFileResult(new PredictionFile(path, output.Rows, output.Names, task.Version?.Number, _warnings));
     }
 
@@ -59,23 +61,30 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
     private PredictionPlan Plan(OpenTable table, ServedModel? served, TableFormat format)
     {
         var source = table.Source;
-        var all = source.Columns.Select((column, index) => new NamedColumn(index, column.Name))
+        if (source.Media?.Format is { } media && task.Keep?.Contains(media.Column) == true)
+            throw new TableException($"Column '{media.Column}' cannot be copied to the output. Keep 'file' instead.");
+        if (source.Media is not null && served is { Description.Report: null })
+            _warnings.Add($"The model does not say how its input is prepared. It was given {source.Media.Format.Describe()}.");
+        var all = source.Columns.Take(source.Media?.FirstValue ?? int.MaxValue)
+            .Select((column, index) => new NamedColumn(index, column.Name))
             .Where(column => !table.Dropped.Contains(column.Name)).ToArray();
         var stored = served is null ? ModelFile.Open(task.Model, _services.Networks).Model : (served as ServedTrainedModel)?.Stored;
         var file = task.Version?.File;
         var view = learner.View(table, stored?.FeaturesOf(source) ?? new Preparation([], []), null);
         var plan = new PredictionPlan(view, Kept(all, format), format, stored?.Classes ?? [])
         {
+            EscapeFormulas = task.EscapeFormulas,
+            MissingNumbers = stored?.Names.MissingNumbers ?? [],
             Model = file is null ? stored!.Model : null,
             Published = file is null ? null : new(file.Id, file.Pieces, file.Bytes, [.. file.Options.Columns], [.. file.Options.Classes]),
-            Inputs = served is null or ServedTrainedModel { NeedsRuntime: false } ? null : OnnxInputs.Find(
+            Inputs = source.Media is not null || served is null or ServedTrainedModel { NeedsRuntime: false } ? null : OnnxInputs.Find(
                 served.Description,
                 hasNames: stored is not null || file!.Options.Columns.Count > 0,
                 source,
                 Array.FindAll(all, column =>
                     task.Keep?.Contains(column.Name) != true && source.Columns[column.Index].Kind != SourceColumnKind.RowNames)),
         };
-        _warnings.AddRange(WarningsOf(plan));
+        _warnings.AddRange(WarningsOf(plan, stored?.Names.Dates ?? []));
         return plan;
     }
 
@@ -90,7 +99,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
             : kept;
     }
 
-    private static IEnumerable<string> WarningsOf(PredictionPlan plan)
+    private static IEnumerable<string> WarningsOf(PredictionPlan plan, string[] dates)
     {
         var (source, features) = (plan.View.Source, plan.View.Features);
         if (plan.Inputs is { IsPositional: true })
@@ -100,9 +109,15 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
             ?? [.. features.Numbers, .. features.Categories.Select(category => category.Index), .. features.Texts?.Columns ?? []];
         foreach (var column in used.Distinct().Select(index => source.Columns[index]))
         {
+            var heldDates = dates.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
             if (column.Kind == SourceColumnKind.Empty)
                 yield return $"The model uses column '{column.Name}', which has no value in any row.";
-            else if (plan.Inputs is not null && column is { Kind: SourceColumnKind.Number, Warning: { } warning })
+            else if (heldDates && column is { Kind: SourceColumnKind.Number, IsDate: false })
+                yield return $"Column '{column.Name}' held dates in training, and holds numbers here. The model takes them for days since "
+                    + "1970-01-01, which is wrong for Unix times and Excel's serial numbers. Write the values as dates.";
+            else if (!heldDates && column.IsDate)
+                yield return $"Column '{column.Name}' holds dates. The model receives them as days since 1970-01-01.";
+            else if (plan.Inputs is not null && column is { Kind: SourceColumnKind.Number, IsDate: false, Warning: { } warning })
                 yield return warning;
         }
     }

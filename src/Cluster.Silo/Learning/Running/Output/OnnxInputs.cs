@@ -51,7 +51,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             cancellationToken.ThrowIfCancellationRequested();
             using var json = JsonDocument.Parse(ToJson(batch, WriteValue));
             made.AddRange(model.PredictOrBlame([.. json.RootElement.EnumerateArray()], (row, e) =>
-                new TableException($"The model rejects {source.PlaceOf(slice.Part.FirstRow + batch[row])}: {e.Message}", e)));
+                new TableException($"The model rejects {source.PlaceOf(batch[row])}: {e.Message}", e)));
         }
         return [.. Outputs(model.Description, made)];
 
@@ -74,7 +74,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             text is null || (source.Files[slice.Part.File] is CsvTableFile && source.Settings.IsMissing(Encoding.UTF8.GetBytes(text)));
     }
 
-    private static IEnumerable<Cells> Outputs(ModelDescription model, List<ModelPrediction> made)
+    public static IEnumerable<Cells> Outputs(ModelDescription model, List<ModelPrediction> made)
     {
         var first = made[0];
         if (made.Exists(one => one.Scores.Count != first.Scores.Count))

@@ -20,6 +20,11 @@ internal sealed record PredictionPlan(TableView View, NamedColumn[] Kept, TableF
 
     /// <summary>The inputs of a model that ONNX Runtime runs.</summary>
     public OnnxInputs? Inputs { get; init; }
+
+    /// <inheritdoc cref="FeatureNames.MissingNumbers"/>
+    public double[] MissingNumbers { get; init; } = [];
+
+    public bool EscapeFormulas { get; init; }
 }
 
 /// <summary>A <see cref="ModelUpload"/> that can be packed.</summary>
@@ -34,6 +39,8 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
 {
     public const string Prediction = "prediction";
 
+    private const int FeaturesAtOnce = 1 << 22;
+
     public override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
         var (slice, selected) = (Slices[unit], memory.Rows(Plan.View));
@@ -44,32 +51,46 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
             return null;
 
         var kept = Array.ConvertAll(slice.Read(view.Source, Plan.Kept), column => selected is null ? column : column.Take(rows));
-        var (columns, served) = (view.Source.Load(0), Plan.Published?.Load(memory));
-        var added = Plan.Inputs?.Predict(served!, slice, view.Source, columns, rows, cancellationToken)
-            ?? Predict(view, Plan.Model ?? PredictorOf(served!), columns, selected);
-        var unknown = view.Features.Categories.Select((_, i) => FindUnknown(view, i, columns, rows)).OfType<UnknownValues>().ToList();
+        var served = Plan.Published?.Load(memory);
+        var added = served is not null && view.Source.Media is { } folder ? PredictFiles(served, folder, slice, rows) : null;
+        var columns = added is null ? view.Source.Load(0) : [];
+        view = view with { LoadedTexts = view.Features.Texts?.Columns.Distinct().ToDictionary(i => i, i => view.Source.LoadTexts(0, i)) };
+        added ??= Plan.Inputs?.Predict(served!, slice, view.Source, columns, rows, cancellationToken)
+            ?? PredictInBatches(view, Plan.Model ?? PredictorOf(served!), columns, rows, cancellationToken);
 
         // SQL engines ignore the case of names.
         if (Plan.Kept.IntersectBy(added.Select(column => column.Field.Name), column => column.Name, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault() is { } taken)
             throw new TableException($"The table has a column '{taken.Name}', and the output adds one. Leave it out (--keep, --drop).");
-        return new PredictedSlices([new PredictedSlice(unit, TableOutput.Encode(Plan.Format, [.. kept, .. added]), unknown)]);
+        var piece = TableOutput.Encode(Plan.Format, [.. kept, .. added], Plan.EscapeFormulas);
+        return new PredictedSlices([new PredictedSlice(unit, piece, [.. UnknownValues.Find(view, columns, rows, Plan.MissingNumbers)])]);
+    }
+
+    private static Cells[] PredictFiles(ServedModel model, MediaFolder folder, TableSlice slice, int[] rows)
+    {
+        var files = folder.FilesOf(slice.Part.Range);
+        var made = model.Predict(Array.ConvertAll(rows, row => folder.Decode(files[row])), folder.Format);
+        return [.. OnnxInputs.Outputs(model.Description, [.. made])];
     }
 
     private static Predictor PredictorOf(ServedModel served) => served is ServedTrainedModel { NeedsRuntime: false } trained
         ? trained.Stored.Model
         : throw new TableException("Only some silos have the model's network. Register it on all silos.");
 
-    private static UnknownValues? FindUnknown(TableView view, int place, double[][] columns, int[] rows)
+    // A row group can have a million rows, and a category column a thousand features.
+    private Cells[] PredictInBatches(TableView view, Predictor model, double[][] columns, int[] rows, CancellationToken cancellationToken)
     {
-        var (category, known) = (view.Features.Categories[place], view.Features.Encoder!.Categories[place].ToHashSet());
-        var (column, values) = (view.Source.Columns[category.Index], columns[category.Index]);
-        var codes = category.Read(values);
-        var found = Array.FindAll(rows, row => codes.Length > 0 && !double.IsNaN(codes[row]) && !known.Contains(codes[row]));
-        if (found.Length == 0)
-            return null;
-        var example = column.Kind == SourceColumnKind.Number ? Scores.Text(values[found[0]]) : column.Categories[(int)values[found[0]]];
-        return new UnknownValues(column.Name, found.Length, example);
+        var dense = view.Features with { Reducers = [], Texts = view.Features.Texts is { IsSparse: false } texts ? texts : null };
+        Cells[]? all = null;
+        foreach (var batch in rows.Chunk(Math.Max(1, FeaturesAtOnce / Math.Max(1, dense.Width))))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var made = Predict(view, model, columns, batch.Length == view.Source.Rows ? null : batch);
+            foreach (var (column, more) in all?.Zip(made) ?? [])
+                column.Add(more);
+            all ??= made;
+        }
+        return all!;
     }
 
     private Cells[] Predict(TableView view, Predictor model, double[][] columns, int[]? selected)
@@ -91,9 +112,6 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
         }
     }
 }
-
-/// <summary>How many values of a column are categories that did not occur in training.</summary>
-internal sealed record UnknownValues(string Column, long Rows, string Example);
 
 internal sealed record PredictedSlice(int Unit, OutputPiece Piece, List<UnknownValues> Unknown);
 

@@ -13,12 +13,14 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
 
     /// <summary>The slices of a table in order. Enumerating them reads files.</summary>
     public static IEnumerable<TableSlice> Of(TableSource source, int bytes) => source.Parts.SelectMany(
-        part => source.Files[part.File] is CsvTableFile { IsOnePart: true } csv ? Cut(csv, part, bytes) : [new TableSlice(part)]);
+        part => source.Media is null && source.Files[part.File] is CsvTableFile { IsOnePart: true } csv
+            ? Cut(csv, part, bytes)
+            : [new TableSlice(part)]);
 
-    /// <summary>The table with these rows as its only part. They keep their numbers.</summary>
+    /// <summary>The table with these rows as its only part. They are numbered from 0.</summary>
     public TableSource Narrow(TableSource source) => source with
     {
-        Parts = [Part],
+        Parts = [Part with { FirstRow = 0 }],
         Files = Text is null ? source.Files
             : [.. source.Files.Select((file, place) => place == Part.File ? (CsvTableFile)file with { Lines = Text } : file)],
     };
@@ -26,6 +28,12 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
     /// <summary>Reads some columns of the narrowed table as they are written, and gives them names.</summary>
     public Cells[] Read(TableSource source, NamedColumn[] columns)
     {
+        if (source.Media is { } folder)
+        {
+            return Array.ConvertAll(columns, column => Cells.Of(
+                column.Name, folder.FilesOf(Part.Range).Select(file => column.Index == 0 ? folder.NameOf(file) : folder.LabelOf(file))));
+        }
+
         var file = source.Files[Part.File];
         var own = columns.Where(column => column.Index < file.Places.Length)
             .Select(column => column with { Index = file.Places[column.Index] }).ToArray();

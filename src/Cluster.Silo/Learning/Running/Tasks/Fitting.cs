@@ -14,6 +14,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var estimator = (Estimator)steps[^1];
         var table = await learner.OpenAsync(workers, task.Train);
         var source = table.Source;
+        table = source.Media?.ForTraining(table, steps, task.Target) ?? table;
         (TargetColumn? Column, string[] Classes) target = (null, []);
         if (estimator is not UnsupervisedEstimator)
             target = await FindTargetAsync(table, task, estimator.IsClassifier);
@@ -33,6 +34,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
                     category => new CategoryNames(source.Columns[category.Index].Name, source.Columns[category.Index].Categories)),
             ]);
         names = names with { Texts = features.Texts?.Columns.Select(index => source.Columns[index].Name).ToArray() };
+        names = names with { Media = source.Media?.Format };
         var reducers = new ReducerFitting(names, made => new Trainer(learner, workers, learner.View(table, made, null), cancellationToken));
         features = await reducers.FitStepsAsync(steps, features);
         var view = learner.View(table, features, target.Column) with { Weights = weights };
@@ -52,6 +54,8 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
 
         if (model is ClusterPredictor clusters)
             target.Classes = clusters.Classes;
+        string[] dates = [.. source.Columns.Where(column => column.IsDate).Select(column => column.Name).Intersect(names.Numbers)];
+        names = names with { MissingNumbers = source.MissingNumbers, Dates = dates.Length > 0 ? dates : null };
         var stored = new StoredModel(task.Target, target.Classes, names, features, model);
         var rows = RowPart.Select(source.Rows, view.Selections)?.Length ?? source.Rows;
         var report = model.Describe(new ModelReport
@@ -84,7 +88,8 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
                 + $"Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
         var column = source.Columns[index];
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
-            throw new TableException(column.Kind == SourceColumnKind.Text
+            throw new TableException(column.IsFreeText ? $"Column '{column.Name}' is free text, which can be a feature but not the target."
+                : column.Kind == SourceColumnKind.Text
                 ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different strings and cannot be predicted."
                 : $"Column '{column.Name}' has no values and cannot be predicted.");
         if (!isClassifier)

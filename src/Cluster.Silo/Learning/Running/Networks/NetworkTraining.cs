@@ -27,7 +27,15 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
     /// <summary>The mean loss of each epoch that is done.</summary>
     public double[] LossCurve { get; private init; } = [];
 
+    /// <summary>The score of the validation rows after each epoch.</summary>
+    public double[] Scores { get; private init; } = [];
+
+    /// <summary>The weights that had the highest score first; null without early stopping.</summary>
+    public NetworkState? Best { get; private init; }
+
     private double EpochLoss { get; init; }
+
+    private int EpochsWithoutGain { get; init; }
 
     /// <summary>The training before its first step.</summary>
     /// <exception cref="TableException">A setting is out of range, or the network is missing or too large.</exception>
@@ -94,6 +102,20 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
             Loss = gradient.Loss / gradient.Rows,
             EpochLoss = endsEpoch ? 0 : epochLoss,
             LossCurve = endsEpoch ? [.. LossCurve, epochLoss / Batches.Rows] : LossCurve,
+        };
+    }
+
+    /// <summary>The training after the validation of an epoch. It may end there, by the rule of scikit-learn's networks.</summary>
+    public NetworkTraining AfterScore(double score, NeuralNet options)
+    {
+        var best = Scores.Append(double.NegativeInfinity).Max();
+        var withoutGain = score < best + options.Tol ? EpochsWithoutGain + 1 : 0;
+        return this with
+        {
+            Scores = [.. Scores, score],
+            Best = score > best ? State : Best,
+            EpochsWithoutGain = withoutGain,
+            Steps = withoutGain > options.NIterNoChange ? Step : Steps,
         };
     }
 

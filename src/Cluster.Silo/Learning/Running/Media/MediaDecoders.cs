@@ -1,0 +1,21 @@
+using Cluster.Formats;
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>The decoders of this silo. The optional package overrides this class, which has none.</summary>
+internal class MediaDecoders : IProcessLocal
+{
+    /// <exception cref="TableException">This silo has no decoders.</exception>
+    public virtual void ThrowIfMissing() => throw Missing();
+
+    /// <summary>The numbers of a file. Safe for use by many threads at once.</summary>
+    /// <param name="file">The content of the file.</param>
+    /// <param name="format">What to make of it.</param>
+    /// <param name="warnings">Receives what was left out or changed, as sentences without their subject.</param>
+    /// <exception cref="InvalidDataException">The file cannot be decoded. The message is such a sentence.</exception>
+    public virtual float[] Decode(byte[] file, MediaFormat format, List<string> warnings) => throw Missing();
+
+    private static TableException Missing() => new(
+        "A silo cannot decode images and sounds. Add the package Cluster.Learning.Media to all silos, and call siloBuilder.AddMedia().");
+}
