@@ -69,6 +69,7 @@ public sealed class SavedModelTests(RefereedCluster cluster) : IDisposable
         [
             [clusters], [new KMeans { NClusters = 1 }], [new PCA { Whiten = true }], [pca, clusters], [clusters, pca],
             [pca, new SVC()], [pca, clusters, new LogisticRegression()], [pca, new HistGradientBoostingClassifier { MaxIter = 3 }],
+            [clusters, new HistGradientBoostingClassifier { MaxIter = 3 }],
         ];
 
         foreach (var (number, end) in ends.Index())

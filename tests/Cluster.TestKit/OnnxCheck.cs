@@ -23,7 +23,7 @@ internal sealed class OnnxCheck(ClusterClient cluster, string folder)
             ours = {name: [answer[name] for answer in case['answers']] for name in ['label', 'number', 'scores']}
             near = lambda one, other: one.shape == numpy.shape(other) and numpy.allclose(one, other, rtol=1e-5, atol=1e-5)
             if 'components' in got:
-                same = near(got['components'], ours['scores'])
+                same = got['components'].tolist() == ours['scores']
             elif ours['label'][0] is None:
                 same = near(got['prediction'].ravel(), ours['number'])
             else:

@@ -6,14 +6,17 @@ using System.Runtime.Intrinsics.X86;
 namespace Cluster.Learning.Training;
 
 /// <summary>Squared Euclidean distances. A row gets the same bits wherever it lies, and whatever the processor's vectors.</summary>
-/// <remarks>These square differences. Expanding them into dot products would lose all digits on columns such as timestamps.</remarks>
+/// <remarks>
+/// These square differences. Expanding them into dot products would lose all digits on columns such as timestamps. They do not fuse
+/// multiplications with additions, because a model's ONNX file cannot.
+/// </remarks>
 internal static class Distances
 {
     public static double Between(double[] one, double[] other)
     {
         var sum = 0.0;
         for (var i = 0; i < one.Length; i++)
-            sum = Math.FusedMultiplyAdd(one[i] - other[i], one[i] - other[i], sum);
+            sum += (one[i] - other[i]) * (one[i] - other[i]);
         return sum;
     }
 
@@ -54,7 +57,7 @@ internal static class Distances
             for (var column = 0; column < columns.Length; column++)
             {
                 var difference = point[column] - columns[column][start + row];
-                sum = Math.FusedMultiplyAdd(difference, difference, sum);
+                sum += difference * difference;
             }
             results[row] = sum;
         }
@@ -73,7 +76,7 @@ internal static class Distances
     private static Vector<double> AddSquare(Vector<double> sum, Vector<double> center, ref double values, int vector)
     {
         var difference = center - Vector.LoadUnsafe(ref values, (nuint)(vector * Vector<double>.Count));
-        return Vector.FusedMultiplyAdd(difference, difference, sum);
+        return sum + difference * difference;
     }
 }
 

@@ -106,9 +106,10 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
     }
 
     [LongestTheory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task Model_WhenASiloDies_HasTheSameBits_AndDoesNotBeginAnew(bool isDriver)
+    [InlineData(true, 5)]
+    [InlineData(true, 100)]
+    [InlineData(false, 5)]
+    public async Task Model_WhenASiloDies_HasTheSameBits_AndDoesNotBeginAnew(bool isDriver, int clusters)
     {
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var (rounds, killing) = (new List<int>(), default(Task));
@@ -120,17 +121,17 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
                 killing = cluster.Silos.KillSiloAsync(isDriver ? driver : cluster.Silos.Silos.First(silo => silo != driver), Token);
         });
 
-        var model = await FitDigitsAsync(cluster, 20, progress);
+        var model = await FitDigitsAsync(cluster, clusters, 100 / clusters, progress);
 
         Assert.InRange(rounds.Min(), 2, int.MaxValue);
-        Assert.Equal(await FitDigitsAsync(shared.Cluster, 20), model);
+        Assert.Equal(await FitDigitsAsync(shared.Cluster, clusters, 100 / clusters), model);
         await killing!;
     }
 
-    private static async Task<byte[]> FitDigitsAsync(LearningCluster cluster, int starts = 1, Told? progress = null)
+    private static async Task<byte[]> FitDigitsAsync(LearningCluster cluster, int clusters = 5, int starts = 1, Told? progress = null)
     {
         var table = await cluster.Client.Learning.ReadAsync(LearningCluster.File("digits.csv"), null, Token);
-        var pipeline = new Pipeline(Steps).WithSetting(nameof(KMeans.NInit), starts);
+        var pipeline = new Pipeline(Steps).WithSetting(nameof(KMeans.NInit), starts).WithSetting(nameof(KMeans.NClusters), clusters);
         return (await pipeline.FitAsync(table.TrainTestSplit(0.1, 1).Train, progress, Token)).Bytes;
     }
 
