@@ -2,8 +2,8 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>TF-IDF and naive Bayes on texts of 50 words in five classes. The frequencies of the 50,000 words follow Zipf's law.</summary>
-internal sealed record TextTask() : TrainingTask("TF-IDF and naive Bayes", 100_000, 0)
+/// <summary>TF-IDF and a classifier on texts of 50 words in five classes. The frequencies of the 50,000 words follow Zipf's law.</summary>
+internal sealed record TextTask(bool IsBayes) : TrainingTask(IsBayes ? "text, naive Bayes" : "text, logistic regression", 100_000, 0)
 {
     private const int Words = 50_000;
 
@@ -16,8 +16,9 @@ internal sealed record TextTask() : TrainingTask("TF-IDF and naive Bayes", 100_0
     [
         new(
             "scikit-learn",
-            "from sklearn import feature_extraction, naive_bayes, pipeline; texts = open('texts.txt').read().splitlines()",
-            "pipeline.make_pipeline(feature_extraction.text.TfidfVectorizer(), naive_bayes.MultinomialNB()).fit(texts[:rows], y)",
+            "from sklearn import feature_extraction, linear_model, naive_bayes, pipeline; texts = open('texts.txt').read().splitlines()",
+            "pipeline.make_pipeline(feature_extraction.text.TfidfVectorizer(), "
+                + $"{(IsBayes ? "naive_bayes.MultinomialNB" : "linear_model.LogisticRegression")}()).fit(texts[:rows], y)",
             "model.score(texts[rows:], y_test)"),
     ];
 
@@ -33,7 +34,8 @@ internal sealed record TextTask() : TrainingTask("TF-IDF and naive Bayes", 100_0
             new FeatureBlock(i * BlockTexts, [], target) { ReadTexts = () => [.. _texts.AsSpan(i * BlockTexts, target.Length)] }).ToList();
         var vocabulary = LocalTraining.Run(new VocabularyPass("text", new TermRules()), blocks);
         var model = LocalTraining.Run(
-            new NaiveBayesPass(), blocks.ConvertAll(block => block with { Sparse = vocabulary.Transform(block.ReadTexts!()) }));
+            IsBayes ? new NaiveBayesPass() : new LogisticRegressionTrainer().Start(),
+            blocks.ConvertAll(block => block with { Sparse = vocabulary.Transform(block.ReadTexts!()) }));
         return Accuracy(test => model.Predict(test with { Sparse = vocabulary.Transform(_texts[Rows..]) }));
     }
 

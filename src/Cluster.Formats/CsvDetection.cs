@@ -79,8 +79,8 @@ internal static class CsvDetection
         var rows = new List<Row>();
         while (rows.Count < SampleRows && reader.Read())
         {
-            // The last row of a sample may be cut.
-            if (isCut && reader.End == text.Length)
+            // The last row of a sample may be cut, also inside a quoted text whose lines would pass for rows.
+            if (isCut && (reader.End == text.Length || (reader.OpenLine == reader.Line && rows.Count > 0)))
                 break;
             var fields = new byte[reader.Count][];
             for (var i = 0; i < fields.Length; i++)

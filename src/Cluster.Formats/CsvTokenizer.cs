@@ -32,6 +32,9 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     /// <summary>Whether a quote that is not closed is an ordinary character: for a sample, which may be cut.</summary>
     public bool IsLenient { get; init; }
 
+    /// <summary>The line of the last row with a quote that is still open at the end of the text.</summary>
+    public long? OpenLine { get; private set; }
+
     /// <summary>How many fields the row has.</summary>
     public int Count => _fields.Count;
 
@@ -209,7 +212,12 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
         {
             var quote = _buffer.AsSpan(place, _length - place).IndexOf(Quote);
             if (quote < 0)
-                return _isEnd ? AddUnclosed(start) : null;
+            {
+                if (!_isEnd)
+                    return null;
+                OpenLine = Line;
+                return AddUnclosed(start);
+            }
             place += quote;
             if (place + 1 < _length && _buffer[place + 1] == Quote)
             {

@@ -105,7 +105,7 @@ internal sealed class FitCommand : CliCommand
         var table = all.DropMissing(target);
         var (train, test) = Split(context, table, target);
         var isClass = context.Arguments.GetValue(_task) is { } task ? task == Classification : ModelPreset.IsClass(all.Schema.Find(target));
-        name ??= ModelPreset.Default(all.Schema, target, isClass);
+        name ??= DefaultModel(context, all.Schema, target, isClass);
         int? folds = context.Arguments.GetValue(_folds) is > 0 and var given ? given : null;
         var (trials, model) = await FitProgress.ShowAsync(context, async progress =>
         {
@@ -141,6 +141,17 @@ internal sealed class FitCommand : CliCommand
     {
         var (size, state) = (context.Arguments.GetValue(_testSize), (uint)context.Arguments.GetValue(_randomState));
         return context.Arguments.GetValue(_stratify) ? table.StratifiedSplit(target, size, state) : table.TrainTestSplit(size, state);
+    }
+
+    private static string DefaultModel(CommandContext context, TableSchema schema, string target, bool isClass)
+    {
+        var name = ModelPreset.Default(schema, target, isClass);
+        if (schema.Columns.FirstOrDefault(column => column.IsFreeText && column.Name != target) is { } text)
+        {
+            context.WriteNote($"column '{FitReport.Short(text.Name)}' holds free text, so the model is {name}; --model chooses another");
+        }
+
+        return name;
     }
 
     private static double ParseTestSize(ArgumentResult result)

@@ -45,6 +45,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         var fit = await RunAsync("fit", Books, "--target", "book", "--test-size", "0.2", "--random-state", "42", "--publish", "books");
 
         Assert.StartsWith("accuracy 0.8227 on 220 rows", fit, StringComparison.Ordinal);
+        Assert.Contains("free text, so the model is logistic", fit);
         Assert.Contains("TF-IDF of 5,725 terms: text", fit);
         Assert.StartsWith("kjv-bible", await RunAsync("predict", "books", "text=And the LORD said unto Moses"), StringComparison.Ordinal);
         Assert.Contains("TF-IDF of 1,000 terms", await RunAsync("fit", few, "--target", "book", "--model", "tree"));
@@ -58,7 +59,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
             var run = await CliRun.RunAsync(
                 host.Folder, ["learning", .. args], (_, _, _) => Task.FromResult(new ClusterConnection(Cluster)), cancellationToken: Token);
             Assert.True(run.Output.Length > 0, run.Error);
-            return run.Output;
+            return run.Output + run.Error;
         }
     }
 
@@ -72,7 +73,11 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         var ofFile = await model.PredictProbabilitiesAsync(await ReadAsync(Write("note,title\nNone,1984\n")), Token);
         var served = await Cluster.Models.PredictAsync("reviews", new { title = 1984, note = "None" }, Token);
         var unknown = await Cluster.Models.PredictAsync("reviews", new { title = "Zzz" }, Token);
+        var output = Path.Combine(_folder.Path, "liked.csv");
+        var written = await model.PredictToFileAsync(table, output, cancellationToken: Token);
 
+        Assert.Equal(["yes", "no", "yes", "no"], File.ReadLines(output).Skip(1).Select(line => line.Split(',')[^3]));
+        Assert.Contains("no term that the model knows", Assert.Single(written.Warnings));
         Assert.Equal(
             ["title=1984", "title=dull", "title=film", "title=great", "note=long", "note=none", "note=too"], model.Report.Features);
         Assert.Equal(("yes", 0), (served.Label, served.Warnings.Count));
@@ -94,6 +99,19 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         Assert.Contains("put a TfidfVectorizer", Assert.Single(encoded.Report.Warnings));
     }
 
+    [Theory]
+    [InlineData("a line without a comma\n")]
+    [InlineData("one, two, \"\"three\"\", four\n")]
+    public async Task Texts_OfManyLines_AreOneRowEach(string line)
+    {
+        var row = $"\"{string.Concat(Enumerable.Repeat(line, 1000))}\",spam\n";
+
+        var table = await ReadAsync(Write($"text,kind\n{string.Concat(Enumerable.Repeat(row, 30))}"));
+
+        Assert.Equal(["text", "kind"], table.Schema.Columns.Select(column => column.Name));
+        Assert.Equal(30, table.Rows);
+    }
+
     [Fact]
     public async Task Steps_ThatDoNotFit_SayWhatHelps()
     {
@@ -105,6 +123,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         await RefusedAsync("TableOptions.Texts", await ReadAsync(Write(Reviews)), words, new OneHotEncoder(), bayes);
         await RefusedAsync("Column 'n' has negative values", reviews, words, bayes);
         await RefusedAsync("Column 'n' has no terms", reviews, new ColumnTransformer { ["n"] = [words] }, bayes);
+        await RefusedAsync("but not the target", reviews.Drop("n", "liked"), words, bayes);
         await RefusedAsync("Lower MinDf", reviews, words with { MinDf = 1.0 }, bayes);
         await RefusedAsync("MaxDf is 1.5", reviews, words with { MaxDf = 1.5 }, bayes);
         await RefusedAsync("NgramRange is (2, 1)", reviews, words with { NgramRange = (2, 1) }, bayes);
