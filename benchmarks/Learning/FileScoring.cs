@@ -9,11 +9,13 @@ namespace Cluster.Benchmarks.Learning;
 internal static class FileScoring
 {
     private const int TrainRows = 2000;
-    private const int WarmUpRows = 1_000_000;
+    private const int WarmUpRows = 600_000;
 
     public static async Task RunAsync(int rows, int runs, CancellationToken cancellationToken)
     {
         await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken);
+        var own = typeof(Customer).Assembly.Location;
+        File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
         var cluster = await silos.ConnectAsync(cancellationToken);
         var (input, output) = (Path.Combine(silos.Folder, "in.csv"), Path.Combine(silos.Folder, "out.csv"));
         var task = new EstimatorTask("logistic regression", TrainRows, 10);
@@ -24,6 +26,9 @@ internal static class FileScoring
             .ToList();
         await WriteAsync(TrainRows);
         var model = await new LogisticRegression().FitAsync((await ReadAsync()).Drop("id"), "y", null, cancellationToken);
+        await cluster.Models.PublishAsync("churn", model, cancellationToken);
+        var pipeline = cluster.Data.ReadCsv<Customer>(input).Predict("churn")
+            .Select(made => new { made.Item.Id, made.Label, No = made.Scores[0], Yes = made.Scores[1] });
         var program = new PeerProgram(
             "scikit-learn",
             "import pandas as pd; from sklearn.linear_model import LogisticRegression; fitted = LogisticRegression().fit(x, y)",
@@ -35,12 +40,16 @@ internal static class FileScoring
         foreach (var count in new[] { rows / 10, rows })
         {
             await WriteAsync(count);
-            List<Contender> contenders = [new("Cluster, 1 silo", PredictAsync)];
+            List<Contender> contenders =
+            [
+                new("Cluster", () => MeasureAsync(PredictAsync)),
+                new("Cluster, pipeline", () => MeasureAsync(() => pipeline.WriteCsvAsync(output, cancellationToken))),
+            ];
+            for (var done = count; done < WarmUpRows; done += count)
+                await Task.WhenAll(contenders.Select(contender => contender.Train()));
             if (peer is not null)
                 contenders.Add(new($"pandas, {peer.Name}", () => peer.TrainAsync(cancellationToken)));
-            for (var done = count; done < WarmUpRows; done += count)
-                await PredictAsync();
-            foreach (var (contender, process) in contenders.Zip([silos.Silos[0].Id, peer?.ProcessId ?? 0]))
+            foreach (var (contender, process) in contenders.Zip([silos.Silos[0].Id, silos.Silos[0].Id, peer?.ProcessId ?? 0]))
             {
                 PeakMemory.Begin();
                 await contender.Train();
@@ -57,13 +66,19 @@ internal static class FileScoring
                 .Prepend($"id,{string.Concat(task.Features.Select((_, i) => $"x{i},"))}y"),
             cancellationToken);
 
-        async Task<(double, double)> PredictAsync()
+        async Task PredictAsync() =>
+            await model.PredictToFileAsync(await ReadAsync(), output, new() { Keep = ["id"] }, null, cancellationToken);
+
+        async Task<(double, double)> MeasureAsync(Func<Task> predict)
         {
             var before = FileTraining.SecondsOf(silos);
-            await model.PredictToFileAsync(await ReadAsync(), output, ["id"], null, cancellationToken);
+            await predict();
             return (
                 FileTraining.SecondsOf(silos) - before,
                 File.ReadLines(output).Skip(1).Average(line => double.Parse(line.Split(',')[^1], CultureInfo.InvariantCulture)));
         }
     }
+
+    internal sealed record Customer(
+        string Id, double X0, double X1, double X2, double X3, double X4, double X5, double X6, double X7, double X8, double X9);
 }

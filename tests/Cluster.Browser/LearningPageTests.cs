@@ -76,24 +76,6 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         });
 
     [LongestFact]
-    public Task Auto_RanksTheModels() =>
-        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-ranking", async tab =>
-        {
-            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
-            await form.GetByLabel("CSV file").FillAsync(Repository.Table("penguins.csv"));
-            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
-            await form.GetByLabel("Column to predict").SelectOptionAsync("sex");
-            await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync("auto");
-            await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
-
-            var ranking = form.GetByRole(AriaRole.Table, new() { Name = "Ranking" });
-            await Expect(ranking.Locator("tbody tr").First).ToContainTextAsync("(chosen)");
-            var scores = await ranking.Locator("td:nth-child(2)").AllTextContentsAsync();
-            Assert.All(scores, score => Assert.Matches(@"^0\.\d{4} ± ", score));
-            Assert.Equal(scores.OrderByDescending(score => score[..6], StringComparer.Ordinal), scores);
-        });
-
-    [LongestFact]
     public Task Auto_RanksTheModels_AndExplainsAFailure() => chromium.ShootAllAsync(cluster.Url, "/learning", "learning-auto", async tab =>
     {
         var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });

@@ -39,7 +39,7 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
                     var (status, detail) = await SendAsync(method, Placeholder().Replace(path, "x"), body);
 
                     Assert.True(status == HttpStatusCode.BadRequest, $"{method} {path} answered {body.ToJsonString()} with {status}.");
-                    Assert.Contains($"The body lacks '{missing}'.", detail, StringComparison.Ordinal);
+                    Assert.Matches($"The body (lacks '{missing}'|has the unknown field '{missing}x')", detail);
                 }
             }
         }

@@ -52,7 +52,7 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
         await Models.PublishAsync("of-file", await models.FileAsync(model), null, Token);
         var table = await cluster.Client.Learning.ReadAsync(folder.Write("in.csv", csv), null, Token);
 
-        var file = await Models.PredictToFileAsync("of-file", table, folder.File("out.csv"), [], null, Token);
+        var file = await Models.PredictToFileAsync("of-file", table, folder.File("out.csv"), new() { Keep = [] }, null, Token);
 
         Assert.Equal(labels.Split(' '), File.ReadLines(file.Path).Skip(1).Select(line => line.Split(',')[0]));
     }

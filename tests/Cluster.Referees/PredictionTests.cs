@@ -79,7 +79,7 @@ public sealed class PredictionTests(RefereedCluster cluster) : IDisposable
         foreach (var name in refused)
         {
             var failure = await Assert.ThrowsAsync<LearningFailedException>(
-                () => model.PredictToFileAsync(table, _folder.File("out.csv"), [name], null, Token));
+                () => model.PredictToFileAsync(table, _folder.File("out.csv"), new() { Keep = [name] }, null, Token));
             Assert.Contains("cannot be copied", failure.Message);
         }
 
@@ -112,7 +112,8 @@ public sealed class PredictionTests(RefereedCluster cluster) : IDisposable
         await models.PublishAsync("named", onnx, new OnnxOptions { Columns = names, Classes = ["a", "b", "c"] }, Token);
 
         await models.PredictToFileAsync("named", reversed, "store://main/named.parquet", null, null, Token);
-        var unnamed = await models.PredictToFileAsync("unnamed", table, "store://main/unnamed.tsv", ["target"], null, Token);
+        var unnamed = await models.PredictToFileAsync(
+            "unnamed", table, "store://main/unnamed.tsv", new() { Keep = ["target"] }, null, Token);
         var failure = await Assert.ThrowsAsync<LearningFailedException>(
             () => models.PredictToFileAsync("unnamed", table, "store://main/unnamed.tsv", null, null, Token));
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Learning;
 
 namespace Cluster.Cli.Learning;
 
@@ -17,6 +18,11 @@ internal sealed class PredictCommand : CliCommand
     private readonly Option<string[]> _keep =
         TableArguments.Names("--keep", "A column to copy to the output, such as an ID. Default: all columns.", "COLUMN");
 
+    private readonly Option<bool> _spreadsheet = new("--spreadsheet")
+    {
+        Description = "Write text for a spreadsheet: strings such as =1+1 and 007 get a leading apostrophe, so that they stay text.",
+    };
+
     private readonly TableArguments _table;
 
     public PredictCommand() : base("predict", "Gets a published model's prediction for one row, or writes those for a table to a file.")
@@ -24,6 +30,7 @@ internal sealed class PredictCommand : CliCommand
         Add(_name);
         Add(_output);
         Add(_keep);
+        Add(_spreadsheet);
         _table = new TableArguments { OnlyWith = _output, UnclearAsStrings = true };
         _table.Paths.HelpName = "VALUE|PATH";
         _table.Paths.Description = "The input row: column=value for each column that has a value, or only the numbers for an imported "
@@ -47,7 +54,8 @@ internal sealed class PredictCommand : CliCommand
         }
 
         var values = context.Arguments.GetValue(_table.Paths) ?? [];
-        if (values.Length == 0 || context.Arguments.GetValue(_keep) is [_, ..] || IsTableFile(values[0], context.Terminal))
+        if (values.Length == 0 || context.Arguments.GetValue(_keep) is [_, ..] || context.Arguments.GetValue(_spreadsheet)
+            || IsTableFile(values[0], context.Terminal))
         {
             throw new CommandFailedException(ExitCode.Usage, "Specify one row as column=value, or a table together with --output FILE.");
         }
@@ -90,9 +98,13 @@ internal sealed class PredictCommand : CliCommand
         // A wrong name must not wait for a large table to be read.
         await models.DescribeAsync(name, cancellationToken);
         var table = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
-        var keep = context.Arguments.GetValue(_keep) is [_, ..] some ? some : null;
+        var options = new PredictionOptions
+        {
+            Keep = context.Arguments.GetValue(_keep) is [_, ..] some ? some : null,
+            EscapeFormulas = context.Arguments.GetValue(_spreadsheet),
+        };
         var file = await FitProgress.ShowAsync(
-            context, progress => models.PredictToFileAsync(name, table, output, keep, progress, cancellationToken), "Predicting");
+            context, progress => models.PredictToFileAsync(name, table, output, options, progress, cancellationToken), "Predicting");
         foreach (var warning in file.Warnings)
         {
             context.WriteNote($"warning: {warning}");

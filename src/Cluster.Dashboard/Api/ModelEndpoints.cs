@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Learning;
@@ -36,6 +37,15 @@ internal static class ModelEndpoints
             .WithName("PredictFile")
             .WithSummary("Predict files, a table or a query, and write the rows to a file; answers when the file is complete")
             .ProducesProblem(StatusCodes.Status400BadRequest);
+    }
+
+    /// <summary>A misspelled option of a table would change the predictions unnoticed.</summary>
+    public static void RefuseUnknownOptions(JsonTypeInfo type)
+    {
+        if (type.Type == typeof(TableOptions))
+        {
+            type.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+        }
     }
 
     private static async Task<Ok<IReadOnlyList<PublishedModel>>> ListAsync(
@@ -95,8 +105,9 @@ internal static class ModelEndpoints
             (null, null, { } query) => learning.ReadQueryAsync(SqlQuery.FromText(query), options, cancellationToken),
             _ => throw new ArgumentException("Specify exactly one of paths, table and query."),
         });
+        var written = new PredictionOptions { Keep = request.Keep, EscapeFormulas = request.Spreadsheet };
         return TypedResults.Ok(
-            await models.PredictToFileAsync(name, table.Drop(request.Drop ?? []), request.Output, request.Keep, null, cancellationToken));
+            await models.PredictToFileAsync(name, table.Drop(request.Drop ?? []), request.Output, written, null, cancellationToken));
     }
 }
 
@@ -108,7 +119,8 @@ internal static class ModelEndpoints
 /// <param name="Keep">The columns to copy to the output. The default is all.</param>
 /// <param name="Drop">The columns not to copy.</param>
 /// <param name="Options">How the files are written, where that cannot be detected.</param>
+/// <param name="Spreadsheet">Whether strings such as =1+1 and 007 get an apostrophe, so that a spreadsheet keeps them as text.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record PredictFile(
-    string Output, string[]? Paths = null, string? Table = null, string? Query = null, string[]? Keep = null, string[]? Drop = null,
-    TableOptions? Options = null);
+    [property: JsonRequired] string Output, string[]? Paths = null, string? Table = null, string? Query = null, string[]? Keep = null,
+    string[]? Drop = null, TableOptions? Options = null, bool Spreadsheet = false);

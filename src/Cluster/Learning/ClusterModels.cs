@@ -119,11 +119,11 @@ public sealed class ClusterModels
     /// </summary>
     /// <exception cref="ModelNotFoundException">No model has this name.</exception>
     public async Task<PredictionFile> PredictToFileAsync(
-        string name, LearningTable table, string output, IReadOnlyList<string>? keep = null, IProgress<TrainingProgress>? progress = null,
+        string name, LearningTable table, string output, PredictionOptions? options = null, IProgress<TrainingProgress>? progress = null,
         CancellationToken cancellationToken = default)
     {
         var version = await FindAsync(name, cancellationToken).ConfigureAwait(false);
-        return await PredictionFile.WriteAsync([], version, table, output, keep, progress, cancellationToken).ConfigureAwait(false);
+        return await PredictionFile.WriteAsync([], version, table, output, options, progress, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Describes a model's inputs and outputs.</summary>

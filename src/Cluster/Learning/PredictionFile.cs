@@ -14,14 +14,14 @@ public sealed record PredictionFile(
     [property: Id(3)] int? Version, [property: Id(4)] IReadOnlyList<string> Warnings)
 {
     internal static async Task<PredictionFile> WriteAsync(
-        byte[] model, ServedVersion? version, LearningTable table, string output, IReadOnlyList<string>? keep,
+        byte[] model, ServedVersion? version, LearningTable table, string output, PredictionOptions? options,
         IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
         ArgumentException.ThrowIfNullOrEmpty(output);
         table.Selected.Require("predictions to files");
-        var names = keep?.Select(name => table.Schema.Find(name).Name).Distinct().ToArray();
-        var task = new PredictFileTask(Guid.NewGuid(), table.Selected, output, names, model, version);
+        var names = options?.Keep?.Select(name => table.Schema.Find(name).Name).Distinct().ToArray();
+        var task = new PredictFileTask(Guid.NewGuid(), table.Selected, output, names, model, version, options?.EscapeFormulas ?? false);
         var file = (await table.Work.RunAsync<PredictFileResult>(task, progress, cancellationToken).ConfigureAwait(false)).File;
         return file with { Warnings = [.. table.Schema.FileWarnings ?? [], .. file.Warnings] };
     }

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Globalization;
+using Cluster.Data;
 using Cluster.Formats;
 using Cluster.Silo.Stores.Results;
 using Parquet;
@@ -18,13 +20,16 @@ internal enum TableFormat
 /// <param name="Names">The names of the columns.</param>
 /// <param name="Rows">How many rows there are.</param>
 /// <param name="Bytes">Lines without a header, or a Parquet file of one row group.</param>
-internal sealed record OutputPiece(string[] Names, int Rows, byte[] Bytes);
+/// <param name="Formulas">How many of the cells a spreadsheet may run as formulas.</param>
+internal sealed record OutputPiece(string[] Names, int Rows, byte[] Bytes, int Formulas = 0);
 
 /// <summary>Joins pieces into one file. Its methods block.</summary>
-internal sealed class TableOutput(TableFormat format, ResultFile file)
+internal sealed class TableOutput(TableFormat format, ResultFile file, bool escapeFormulas = false)
 {
     private const int RowsAGroup = 122_880;
     private const long BytesAGroup = 16 << 20;
+
+    private static readonly SearchValues<char> NumberSigns = SearchValues.Create("0123456789.,% $€£");
 
     private Cells[]? _group;
     private long _groupBytes;
@@ -33,6 +38,9 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
     public string[] Names { get; private set; } = [];
 
     public long Rows { get; private set; }
+
+    /// <summary>How many of the cells a spreadsheet may run as formulas.</summary>
+    public long Formulas { get; private set; }
 
     /// <exception cref="TableException">The file's name does not tell a format.</exception>
     public static TableFormat FormatOf(string path) => Path.GetExtension(path).ToLowerInvariant() switch
@@ -43,9 +51,9 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
         _ => throw new TableException($"The name of the output {path} must end in .csv, .tsv or .parquet."),
     };
 
-    public static OutputPiece Encode(TableFormat format, Cells[] columns)
+    public static OutputPiece Encode(TableFormat format, Cells[] columns, bool escapeFormulas = false)
     {
-        var (bytes, rows) = (new MemoryStream(), columns[0].Count);
+        var (bytes, rows, formulas) = (new MemoryStream(), columns[0].Count, 0);
         if (format == TableFormat.Parquet)
         {
             var parquet = OpenParquet(columns, bytes, CompressionMethod.None);
@@ -54,9 +62,9 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
         }
         else
         {
-            WriteLines(columns, format == TableFormat.Csv ? ',' : '\t', bytes);
+            formulas = WriteLines(columns, format == TableFormat.Csv ? ',' : '\t', escapeFormulas, bytes);
         }
-        return new OutputPiece([.. columns.Select(column => column.Field.Name)], rows, bytes.ToArray());
+        return new OutputPiece([.. columns.Select(column => column.Field.Name)], rows, bytes.ToArray(), formulas);
     }
 
     public void Append(OutputPiece piece)
@@ -71,8 +79,8 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
         else
         {
             if (Rows == 0)
-                file.Writer.Write(Encode(format, [.. Names.Select(name => Cells.Of(name, [name]))]).Bytes);
-            file.Writer.Write(piece.Bytes);
+                AppendLines(Encode(format, [.. Names.Select(name => Cells.Of(name, [name]))], escapeFormulas));
+            AppendLines(piece);
         }
         Rows += piece.Rows;
     }
@@ -87,21 +95,34 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
         file.Commit();
     }
 
-    private static void WriteLines(Cells[] columns, char separator, Stream bytes)
+    // Returns how many cells a spreadsheet may run as formulas.
+    private static int WriteLines(Cells[] columns, char separator, bool escapeFormulas, Stream bytes)
     {
         using var text = new StreamWriter(bytes, bufferSize: 1 << 14);
-        var special = SearchValues.Create([separator, '"', '\n', '\r']);
+        // A spreadsheet may be set to another separator. It would begin a new cell there, which could be a formula.
+        var special = SearchValues.Create(separator == ',' || escapeFormulas ? ",;\t\"\n\r" : "\t\"\n\r");
+        var formulas = 0;
         for (var row = 0; row < columns[0].Count; row++)
         {
             for (var column = 0; column < columns.Length; column++)
             {
                 var cell = columns[column].Text(row);
+                if (cell is not null && columns[column] is Cells<ReadOnlyMemory<char>> && !IsNegativeNumber(cell))
+                {
+                    cell = escapeFormulas ? SpreadsheetText.Escape(cell) : cell;
+                    formulas += SpreadsheetText.IsFormula(cell) ? 1 : 0;
+                }
                 var isQuoted = cell is "" or [' ', ..] or [.., ' '] || cell.AsSpan().ContainsAny(special);
                 text.Write(isQuoted ? $"\"{cell!.Replace("\"", "\"\"")}\"" : cell);
                 text.Write(column < columns.Length - 1 ? separator : '\n');
             }
         }
+        return formulas;
     }
+
+    // The numbers of a text file are copied as strings.
+    private static bool IsNegativeNumber(string cell) =>
+        cell is ['-', ..] && (!cell.AsSpan(1).ContainsAnyExcept(NumberSigns) || double.TryParse(cell, CultureInfo.InvariantCulture, out _));
 
     private static ParquetWriter OpenParquet(Cells[] columns, Stream bytes, CompressionMethod compression) => ParquetWriter.CreateAsync(
         new ParquetSchema(columns.Select(column => column.Field)), bytes, new ParquetOptions { CompressionMethod = compression })
@@ -112,6 +133,12 @@ internal sealed class TableOutput(TableFormat format, ResultFile file)
         using var group = parquet.CreateRowGroup();
         foreach (var column in columns)
             column.MoveTo(group);
+    }
+
+    private void AppendLines(OutputPiece piece)
+    {
+        file.Writer.Write(piece.Bytes);
+        Formulas += piece.Formulas;
     }
 
     private void AppendGroup(OutputPiece piece)

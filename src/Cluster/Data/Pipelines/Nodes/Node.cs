@@ -69,7 +69,7 @@ internal abstract class Flow
     public byte Origin { get; set; }
 
     /// <summary>What <see cref="Begin"/> was last given.</summary>
-    public ReadOnlySpan<byte> Part => _origin.Written;
+    public ReadOnlySpan<byte> CurrentPart => _origin.Written;
 
     /// <summary>How many positions were written since <see cref="Begin"/>.</summary>
     public ulong Positions { get; set; }

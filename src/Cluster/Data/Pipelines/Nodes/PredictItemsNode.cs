@@ -81,7 +81,7 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
         // The flow has moved on while the items waited, and the next operator orders them by its position.
         private void Flush()
         {
-            var (origin, part, positions) = (flow.Origin, flow.Part.ToArray(), flow.Positions);
+            var (origin, part, positions) = (flow.Origin, flow.CurrentPart.ToArray(), flow.Positions);
             foreach (var ((item, _, position), made) in _batch.Zip(_model!.Predict([.. _batch.Select(waiting => waiting.Row)])))
             {
                 flow.Origin = _positions.Written[position.Start];

@@ -1,0 +1,54 @@
+using Cluster.Learning.Training;
+
+namespace Cluster.Learning.Running;
+
+/// <summary>Counts the rows in which a column has a value that the model accepts, but has not learned from.</summary>
+/// <param name="Column">The column.</param>
+/// <param name="Rows">How many rows have such a value.</param>
+/// <param name="Problem">What the first of them has, and what the model makes of it.</param>
+internal sealed record UnknownValues(string Column, long Rows, string Problem)
+{
+    /// <summary>Checks some rows of the view's only part, whose columns are given.</summary>
+    public static IEnumerable<UnknownValues> Find(TableView view, double[][] columns, int[] rows, double[] markers) =>
+        Categories(view, columns, rows).Concat(Texts(view, rows)).Concat(markers.Length == 0 ? [] : Markers(view, columns, rows, markers));
+
+    private static IEnumerable<UnknownValues> Categories(TableView view, double[][] columns, int[] rows)
+    {
+        foreach (var (place, category) in view.Features.Categories.Index().Where(category => columns[category.Item.Index].Length > 0))
+        {
+            var (column, values) = (view.Source.Columns[category.Index], columns[category.Index]);
+            var (codes, known) = (category.Read(values), view.Features.Encoder!.Categories[place].ToHashSet());
+            if (Array.FindAll(rows, row => !double.IsNaN(codes[row]) && !known.Contains(codes[row])) is not [var first, ..] found)
+                continue;
+            var example = column.Kind == SourceColumnKind.Number ? Scores.Text(values[first]) : column.Categories[(int)values[first]];
+            yield return new(
+                column.Name,
+                found.Length,
+                $"a category that did not occur in training, such as '{example}'. The model treats it as {view.Features.Encoder.Unknown}.");
+        }
+    }
+
+    private static IEnumerable<UnknownValues> Texts(TableView view, int[] rows)
+    {
+        foreach (var (index, vocabulary) in view.Features.Texts?.Columns.Zip(view.Features.Texts.Vocabularies) ?? [])
+        {
+            var terms = vocabulary.Transform(view.LoadedTexts![index]);
+            if (rows.Count(row => terms.IndicesOf(row).IsEmpty) is > 0 and var count)
+                yield return new(view.Source.Columns[index].Name, count, "no term that the model knows. The model treats it as empty.");
+        }
+    }
+
+    private static IEnumerable<UnknownValues> Markers(TableView view, double[][] columns, int[] rows, double[] markers)
+    {
+        foreach (var index in view.Features.Numbers.Distinct().Where(index => view.Source.Columns[index].Kind == SourceColumnKind.Number))
+        {
+            if (Array.FindAll(rows, row => markers.Contains(columns[index][row])) is not [var first, ..] found)
+                continue;
+            yield return new(
+                view.Source.Columns[index].Name,
+                found.Length,
+                $"a number that marked missing values in training, such as {Scores.Text(columns[index][first])}. The model takes it for a "
+                    + "number unless you declare it again (TableOptions.MissingValues, --missing).");
+        }
+    }
+}
