@@ -40,6 +40,8 @@ internal static class GraphsCommand
 
                 var jobs = arguments.GetValue(only) is [_, ..] chosen ? chosen : ClusterGraph.AllJobs;
                 Console.WriteLine($"{"job",-12}{"contender",-12}{"processor s",12}{"wall s",10}{"peak MB",10}  answer");
+
+                // A load that was not asked for runs once, without warming up.
                 foreach (var job in jobs.Prepend("load").Distinct())
                 {
                     var able = contenders.FindAll(contender => contender.Jobs.Contains(job));
@@ -68,7 +70,7 @@ internal static class GraphsCommand
         }
 
         var ours = await contenders[0].AnswerAsync(cancellationToken);
-        foreach (var own in times.Skip(contenders.Count).GroupBy(time => time.Contender))
+        foreach (var own in times.Skip(runs == 0 ? 0 : contenders.Count).GroupBy(time => time.Contender))
         {
             var (megabytes, answer) = (PeakMemory.Total(own.Key.Processes) / 1e6, await own.Key.AnswerAsync(cancellationToken));
             var (processor, wall) =

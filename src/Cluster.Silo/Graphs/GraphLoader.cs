@@ -45,6 +45,9 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         var (from, to) = (table.Source.Files[0].Names[table.From], table.Source.Files[0].Names[table.To]);
         if (table.Source.Files[0] is CsvTableFile { Dialect.HasHeader: true } && vertices.Find(from) >= 0 && vertices.Find(to) >= 0)
             yield return $"'{from}' and '{to}' are also vertices. If a row repeats the header, remove it.";
+        var seen = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        if (Array.Find(ids, id => !seen.Add(id)) is { } second && seen.TryGetValue(second, out var first))
+            yield return $"'{first}' and '{second}' are different vertices. If case does not matter, use lower() in a query.";
         if (ids.Count(EdgeCollector.IsInteger) * 4L >= ids.Length && Array.Find(ids, id => !EdgeCollector.IsInteger(id)) is { } other)
             yield return $"Many IDs are integers, but '{other}' is not. All are read as strings, so 7, 07 and 7.0 are different vertices.";
     }
