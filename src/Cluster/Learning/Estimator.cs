@@ -134,7 +134,10 @@ public sealed record Ridge : Estimator, IWeighted
 }
 
 /// <summary>Logistic regression for two or more classes.</summary>
-/// <remarks>The coefficients are those of the optimum. scikit-learn's default solver stops up to 0.001 short of it.</remarks>
+/// <remarks>
+/// The coefficients are those of the optimum, unless <see cref="ModelReport.Warnings"/> says otherwise. scikit-learn's default solver stops
+/// short of it.
+/// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LogisticRegression")]
 public sealed record LogisticRegression : Estimator, IWeighted
 {
