@@ -38,7 +38,7 @@ public static class ClusterLearningSiloBuilderExtensions
         builder.AddMessageLimit();
         services.AddSingleton<NetworkRegistry>();
         services.AddSingleton<SiloCalls<ILearningHost>>();
-        services.TryAddSingleton<MediaDecoders>();
+        services.TryAddSingleton(MediaDecoders.None);
         services.AddSingleton<ModelLoader>();
         services.AddSingleton<PregelCode>();
         services.AddSingleton<LearningServices>();

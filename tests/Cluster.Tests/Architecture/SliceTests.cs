@@ -23,6 +23,7 @@ public sealed class SliceTests
         ("Streams", "Data"), // A stream's operators are those of pipelines over files.
         ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
         ("Streams", "Learning"), ("Data", "Learning"), // Predict asks published models.
+        ("Learning", "Data"), // Files of predictions escape formulas with the public SpreadsheetText.
         ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
         ("Graphs", "Learning"), ("Learning", "Graphs"), // The driver and the workers of trainings run the rounds of graphs.
         ("Graphs", "Data"), ("Graphs", "Sql"), // Pregel ships functions as pipelines do, and edges may come from a query.

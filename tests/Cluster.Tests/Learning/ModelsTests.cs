@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Cluster.Learning;
 using Cluster.Learning.Onnx;
+using Cluster.Learning.Running;
 using Cluster.Learning.Serving;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -161,7 +162,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         var file = File.ReadAllBytes(LearningCluster.File("onnx/tree_wine.onnx"));
         Assert.Contains(
             "AddOnnxModels",
-            Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new OnnxOptions(), null, new([]), new())).Message);
+            Assert.Throws<LearningFailedException>(() => ServedModel.Open(file, new(), null, new([]), MediaDecoders.None)).Message);
     }
 
     [LongFact]

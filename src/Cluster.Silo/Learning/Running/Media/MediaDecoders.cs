@@ -4,8 +4,10 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>The decoders of this silo. The optional package overrides this class, which has none.</summary>
-internal class MediaDecoders : IProcessLocal
+internal abstract class MediaDecoders : IProcessLocal
 {
+    public static MediaDecoders None { get; } = new NoDecoders();
+
     /// <exception cref="TableException">This silo has no decoders.</exception>
     public virtual void ThrowIfMissing() => throw Missing();
 
@@ -18,4 +20,6 @@ internal class MediaDecoders : IProcessLocal
 
     private static TableException Missing() => new(
         "A silo cannot decode images and sounds. Add the package Cluster.Learning.Media to all silos, and call siloBuilder.AddMedia().");
+
+    private sealed class NoDecoders : MediaDecoders;
 }
