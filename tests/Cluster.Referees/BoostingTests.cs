@@ -46,7 +46,7 @@ public sealed class BoostingTests(RefereedCluster cluster) : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
+    [LongFact]
     public Task SmallTable_GivesTheModelsOfScikitLearn_AlsoInOnnxRuntime() => CompareAsync(
         4000,
         "price max_iter=30",
@@ -58,7 +58,7 @@ public sealed class BoostingTests(RefereedCluster cluster) : IDisposable
         "band max_iter=10 class_weight=balanced sample_weight=w",
         "band early_stopping=True learning_rate=0.4 n_iter_no_change=2");
 
-    [Fact]
+    [LongestFact]
     public Task TableAboveTheSampleForBins_GivesTheModelsOfScikitLearn() =>
         CompareAsync(230_000, "sold max_iter=4", "price max_iter=4 sample_weight=w");
 

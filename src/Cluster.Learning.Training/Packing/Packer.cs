@@ -18,11 +18,16 @@ namespace Cluster.Learning.Training;
 /// <param name="hostNamespaces">Its namespaces whose types may be packed.</param>
 internal sealed class Packer(Assembly host, params string[] hostNamespaces)
 {
+    private const int MostSpareBytes = 8 << 20;
+
     private static readonly Assembly Algorithms = typeof(Packer).Assembly;
     private static readonly Assembly Formats = typeof(CsvDialect).Assembly;
     private readonly ConcurrentDictionary<Type, FieldInfo[]> _fields = [];
     private readonly Guid _version = new(SHA256.HashData(
         [.. new[] { host, Algorithms, Formats }.SelectMany(assembly => assembly.ManifestModule.ModuleVersionId.ToByteArray())])[..16]);
+
+    // Growing a new buffer in each of thousands of rounds would fill the large object heap.
+    private MemoryStream? _spare;
 
     /// <summary>The bytes of a value.</summary>
     /// <param name="value">The value.</param>
@@ -31,11 +36,15 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
     public byte[] ToBytes<T>(T value, KeptNumbers? kept = null, int known = 0)
         where T : notnull
     {
-        var stream = new MemoryStream();
+        var stream = Interlocked.Exchange(ref _spare, null) ?? new MemoryStream();
         using var writer = new PackWriter(this, stream, kept, known);
         writer.Write(_version.ToByteArray());
         PackForm.Of(typeof(T)).Write(writer, value);
-        return stream.ToArray();
+        var bytes = stream.ToArray();
+        stream.SetLength(0);
+        if (stream.Capacity <= MostSpareBytes)
+            Volatile.Write(ref _spare, stream);
+        return bytes;
     }
 
     /// <summary>The value of some bytes.</summary>
@@ -113,7 +122,8 @@ internal sealed class NotKeptException() : Exception("An earlier message was los
 internal sealed class OtherVersionException() : Exception("Another version of the silos made this.");
 
 /// <summary>Bytes that are being packed.</summary>
-internal sealed class PackWriter(Packer packer, Stream stream, KeptNumbers? kept, int known) : BinaryWriter(stream)
+internal sealed class PackWriter(Packer packer, Stream stream, KeptNumbers? kept, int known)
+    : BinaryWriter(stream, System.Text.Encoding.UTF8, leaveOpen: true)
 {
     private readonly Dictionary<object, int> _arrays = new(ReferenceEqualityComparer.Instance);
 
