@@ -25,7 +25,7 @@ public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
         table.to_csv('texts.csv', index=False, lineterminator='\r\n', encoding='utf-8-sig')
         table.to_parquet('texts.parquet', row_group_size=50)
         rows = table[['text', 'title', 'n']].copy()
-        rows.loc[:3, 'text'] = ['', '?!', 'long' * 8 + 'x ' + 'LONG' * 99, ' '.join(words).upper()]
+        rows.loc[:4, 'text'] = ['', '?!', 'long' * 8 + 'x ' + 'LONG' * 99, ' '.join(words).upper(), 'the ' * 4200 + 'end']
         models = []
         for settings in sys.argv[2:]:
             step = eval(f'TfidfVectorizer({settings})')
@@ -89,5 +89,23 @@ public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
         await check.AssertSameAnswersAsync();
 
         static Dictionary<string, string> Row(string text) => new() { ["text"] = text, ["y"] = "a" };
+    }
+
+    // The thresholds are values of training rows, so the last bit of a feature decides.
+    [LongestFact]
+    public async Task Boosting_OnItsTrainingTexts_HasTheAnswersOfOnnxRuntime()
+    {
+        var (check, path, random) = (new OnnxCheck(cluster.Client, _folder.Path), Path.Combine(_folder.Path, "texts.csv"), new Random(1));
+        var texts = Enumerable.Range(0, 701).Select(i => string.Join(' ', Enumerable.Range(0, 9 + i).Select(_ => $"w{random.Next(20)}")));
+        await File.WriteAllLinesAsync(path, ["text,y", .. texts.Select(text => $"{text},{random.Next(100)}")], Token);
+        var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
+
+        foreach (var words in new TfidfVectorizer[] { new(), new() { SublinearTf = true, Norm = TfidfNorm.L1 } })
+        {
+            var model = await new Pipeline(words, new HistGradientBoostingRegressor { MaxIter = 10 }).FitAsync(table, "y", null, Token);
+            await check.AddAsync($"{words.Norm}", model, OnnxCheck.Rows(path));
+        }
+
+        await check.AssertSameAnswersAsync();
     }
 }

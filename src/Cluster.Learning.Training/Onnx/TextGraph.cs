@@ -9,6 +9,8 @@ internal static class TextGraph
     /// <summary>Occurs in no term.</summary>
     private const string Unknown = "?";
 
+    private const int ExactCounts = 4096;
+
     private static readonly ILookup<Rune, Rune> Capitals = Enumerable.Range(0, 0x20000).Where(Rune.IsValid).Select(code => new Rune(code))
         .Where(letter => WordReader.Lower(letter) != letter).ToLookup(WordReader.Lower);
 
@@ -29,14 +31,27 @@ internal static class TextGraph
         if (rules.Binary)
             values = graph.Add("Min", [values, one]);
         else if (rules.SublinearTf)
-            values = graph.Add("Add", [graph.Add("Log", [graph.Add("Max", [values, one])]), graph.Add("Min", [values, one])]);
+            values = Sublinear(graph, values, vocabulary);
         values = graph.Add("Mul", [values, graph.AddConstant(vocabulary.Idf, vocabulary.Idf.Length)]);
         if (rules.Norm == RowNorm.None)
             return values;
 
+        // Unlike ReduceSum, CumSum adds in the order of training. The last bit decides at a threshold of a boosted tree.
+        var addends = rules.Norm == RowNorm.L2 ? graph.Add("Mul", [values, values]) : values;
+        var sum = Slice(graph, graph.Add("CumSum", [addends, graph.AddConstant([1L])]), -1, long.MaxValue, 1);
+
         // A text with any known term has a length of at least 1, and the others must not be divided by 0.
-        var sum = graph.Add("ReduceSum", [rules.Norm == RowNorm.L2 ? graph.Add("Mul", [values, values]) : values, Integer(graph, 1)]);
         return graph.Add("Div", [values, graph.Add("Max", [rules.Norm == RowNorm.L2 ? graph.Add("Sqrt", [sum]) : sum, one])]);
+    }
+
+    // A runtime's logarithm can differ from ours in the last bit, so it computes only what exceeds a table.
+    private static string Sublinear(OnnxGraph graph, string counts, Vocabulary vocabulary)
+    {
+        double[] table = [0, .. Enumerable.Range(1, ExactCounts).Select(vocabulary.Frequency)];
+        var most = graph.AddConstant([(double)ExactCounts]);
+        var places = graph.Cast(graph.Add("Min", [counts, most]), OnnxType.Int64);
+        var excess = graph.Add("Log", [graph.Add("Div", [graph.Add("Max", [counts, most]), most])]);
+        return graph.Add("Add", [graph.Add("Gather", [graph.AddConstant(table, table.Length), places]), excess]);
     }
 
     private static string Count(OnnxGraph graph, string words, string[][] terms, TermRules rules)

@@ -59,7 +59,8 @@ internal sealed record Vocabulary(TermRules Rules, string[] Terms, double[] Idf)
         return new SparseRows(Terms.Length, starts, [.. indices], [.. values]);
     }
 
-    private double Frequency(int count) => count == 1 || Rules.Binary ? 1 : Rules.SublinearTf ? Logarithm.Natural(count) + 1 : count;
+    /// <summary>The weight of a term that occurs in a text, before its inverse document frequency applies.</summary>
+    public double Frequency(int count) => count == 1 || Rules.Binary ? 1 : Rules.SublinearTf ? Logarithm.Natural(count) + 1 : count;
 
     private void Normalize(Span<double> row)
     {
