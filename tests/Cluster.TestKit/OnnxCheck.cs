@@ -9,6 +9,7 @@ internal sealed class OnnxCheck(ClusterClient cluster, string folder)
     private const string Script = """
         import json, sys, numpy, onnx, onnxruntime
         wrong = []
+        number = lambda text: numpy.datetime64(text, 's').astype('int64') / 86400 if ':' in text else float(text)
         for case in json.load(open(sys.argv[1])):
             onnx.checker.check_model(case['file'], full_check=True)
             session = onnxruntime.InferenceSession(case['file'])
@@ -18,7 +19,7 @@ internal sealed class OnnxCheck(ClusterClient cluster, string folder)
                 if column.type == 'tensor(string)':
                     feed[column.name] = numpy.array([[value or ''] for value in values], dtype=object)
                 else:
-                    feed[column.name] = numpy.array([[float(value or 'nan')] for value in values])
+                    feed[column.name] = numpy.array([[number(value or 'nan')] for value in values])
             got = dict(zip([output.name for output in session.get_outputs()], session.run(None, feed)))
             ours = {name: [answer[name] for answer in case['answers']] for name in ['label', 'number', 'scores']}
             near = lambda one, other: one.shape == numpy.shape(other) and numpy.allclose(one, other, rtol=1e-5, atol=1e-5)

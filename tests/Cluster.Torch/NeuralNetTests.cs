@@ -271,21 +271,28 @@ public sealed class NeuralNetTests : IDisposable
     }
 
     [Fact]
-    public async Task OnnxFile_OnSilosWithoutTorch_FindsAndReportsCategories()
+    public async Task OnnxFile_OnSilosWithoutTorch_ReadsCategoriesAndDates()
     {
         await using var cluster = await Networks.StartAsync(1);
         await using var plain = await LearningCluster.StartAsync(1);
-        await File.WriteAllTextAsync(_folder.File("fees.csv"), "age,member,fee\n1,True,1\n2,False,9\n", Token);
+        await File.WriteAllTextAsync(_folder.File("fees.csv"), "day,member,fee\n1970-01-02,True,1\n1970-01-03,False,9\n", Token);
         var table = await cluster.Client.Learning.ReadAsync(_folder.File("fees.csv"), null, Token);
         var pipeline = new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new NeuralNetRegressor("perceptron") { RandomState = 1 });
         var model = await pipeline.FitAsync(table, "fee", null, Token);
 
         await plain.Client.Models.PublishAsync("fees", model, Token);
-        object[] rows = [new { age = 1, member = true }, new { age = 1, member = "?!" }];
+        object[] rows = [new { day = new DateTime(1970, 1, 2), member = true }, new { day = "1970-01-02", member = "?!" }];
         var answers = await plain.Client.Models.PredictManyAsync("fees", rows, Token);
 
         Assert.Equal((await model.PredictValuesAsync(table, Token))[0], answers[0].Number!.Value, 1e-5);
         Assert.Equal([0, 1], answers.Select(answer => answer.Warnings.Count));
+        foreach (var options in new TableOptions[] { new(), new() { Categories = ["day"] } })
+        {
+            var input = await plain.Client.Learning.ReadAsync(_folder.File("fees.csv"), options, Token);
+            await plain.Client.Models.PredictToFileAsync("fees", input, _folder.File("out.csv"), null, null, Token);
+            var written = File.ReadLines(_folder.File("out.csv")).ElementAt(1).Split(',')[^1];
+            Assert.Equal(answers[0].Number!.Value, double.Parse(written, CultureInfo.InvariantCulture), 1e-5);
+        }
     }
 
     [Fact]

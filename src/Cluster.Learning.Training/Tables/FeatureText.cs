@@ -10,15 +10,18 @@ internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool
     public static double Days(DateTime date) => (date - DateTime.UnixEpoch).TotalDays;
 
     /// <summary>Reads a single value, such as 1.5, 12%, $5 or 2025-01-31. Returns false for one that has two meanings.</summary>
-    public static bool TryNumber(string text, out double number)
+    public static bool TryNumber(string text, out double number) => TryNumber(text, out number, out _);
+
+    /// <summary>Reads a single value, and reports whether it is written as a date.</summary>
+    public static bool TryNumber(string text, out double number, out bool isDate)
     {
         var (value, numbers) = (text.Trim(), new CsvNumbers(null, ','));
-        number = double.NaN;
+        (number, isDate) = (double.NaN, false);
         if (MissingValues.Contains(value) || (!numbers.IsAmbiguous(value) && numbers.TryParse(value, out number, out _)))
             return true;
         if (DateText.Parse(value, null) is not { } date)
             return false;
-        number = Days(date.ToDateTime());
+        (number, isDate) = (Days(date.ToDateTime()), true);
         return true;
     }
 

@@ -8,6 +8,9 @@ public sealed record ModelScore
     [Id(9)]
     private readonly IReadOnlyList<ClassCurve>? _curves;
 
+    [Id(10)]
+    private readonly IReadOnlyList<string>? _warnings;
+
     /// <summary>Gets scikit-learn's <c>score</c>: accuracy for a classifier, R² for a regressor, negative inertia for clusters.</summary>
     [Id(0)]
     public required double Score { get; init; }
@@ -55,6 +58,12 @@ public sealed record ModelScore
     /// classes exceed 20 million.
     /// </summary>
     public IReadOnlyList<ClassCurve> Curves { get => _curves ?? []; init => _curves = value; }
+
+    /// <summary>
+    /// Gets warnings about the scored rows: unseen categories, texts without known terms, numbers that marked missing values in training,
+    /// and empty columns. A silo of an earlier version reports none.
+    /// </summary>
+    public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
 }
 
 /// <summary>A classifier's scores for one class.</summary>

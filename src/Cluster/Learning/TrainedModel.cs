@@ -34,11 +34,15 @@ public sealed class TrainedModel
     public async Task<ModelScore> ScoreAsync(LearningTable table, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(table);
-        var task = new ScoreTask(table.Selected, _model) { WithProbabilities = true };
+        var task = new ScoreTask(table.Selected, _model) { WithDetails = true };
         return (await _work.RunAsync<ScoreResult>(task, null, cancellationToken).ConfigureAwait(false)).Score;
     }
 
     /// <summary>Predicts the target of each row, in row order. Each prediction is a number or, for a classifier, a class name.</summary>
+    /// <remarks>
+    /// The result has no warnings. <see cref="PredictToFileAsync"/> and <see cref="ScoreAsync"/> report unseen categories, texts without
+    /// known terms, and numbers that marked missing values in training.
+    /// </remarks>
     /// <param name="table">
     /// A table of at most 5 million rows with the features that the model was trained on. It does not need a target column.
     /// </param>

@@ -45,18 +45,18 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
     }
 
     [Theory]
-    [InlineData("2025-01-0#", "2025-02-01", 32)]
+    [InlineData("2025-01-0#", "2025-02-01", 32, "dates")]
     [InlineData("#%", "12%", 12)]
     [InlineData("#%", "0.12", 12)]
     [InlineData("$#", "$5.50", 5.5)]
     [InlineData("#", "1.234", 1.234)]
-    public async Task Number_WrittenAsInTheTable_IsServed(string form, string given, double expected)
+    public async Task Number_WrittenAsInTheTable_IsServed(string form, string given, double expected, string kind = "numbers")
     {
         var table = await ReadAsync("x,y", Enumerable.Range(1, 9).Select(y => form.Replace('#', (char)('0' + y)) + $",{y}"));
         await Cluster.Models.PublishAsync("forms", await new LinearRegression().FitAsync(table, "y", null, Token), Token);
 
         Assert.Equal(expected, (await Cluster.Models.PredictAsync("forms", new { x = given }, Token)).Number!.Value, 1e-6);
-        Assert.Contains("holds numbers", await FailureAsync(Cluster.Models.PredictAsync("forms", new { x = "1,234" }, Token)));
+        Assert.Contains($"holds {kind}", await FailureAsync(Cluster.Models.PredictAsync("forms", new { x = "1,234" }, Token)));
     }
 
     [Fact]

@@ -26,12 +26,12 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
 
     private Preparation FeaturesByName(TableSource source) => Features with
     {
-        Numbers = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => Find(source, name)),
+        Numbers = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => FindNumbers(source, name)),
         NumberCodes = Array.ConvertAll(Names.NumbersWith(Features.Dates), name => AsNumbers(source.Columns[Find(source, name)])),
         Texts = Features.Texts is { } texts ? texts with { Columns = Array.ConvertAll(Names.Texts!, name => FindAny(source, name)) } : null,
         Categories = Array.ConvertAll(Names.Categories, category =>
         {
-            var index = Find(source, category.Name);
+            var index = FindCategories(source, category.Name);
             return source.Columns[index].Kind == SourceColumnKind.Number
                 ? new CategoryColumn(index, Numbers: NumbersOf(category.Name, category.Categories))
                 : new CategoryColumn(index, Codes(source.Columns[index], category.Categories, -1));
@@ -66,6 +66,27 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             : throw new TableException(
                 source.Columns[index].Warning
                 ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different strings in this table.");
+    }
+
+    private static int FindCategories(TableSource source, string name) =>
+        source.Columns[FindAny(source, name)] is { Kind: SourceColumnKind.Text, Distinct: null }
+            ? throw new TableException(
+                $"The model takes categories from column '{name}', which has more than {ColumnProfile.MostCategories:N0} different values "
+                + "in this table. Split the table, or use Predict in a pipeline, which has no such limit.")
+            : Find(source, name);
+
+    private int FindNumbers(TableSource source, string name)
+    {
+        var index = Find(source, name);
+        var column = source.Columns[index];
+        var mismatch = column.Kind == SourceColumnKind.Number ? Names.DateMismatch(name, column.IsDate) : null;
+        // A column with a warning is refused with that warning, which names the line.
+        foreach (var text in column.Warning is null ? column.Categories : [])
+        {
+            if (FeatureText.TryNumber(text, out var number, out var isDate) && !double.IsNaN(number))
+                mismatch ??= Names.DateMismatch(name, isDate);
+        }
+        return mismatch is null ? index : throw new TableException(mismatch);
     }
 
     // The number that each category of a column is; null for a column of another kind.
@@ -110,6 +131,15 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
 
     /// <summary>The text columns; null if there are none.</summary>
     public string[]? Texts { get; init; }
+
+    /// <summary>The error for a number in a column of dates, or a date in a column of numbers; null if the value fits.</summary>
+    public string? DateMismatch(string name, bool isDate) => (Dates?.Contains(name) == true, isDate) switch
+    {
+        (true, false) => $"Column '{name}' held dates in training, and has a number here. A number is not a date: it could be a Unix time "
+            + "or Excel's serial number. Write dates such as 2025-01-31.",
+        (false, true) => $"Column '{name}' held numbers in training, and has a date here. Give such numbers, or train again with dates.",
+        _ => null,
+    };
 
     /// <summary>The names of the features: for a category column one for each category that was seen.</summary>
     public string[] Of(Preparation features) => features.Reducers.LastOrDefault()?.Names ??

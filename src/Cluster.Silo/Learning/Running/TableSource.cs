@@ -258,4 +258,12 @@ internal readonly record struct RowRange(long Position, long Line, int Rows);
 /// <param name="File">The place of the file in the table.</param>
 /// <param name="Range">The rows in the file.</param>
 /// <param name="FirstRow">The number of the first one in the table, from 0.</param>
-internal readonly record struct TablePart(int File, RowRange Range, long FirstRow);
+internal readonly record struct TablePart(int File, RowRange Range, long FirstRow)
+{
+    /// <summary>The places in this part of some rows of the table, which are ascending; of all rows for null.</summary>
+    public int[] RowsAmong(int[]? selected)
+    {
+        var first = FirstRow;
+        return [.. Enumerable.Range(0, Range.Rows).Where(row => selected is null || Array.BinarySearch(selected, (int)first + row) >= 0)];
+    }
+}

@@ -17,8 +17,12 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     /// <summary>The weights of the rows; null where all count alike.</summary>
     public RowWeights? Weights { get; init; }
 
-    /// <summary>The text columns of the view's only part, for a caller that needs them repeatedly; otherwise null.</summary>
+    /// <summary>The text columns of one part, for a caller that needs them repeatedly; otherwise null.</summary>
     public Dictionary<int, string[]>? LoadedTexts { get; init; }
+
+    /// <summary>The view with <see cref="LoadedTexts"/>, for use on that part only.</summary>
+    public TableView WithTextsOf(int part) =>
+        this with { LoadedTexts = Features.Texts?.Columns.Distinct().ToDictionary(i => i, i => Source.LoadTexts(part, i)) };
 
     /// <summary>Makes the features of a part's rows.</summary>
     /// <param name="part">The number of the part.</param>
@@ -200,6 +204,9 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
 
     /// <summary>The categories of each column, if each of them is a feature.</summary>
     public double[][]? OneHot => Encoder is { IsOrdinal: false } ? Encoder.Categories : null;
+
+    /// <summary>The places of the columns that features are made from.</summary>
+    public IEnumerable<int> UsedColumns() => Numbers.Union(Categories.Select(category => category.Index)).Union(Texts?.Columns ?? []);
 
     /// <summary>How many categories a feature numbers; null if it is a quantity.</summary>
     public int? CategoriesOf(int feature) =>

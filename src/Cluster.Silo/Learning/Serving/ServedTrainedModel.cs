@@ -56,6 +56,9 @@ internal sealed class ServedTrainedModel : ServedModel
     /// <summary>Whether this silo lacks the model's network, and runs its file instead.</summary>
     public bool NeedsRuntime => _onnx is not null;
 
+    /// <summary>The same model for a caller that has checked its dates and converted them to days.</summary>
+    public ServedTrainedModel TakingDays() => new(_model with { Names = _model.Names with { Dates = null } }, Description.Report!, _onnx);
+
     public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows)
     {
         var numbers = _model.Names.Numbers.Length;
@@ -87,7 +90,9 @@ internal sealed class ServedTrainedModel : ServedModel
                 if (column >= columns.Length)
                     texts[column - columns.Length][row] = Text(field);
                 else
-                    columns[column][row] = column < numbers ? Number(field) : Category(field, column - numbers, ref warnings[row]);
+                    columns[column][row] = column < numbers
+                        ? Number(field, column)
+                        : Category(field, column - numbers, ref warnings[row]);
             }
         }
 
@@ -140,16 +145,25 @@ internal sealed class ServedTrainedModel : ServedModel
         return JsonSerializer.SerializeToElement(fields);
     }
 
-    private static double Number(JsonProperty field) => field.Value.ValueKind switch
+    private double Number(JsonProperty field, int column)
     {
-        JsonValueKind.Null => double.NaN,
-        JsonValueKind.Number => field.Value.GetDouble(),
-        // As forms and shells give it.
-        JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
-        JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-            || FeatureText.TryNumber(field.Value.GetString()!, out number) => number,
-        _ => throw new LearningFailedException($"Column '{field.Name}' holds numbers, not {field.Value.GetRawText()}."),
-    };
+        var isDate = false;
+        var number = field.Value.ValueKind switch
+        {
+            JsonValueKind.Null => double.NaN,
+            JsonValueKind.Number => field.Value.GetDouble(),
+            // As forms and shells give it.
+            JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
+            JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var x)
+                || FeatureText.TryNumber(field.Value.GetString()!, out x, out isDate) => x,
+            _ => throw new LearningFailedException(_model.Names.Dates?.Contains(_model.Names.Numbers[column]) == true
+                ? $"Column '{field.Name}' holds dates such as 2025-01-31, not {field.Value.GetRawText()}."
+                : $"Column '{field.Name}' holds numbers, not {field.Value.GetRawText()}."),
+        };
+        return !double.IsNaN(number) && _model.Names.DateMismatch(_model.Names.Numbers[column], isDate) is { } mismatch
+            ? throw new LearningFailedException(mismatch)
+            : number;
+    }
 
     private double Category(JsonProperty field, int index, ref List<string>? warnings)
     {

@@ -103,9 +103,9 @@ internal sealed record StateDictTask([property: Id(0)] byte[] Model) : LearningT
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreTask")]
 internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
 {
-    /// <summary>Whether to score the probabilities as well.</summary>
+    /// <summary>Whether to score the probabilities as well, and to look for warnings.</summary>
     [Id(2)]
-    public bool WithProbabilities { get; init; }
+    public bool WithDetails { get; init; }
 
     public LearningTask With(byte[] model) => this with { Model = model };
 }

@@ -154,18 +154,73 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
             "marked", await Cluster.Learning.ReadAsync(input, given, Token), Output, null, null, Token)).Warnings;
     }
 
+    [Fact]
+    public async Task Score_WarnsLikeAFile_OfTheSelectedRowsOnly()
+    {
+        var train = await Cluster.Learning.ReadAsync(
+            _folder.Write("train.csv", "x,z,city,note,y\n1,1,A,good day,a\n-999,2,B,bad,b\n"),
+            new() { MissingValues = ["-999"], Texts = ["note"] },
+            Token);
+        PipelineStep[] steps = [new SimpleImputer(), new OneHotEncoder { IgnoreUnknown = true }, new TfidfVectorizer()];
+        var model = await new Pipeline([.. steps, new DecisionTreeClassifier()]).FitAsync(train, "y", null, Token);
+        var clusters = await new Pipeline([.. steps, new KMeans { NClusters = 2 }]).FitAsync(train.Drop("y"), cancellationToken: Token);
+        _folder.Write("in1.csv", "x,z,city,note,y\n-999,,C,Tag,\n-999,,E,good,a\n");
+        _folder.Write("in2.csv", "x,z,city,note,y\n1,,D,Tag,b\n-999,,C,Tag,\n2,,A,bad,b\n");
+        var table = (await Cluster.Learning.ReadAsync(_folder.File("in*.csv"), null, Token)).DropMissing("y");
+
+        var score = await model.ScoreAsync(table, Token);
+
+        Assert.Collection(
+            score.Warnings,
+            text => Assert.StartsWith("The model uses column 'z'", text),
+            text => Assert.StartsWith("In 2 of 3 rows, column 'city' has a category that did not occur in training, such as 'E'", text),
+            text => Assert.StartsWith("In 1 of 3 rows, column 'note' has no term", text),
+            text => Assert.StartsWith("In 1 of 3 rows, column 'x' has a number that marked missing values", text));
+        Assert.Equal(score.Warnings, (await model.PredictToFileAsync(table, Output, null, null, Token)).Warnings);
+        Assert.Equal(score.Warnings, (await clusters.ScoreAsync(table, Token)).Warnings);
+        Assert.Empty((await model.ScoreAsync(train, Token)).Warnings);
+    }
+
     [Theory]
-    [InlineData("2024-01-01", "31.01.2024", null)]
-    [InlineData("2024-01-01", "1704067200000", "Column 'Day' held dates in training, and holds numbers here")]
-    [InlineData("45292", "2024-01-01", "Column 'Day' holds dates")]
-    public async Task Dates_InOnlyOneOfTheTables_AreReported(string trained, string given, string? warning)
+    [InlineData("2024-01-01", 45292, "Column 'day' held dates in training")]
+    [InlineData("2024-01-01", "1704067200000", "Column 'day' held dates in training")]
+    [InlineData("45292", "2024-01-01", "Column 'day' held numbers in training")]
+    public async Task Dates_InOnlyOneOfTheTables_AreRefused(string trained, object given, string error)
     {
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", $"day,y\n{trained},1\n{trained},2\n"), null, Token);
-        var table = await Cluster.Learning.ReadAsync(_folder.Write("in.csv", $"id,Day\n1,{given}\n"), null, Token);
+        var model = await new Pipeline(new SimpleImputer(), new Ridge()).FitAsync(train, "y", null, Token);
+        var (name, input) = ($"dated-{given}", _folder.Write("in.csv", $"y,Day\n1,{given}\n"));
+        await Cluster.Models.PublishAsync(name, model, Token);
+        var table = await Cluster.Learning.ReadAsync(input, null, Token);
 
-        var file = await (await new Ridge().FitAsync(train, "y", null, Token)).PredictToFileAsync(table, Output, null, null, Token);
+        await RefusedAsync(model.PredictToFileAsync(table, Output, null, null, Token));
+        await RefusedAsync(model.ScoreAsync(table, Token));
+        await RefusedAsync(model.PredictAsync(table, Token));
+        await RefusedAsync(model.PredictAsync(await Cluster.Learning.ReadAsync(input, new() { Categories = ["Day"] }, Token), Token));
+        await RefusedAsync(Cluster.Models.PredictAsync(name, new { Day = given }, Token));
+        Assert.Empty((await model.PredictToFileAsync(train, Output, null, null, Token)).Warnings);
+        foreach (var day in new[] { trained, "NA", null })
+            Assert.Equal(1.5, (await Cluster.Models.PredictAsync(name, new { day }, Token)).Number);
 
-        Assert.Equal(warning, file.Warnings.SingleOrDefault()?.Split('.')[0]);
+        async Task RefusedAsync(Task call) =>
+            Assert.Contains(error, (await Assert.ThrowsAsync<LearningFailedException>(() => call)).Message);
+    }
+
+    [Fact]
+    public async Task Categories_BeyondTheLimit_AreRefusedWithARemedy()
+    {
+        var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "city,y\nc0,1\nc1,2\n"), null, Token);
+        var model = await new Pipeline(new OneHotEncoder { IgnoreUnknown = true }, new Ridge()).FitAsync(train, "y", null, Token);
+
+        Assert.Equal(1000, (await PredictAsync(1000)).Rows);
+        var refusal = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync(1001));
+        Assert.Contains("more than 1,000 different values in this table. Split", refusal.Message);
+
+        async Task<PredictionFile> PredictAsync(int cities)
+        {
+            var input = _folder.Write($"{cities}.csv", "id,city\n" + string.Concat(Enumerable.Range(0, cities).Select(i => $"{i},c{i}\n")));
+            return await model.PredictToFileAsync(await Cluster.Learning.ReadAsync(input, null, Token), Output, null, null, Token);
+        }
     }
 
     [LongFact]

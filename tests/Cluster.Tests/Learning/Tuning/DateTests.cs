@@ -41,7 +41,9 @@ public sealed class DateTests(SharedLearningCluster shared) : TuningTest(shared)
         var pipeline = new Pipeline(new DateEncoder(), new SimpleImputer(), new StandardScaler(), new OneHotEncoder(), new Ridge());
 
         await onnx.AddAsync(
-            "dates", await FitAsync(pipeline, await SalesAsync()), [new() { ["day"] = "20100.5", ["shop"] = "a" }, new() { ["x"] = "2" }]);
+            "dates",
+            await FitAsync(pipeline, await SalesAsync()),
+            [new() { ["day"] = "2025-01-12T12:00:00", ["shop"] = "a" }, new() { ["x"] = "2" }]);
 
         await onnx.AssertSameAnswersAsync();
     }

@@ -40,7 +40,7 @@ internal sealed record DateFeature(string Column, DateParts Part)
             return days;
         if (days is < First or > Last)
             throw new TableException(
-                $"Column '{Column}' has {Scores.Text(days)}, which is not a date. Write 2025-01-31, or the days since 1970-01-01.");
+                $"Column '{Column}' has {Scores.Text(days)}, which is not a date. Write dates such as 2025-01-31.");
         var day = (int)Math.Floor(days);
         var minute = Math.Min((int)((days - day) * MinutesPerDay + Rounding), MinutesPerDay - 1);
 

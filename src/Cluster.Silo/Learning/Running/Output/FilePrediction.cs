@@ -15,7 +15,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
 
     private readonly LearningServices _services = learner.Services;
     private readonly List<string> _warnings = [];
-    private readonly SortedDictionary<string, UnknownValues> _unknown = new(StringComparer.Ordinal);
+    private List<UnknownValues> _unknown = [];
 
     public async Task<PredictFileResult> RunAsync()
     {
@@ -38,8 +38,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         }
 
         await Task.Run(output.Commit, cancellationToken);
-        _warnings.AddRange(_unknown.Values.Select(values =>
-            $"In {values.Rows:N0} of {output.Rows:N0} rows, column '{values.Column}' has {values.Problem}"));
+        _warnings.AddRange(_unknown.Select(values => values.ToWarning(output.Rows)));
         if (output.Formulas > 0)
             _warnings.Add($"A spreadsheet may run {output.Formulas:N0} of the output's cells as formulas. "
                 + "PredictionOptions.EscapeFormulas (--spreadsheet) keeps them as text.");
@@ -84,7 +83,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
                 Array.FindAll(all, column =>
                     task.Keep?.Contains(column.Name) != true && source.Columns[column.Index].Kind != SourceColumnKind.RowNames)),
         };
-        _warnings.AddRange(WarningsOf(plan, stored?.Names.Dates ?? []));
+        _warnings.AddRange(WarningsOf(plan, isForeign: stored is null));
         return plan;
     }
 
@@ -99,23 +98,18 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
             : kept;
     }
 
-    private static IEnumerable<string> WarningsOf(PredictionPlan plan, string[] dates)
+    private static IEnumerable<string> WarningsOf(PredictionPlan plan, bool isForeign)
     {
         var (source, features) = (plan.View.Source, plan.View.Features);
         if (plan.Inputs is { IsPositional: true })
             yield return "The model has no names for its inputs. It was given these columns, in this order: "
                 + $"{string.Join(", ", plan.Inputs.Columns.Select(column => column.Name))}.";
-        var used = plan.Inputs?.Columns.Select(column => column.Index)
-            ?? [.. features.Numbers, .. features.Categories.Select(category => category.Index), .. features.Texts?.Columns ?? []];
+        var used = plan.Inputs?.Columns.Select(column => column.Index) ?? features.UsedColumns();
         foreach (var column in used.Distinct().Select(index => source.Columns[index]))
         {
-            var heldDates = dates.Contains(column.Name, StringComparer.OrdinalIgnoreCase);
             if (column.Kind == SourceColumnKind.Empty)
-                yield return $"The model uses column '{column.Name}', which has no value in any row.";
-            else if (heldDates && column is { Kind: SourceColumnKind.Number, IsDate: false })
-                yield return $"Column '{column.Name}' held dates in training, and holds numbers here. The model takes them for days since "
-                    + "1970-01-01, which is wrong for Unix times and Excel's serial numbers. Write the values as dates.";
-            else if (!heldDates && column.IsDate)
+                yield return UnknownValues.EmptyColumn(column);
+            else if (isForeign && column.IsDate)
                 yield return $"Column '{column.Name}' holds dates. The model receives them as days since 1970-01-01.";
             else if (plan.Inputs is not null && column is { Kind: SourceColumnKind.Number, IsDate: false, Warning: { } warning })
                 yield return warning;
@@ -141,8 +135,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         foreach (var slice in slices.OrderBy(slice => slice.Unit))
         {
             output.Append(slice.Piece);
-            foreach (var more in slice.Unknown)
-                _unknown[more.Column] = _unknown.TryGetValue(more.Column, out var all) ? all with { Rows = all.Rows + more.Rows } : more;
+            _unknown = UnknownValues.Sum(_unknown.Concat(slice.Unknown));
         }
     }
 }

@@ -45,6 +45,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
     public Cells[] Predict(
         ServedModel model, TableSlice slice, TableSource source, double[][] numbers, int[] rows, CancellationToken cancellationToken)
     {
+        model = (model as ServedTrainedModel)?.TakingDays() ?? model;
         var (cells, made) = (new Lazy<Cells[]>(() => slice.Read(source, Columns)), new List<ModelPrediction>());
         foreach (var batch in rows.Chunk(RowsAtOnce))
         {
@@ -63,6 +64,9 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
                 json.WriteNumberValue(numbers[index][row]);
             else if (numbers[index].Length > 0 ? double.IsNaN(numbers[index][row]) : IsMissing(cells.Value[place].Text(row)))
                 json.WriteNullValue();
+            else if (!AreTexts[place] && model is ServedTrainedModel && source.Columns[index].Categories is [_, ..] categories
+                && FeatureText.TryNumber(categories[(int)numbers[index][row]], out var days, out var isDate) && isDate)
+                json.WriteNumberValue(days);
             // A double has lost the last digits of a long integer.
             else if (cells.Value[place].Text(row) is var text && (!isNumber || long.TryParse(text, out _)))
                 json.WriteStringValue(text);

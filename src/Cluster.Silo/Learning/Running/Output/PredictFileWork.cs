@@ -45,8 +45,7 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
     {
         var (slice, selected) = (Slices[unit], memory.Rows(Plan.View));
         var view = Plan.View with { Source = slice.Narrow(Plan.View.Source) };
-        var rows = Enumerable.Range(0, slice.Part.Range.Rows)
-            .Where(row => selected is null || Array.BinarySearch(selected, (int)slice.Part.FirstRow + row) >= 0).ToArray();
+        var rows = slice.Part.RowsAmong(selected);
         if (rows.Length == 0)
             return null;
 
@@ -54,7 +53,7 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
         var served = Plan.Published?.Load(memory);
         var added = served is not null && view.Source.Media is { } folder ? PredictFiles(served, folder, slice, rows) : null;
         var columns = added is null ? view.Source.Load(0) : [];
-        view = view with { LoadedTexts = view.Features.Texts?.Columns.Distinct().ToDictionary(i => i, i => view.Source.LoadTexts(0, i)) };
+        view = view.WithTextsOf(0);
         added ??= Plan.Inputs?.Predict(served!, slice, view.Source, columns, rows, cancellationToken)
             ?? PredictInBatches(view, Plan.Model ?? PredictorOf(served!), columns, rows, cancellationToken);
 

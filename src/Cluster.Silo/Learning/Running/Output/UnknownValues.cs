@@ -8,7 +8,16 @@ namespace Cluster.Learning.Running;
 /// <param name="Problem">What the first of them has, and what the model makes of it.</param>
 internal sealed record UnknownValues(string Column, long Rows, string Problem)
 {
-    /// <summary>Checks some rows of the view's only part, whose columns are given.</summary>
+    public static string EmptyColumn(SourceColumn column) => $"The model uses column '{column.Name}', which has no value in any row.";
+
+    /// <summary>Adds up the counts of consecutive parts, for each column in the order of their names.</summary>
+    public static List<UnknownValues> Sum(IEnumerable<UnknownValues> parts) =>
+        [.. parts.GroupBy(part => part.Column, (_, same) => same.First() with { Rows = same.Sum(part => part.Rows) })
+            .OrderBy(sum => sum.Column, StringComparer.Ordinal)];
+
+    public string ToWarning(long allRows) => $"In {Rows:N0} of {allRows:N0} rows, column '{Column}' has {Problem}";
+
+    /// <summary>Checks some rows of one part, whose columns are given and whose texts the view has loaded.</summary>
     public static IEnumerable<UnknownValues> Find(TableView view, double[][] columns, int[] rows, double[] markers) =>
         Categories(view, columns, rows).Concat(Texts(view, rows)).Concat(markers.Length == 0 ? [] : Markers(view, columns, rows, markers));
 

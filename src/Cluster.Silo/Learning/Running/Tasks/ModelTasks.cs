@@ -33,27 +33,43 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
     {
         var (table, model) = (await learner.OpenAsync(workers, task.Rows), await OpenAsync(task.Model));
         var source = table.Source;
-        if (model.Target.Length == 0)
-            return await ScoreClustersAsync(learner.View(table, model.FeaturesOf(source), null), model.Model);
-        var view = learner.View(table, model.FeaturesOf(source), model.TargetOf(source));
+        var view = learner.View(table, model.FeaturesOf(source), model.Target.Length == 0 ? null : model.TargetOf(source));
+        var score = view.Target is null ? await ScoreClustersAsync(view, model.Model) : await CompareAsync(task, view, model);
+        return new ScoreResult(task.WithDetails ? score with { Warnings = await WarningsAsync(view, model.Names, score.Rows) } : score);
+    }
+
+    private async Task<string[]> WarningsAsync(TableView view, FeatureNames names, long rows)
+    {
+        var found = names is { Categories: [], Texts: null, MissingNumbers: null }
+            ? null
+            : (CheckedParts?)await learner.ComputeAsync(workers, new UnknownValuesWork(view, names.MissingNumbers ?? []), view.Source);
+        var unknown = UnknownValues.Sum((found?.Parts ?? []).OrderBy(part => part.Unit).SelectMany(part => part.Unknown));
+        var columns = view.Source.Columns;
+        var empty = view.Features.UsedColumns().Select(i => columns[i]).Where(column => column.Kind == Training.SourceColumnKind.Empty);
+        return [.. empty.Select(UnknownValues.EmptyColumn), .. unknown.Select(values => values.ToWarning(rows))];
+    }
+
+    private async Task<ModelScore> CompareAsync(ScoreTask task, TableView view, StoredModel model)
+    {
+        var source = view.Source;
         var classes = model.Classes.Length == 0 ? 0 : model.Classes.Length + 1;
         var work = new ScoreWork(view, model.Model, classes)
         {
-            WithLoss = task.WithProbabilities,
+            WithLoss = task.WithDetails,
             WithCurves = source.Rows * model.Classes.Length <= MostRanked || await Task.Run(
                 () => RowPart.Select(source.Rows, view.Selections)?.LongLength * model.Classes.Length <= MostRanked, cancellationToken),
         };
         return await learner.ComputeAsync(workers, work, source) is Comparison comparison
-            ? new ScoreResult(await Task.Run(() => Scores.Of(comparison, model.Classes), cancellationToken))
+            ? await Task.Run(() => Scores.Of(comparison, model.Classes), cancellationToken)
             : throw new TableException("The table has no rows to predict.");
     }
 
-    private async Task<ScoreResult> ScoreClustersAsync(TableView view, Predictor model)
+    private async Task<ModelScore> ScoreClustersAsync(TableView view, Predictor model)
     {
         if (model is not ClusterPredictor clusters)
             throw new TableException("PCA has no score. Report.PCA tells how much of the variance it explains.");
         return await learner.ComputeAsync(workers, new InertiaWork(view, clusters.Model), view.Source) is Training.ClusterTotals totals
-            ? new ScoreResult(new ModelScore { Score = -totals.Inertia, Rows = totals.Sizes.Sum() })
+            ? new ModelScore { Score = -totals.Inertia, Rows = totals.Sizes.Sum() }
             : throw new TableException("The table has no rows to predict.");
     }
 
