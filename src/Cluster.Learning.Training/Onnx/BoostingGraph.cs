@@ -5,7 +5,8 @@ namespace Cluster.Learning.Onnx;
 /// <summary>Boosted trees as operations of ONNX, and back.</summary>
 /// <remarks>
 /// A split of categories becomes a chain of tests for equality that share the left child. The first test has the number of the split,
-/// and the others follow the nodes of the tree.
+/// and the others follow the nodes of the tree. The codes of categories are negated: with positive ones, ONNX Runtime takes seconds to
+/// load each tree.
 /// </remarks>
 internal static class BoostingGraph
 {
@@ -65,8 +66,8 @@ internal static class BoostingGraph
                 return new BoostedNode(values[node], After(node, left) - start, features[node], bins);
             var test = node;
             for (; right[test] != left[node] + 1; test = After(test, right))
-                bins = bins.With((int)values[test]);
-            return new BoostedNode(double.NaN, After(node, left) - start, features[node], bins.With((int)values[test]));
+                bins = bins.With(-(int)values[test]);
+            return new BoostedNode(double.NaN, After(node, left) - start, features[node], bins.With(-(int)values[test]));
         }
 
         // A link backwards could form a cycle.
@@ -89,11 +90,11 @@ internal static class BoostingGraph
             var codes = Enumerable.Range(0, FeatureBins.Missing).Where(code => tree[split.Number].Bins.Bit((byte)code) == 1)
                 .DefaultIfEmpty(FeatureBins.Missing).ToList();
             var last = split.Number;
-            nodes[last] = split with { Value = codes[0] };
+            nodes[last] = split with { Value = -codes[0] };
             foreach (var code in codes.Skip(1))
             {
                 nodes[last] = nodes[last] with { Right = nodes.Count };
-                nodes.Add(split with { Number = last = nodes.Count, Value = code });
+                nodes.Add(split with { Number = last = nodes.Count, Value = -code });
             }
         }
         return nodes;

@@ -50,8 +50,8 @@ internal static class PreparationGraph
                 OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
             if (features.Encoder.IsOrdinal)
             {
-                // The place -1 is the last one.
-                double[] values = [.. Enumerable.Range(0, known.Length), double.NaN];
+                // The place -1 is the last one. BoostingGraph tests negated codes.
+                double[] values = [.. Enumerable.Range(0, known.Length).Select(place => -place), double.NaN];
                 parts.Add(graph.Add("Gather", [graph.AddConstant(values, values.Length), codes]));
                 continue;
             }
