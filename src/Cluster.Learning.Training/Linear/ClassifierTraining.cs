@@ -87,19 +87,24 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
         // A sample goes by row numbers, which are lost where rows without weight are left out.
         private bool CanSample => Table.Rows == Range.All.Rows;
 
-        // The sums for the moments, then the weight of each class, rounded up.
+        private int ClassCount => (int)Range.All.Target.Largest + 1;
+
+        // The sums for the moments, the number of each class's rows if some have no weight, then the weight of each class, rounded up.
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
+            var rows = new long[ClassCount];
+            foreach (var number in CanSample ? [] : block.Target)
+                rows[(int)number]++;
             block = WeightedRange.CountedRows(block);
-            var (classes, factor) = (new long[(int)Table.Target.Largest + 1], (1 << WeightBits) / (Range.Heaviest ?? 1));
+            var (classes, factor) = (new long[ClassCount], (1 << WeightBits) / (Range.Heaviest ?? 1));
             var (target, weights) = (block.Target, block.Weights);
             for (var row = 0; row < target.Length; row++)
                 classes[(int)target[row]] += weights is null ? 1 << WeightBits : (long)(weights[row] * factor) + 1;
 
             // Moments only choose the scales in which Newton's method works: those of a sample do.
             var moments = ColumnMoments.Compute(block, Formats, CanSample ? (int)Math.Clamp(Table.Rows / 1000, 1, 64) : 1);
-            return new TableSums([.. moments.Sums, .. classes.Select(weight => ExactSum.Shifted(weight, 0))]);
+            return new TableSums([.. moments.Sums, .. rows.Concat(classes).Select(sum => ExactSum.Shifted(sum, 0))]);
         }
 
         protected override TrainingStep<LinearClassifier> Next(TableSums merged)
@@ -125,7 +130,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
 
         private LinearProblem ProblemOf(TableSums merged)
         {
-            var weights = Array.ConvertAll(merged.Sums[^((int)Table.Target.Largest + 1)..], sum => sum.ToDouble(-WeightBits));
+            var weights = Array.ConvertAll(merged.Sums[^ClassCount..], sum => sum.ToDouble(-WeightBits));
             var classes = Enumerable.Range(0, weights.Length).Where(number => weights[number] > 0).ToArray();
             if (classes.Length < 2)
                 throw new OneClassException(classes[0]);
@@ -133,7 +138,11 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             var scales = Table.Columns.Zip(
                 ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept, Table.Rows));
             var factor = 1 / ((Range.Heaviest ?? 1) * classes.Max(OfClass));
-            return new LinearProblem(loss, factor / Options.C, Options.FitIntercept, Table.Rows, classes, [.. scales])
+
+            // Beside classes without weight, scikit-learn keeps a function for each of the two others. That halves the penalty.
+            var present = merged.Sums[^(2 * ClassCount)..^ClassCount].Count(rows => rows.ToDouble(0) > 0);
+            var penalty = factor / Options.C / (loss == ClassifierLoss.Logistic && present > 2 ? 2 : 1);
+            return new LinearProblem(loss, penalty, Options.FitIntercept, Table.Rows, classes, [.. scales])
             {
                 WeightFactor = factor,
                 Weight = classes.Sum(number => weights[number] * OfClass(number)) / classes.Max(OfClass),

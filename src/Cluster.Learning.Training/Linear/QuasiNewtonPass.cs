@@ -11,6 +11,7 @@ namespace Cluster.Learning.Training;
 internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line? Search, int Number) : Pass<LinearClassifier, GradientSums>
 {
     private const int MostPasses = 1000;
+    private const double WideTolerance = 1e-7;
 
     /// <inheritdoc/>
     public override double? Distance => double.IsFinite(Search!.Size) ? Search.Size : null;
@@ -58,7 +59,7 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         line = LineFrom(trial, loss, gradient, merged.Curvature);
         var isLast = Problem.IsWide || line.Curvature.Factor is not null;
         var bound = merged.Largest > 0 ? 8 * merged.Largest : Losses.Bound;
-        if (!(line.Size <= (Problem.IsWide ? 1e-7 : isLast ? 1e-9 : 0.03)))
+        if (!(line.Size <= (Problem.IsWide ? WideTolerance : isLast ? 1e-9 : 0.03)))
             return Try(line, bound);
         if (isLast)
             return new Trained<LinearClassifier>(Problem.ToModel(line.Trial()));
@@ -94,7 +95,12 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
 
         // A poor estimate gives short steps far from the optimum, too. The gradient shows that.
         var size = Math.Max(Lanes.Largest(step), Losses.Sample * Lanes.Largest(curvature.Divide(gradient)));
-        return new Line(point, loss, gradient, step, size / Math.Max(1, Lanes.Largest(point)), curvature);
+        size /= Math.Max(1, Lanes.Largest(point));
+
+        // With a weak penalty, every plane that separates the classes has a tiny gradient. It must be small beside the loss, too.
+        if (Problem.IsWide && size <= WideTolerance)
+            size = Math.Max(size, 1e-3 * gradient.Zip(point, (slope, value) => Math.Abs(slope * value)).Sum() / loss);
+        return new Line(point, loss, gradient, step, size, curvature);
     }
 
     private LossGradient LossesAt(Line line, double bound) =>

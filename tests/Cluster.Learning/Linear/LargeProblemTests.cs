@@ -94,6 +94,26 @@ public sealed class LargeProblemTests
         Assert.Contains("before it reached the optimum", Tables.Train(new LogisticRegressionTrainer().Start(), table).Warning);
     }
 
+    // The rows are separable, so the optimum hardly moves with a large C.
+    [Fact]
+    public void WideProblem_WithHardlyAnyPenalty_ReachesTheOptimumOrWarns()
+    {
+        var table = Table(13, 0, 3000, 2);
+        var expected = Tables.Train(new LinearSvcTrainer { C = 1000 }.Start(), table);
+        var model = Tables.Train(new LinearSvcTrainer { C = 1e9 }.Start(), table);
+        Assert.Null(expected.Warning);
+        if (model.Warning is null)
+            AssertNear(expected.Functions, model.Functions, 0.01 * Lanes.Largest(expected.Functions[0].Coefficients));
+    }
+
+    // The numbers are the difference between two of scikit-learn's three functions.
+    [Fact]
+    public void LogisticRegression_ThirdClassWithoutWeight_KeepsTheMultinomialPenalty()
+    {
+        var table = new FeatureBlock(0, [[1, 2, 3, 4, 5, 6]], [0, 0, 2, 0, 2, 1]) { Weights = [1, 1, 1, 1, 1, 0] };
+        AssertNear([new([0.782188], -2.868845)], Tables.Train(new LogisticRegressionTrainer().Start(), table).Functions, 1e-5);
+    }
+
     [Theory]
     [InlineData(1_000_000, 1, "at most 4,000,000")]
     [InlineData(50, 1e15, "Remove the outliers")]
