@@ -28,10 +28,12 @@ internal static class FitProgress
         var step = "";
         return await fit(new Told(now =>
         {
-            if (step != now.Step)
+            // A count after the comma, as in "boosting, 7 of 100", does not begin another step.
+            var name = now.Step.Split(',')[0];
+            if (step != name)
             {
                 terminal.Error.WriteLine(Text(now));
-                step = now.Step;
+                step = name;
             }
         }));
     }
