@@ -78,6 +78,8 @@ public sealed class StoreTrainingTests(StoreSilos silos)
     public async Task Query_WithTheTypesOfSql_GivesTheirValues()
     {
         var line = await FitAsync(Learning.ReadQueryAsync($"SELECT range AS x, range AS y FROM range({100})", null, Token));
+        var days = await FitAsync(
+            Learning.ReadQueryAsync($"SELECT DATE '1970-01-01' + range::INT AS x, range AS y FROM range({100})", null, Token));
         string[] values =
         [
             "3::TINYINT", "3::UBIGINT", "3::HUGEINT", "3::DECIMAL(9, 2)", "3::DECIMAL(30, 4)", "3::FLOAT", "DATE '1970-01-04'",
@@ -86,7 +88,8 @@ public sealed class StoreTrainingTests(StoreSilos silos)
         foreach (var value in values)
         {
             var row = await Learning.ReadQueryAsync(SqlQuery.FromText($"SELECT {value} AS x"), null, Token);
-            Assert.Equal((value, 3.0), (value, Math.Round(Assert.Single(await line.PredictValuesAsync(row, Token)), 6)));
+            var model = value.StartsWith('3') ? line : days;
+            Assert.Equal((value, 3.0), (value, Math.Round(Assert.Single(await model.PredictValuesAsync(row, Token)), 6)));
         }
     }
 
