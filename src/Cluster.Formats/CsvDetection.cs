@@ -28,6 +28,8 @@ internal static class CsvDetection
             .MaxBy(read => Clarity(read.Rows, settings));
         if (settings.IsEdgeList && (separator == ' ' || (separators.Length > 1 && Width(rows) < 2)))
             (separator, rows) = ((byte)' ', [.. Read(text, (byte)' ', firstLine, isCut).SkipWhile(IsComment)]);
+        else if (settings.IsEdgeList)
+            rows = WithoutComments(rows, settings);
         if (rows.Count == 0)
             throw new TableException($"{path} has no rows.");
 
@@ -55,7 +57,7 @@ internal static class CsvDetection
             first = FirstOfData(rows, first, width, path);
         // What looks like a title may be a lone vertex, or an edge without attributes.
         if (settings.IsEdgeList && !hasHeader)
-            first = rows.Take(first).TakeWhile(IsComment).Count();
+            first = 0;
         var start = hasHeader ? rows[first].Next : rows[first].Start;
         var names = hasHeader
             ? Names(rows[first].Fields, width)
@@ -72,6 +74,16 @@ internal static class CsvDetection
 
     // #tag may be a vertex.
     private static bool IsComment(Row row) => row.Fields[0] is [(byte)'#' or (byte)'%'] or [(byte)'#' or (byte)'%', (byte)' ', ..];
+
+    // A comment that contains the separator looks like an edge. Above numbers, the last one may be the header, as in SNAP's files.
+    private static List<Row> WithoutComments(List<Row> rows, CsvSettings settings)
+    {
+        var count = rows.TakeWhile(IsComment).Count();
+        var isHeader = count > 0 && count < rows.Count && rows[count - 1].Fields.Length >= rows[count].Fields.Length
+            && rows[count].Fields.Any(field => NumberText.IsNumber(field))
+            && (settings.HasHeader ?? HasHeader(rows[count - 1].Fields, rows[count..], settings));
+        return rows[(isHeader ? count - 1 : count)..];
+    }
 
     private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut)
     {

@@ -227,7 +227,7 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
             }
 
             var after = place + 1;
-            while (after < _length && _buffer[after] == ' ')
+            while (after < _length && _buffer[after] == ' ' && separator != ' ')
                 after++;
             if (after == _length && !_isEnd)
                 return null;

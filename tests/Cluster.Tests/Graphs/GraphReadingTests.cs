@@ -14,6 +14,9 @@ public sealed class GraphReadingTests(GraphCluster cluster)
     [InlineData("1 2 1.5\n2 10 2\n", "3")]
     [InlineData("% asym posweighted\n% 2 3 3\n1 2 1.5 \n2 10 2 \n", "3")]
     [InlineData("# Roads\n1\t2\t1.5\n2\t10\t2\n", "3")]
+    [InlineData("# Roads, 2024\n1,2,1.5\n2,10,2\n", "3")]
+    [InlineData("# Roads, by Ann, in km\nsrc,dst,km\n1,2,1.5\n2,10,2\n", "km")]
+    [InlineData("\"from\" \"to\" \"km\"\n\"1\" \"2\" 1.5\n\"2\" \"10\" 2\n", "km")]
     [InlineData("# Directed graph, from SNAP\n# Nodes: 3 Edges: 2\n# FromNodeId\tToNodeId\tkm\n1\t2\t1.5\n2\t10\t2\n", "km")]
     public async Task File_AsUsersSaveIt_GivesTheSameGraph(string text, string weight)
     {
@@ -44,6 +47,8 @@ public sealed class GraphReadingTests(GraphCluster cluster)
     [InlineData("2001,2002\n5,7", 4, 2)]
     [InlineData("9\n1 2\n2 3", 4, 2)]
     [InlineData("#a,b,,\nb,c,1,2\nc,d,1,3", 4, 3)]
+    [InlineData("# roads, by Ann, 2024\na,b,1\nb,c,2", 3, 2)]
+    [InlineData("from to\n\"a\" \"b\"\n\"b\" \"c\"", 3, 2)]
     public async Task FirstRow_LikeAHeaderOrATitle_IsKept(string text, long vertices, long edges)
     {
         await using var graph = await cluster.ReadAsync(text);
