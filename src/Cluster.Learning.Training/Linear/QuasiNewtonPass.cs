@@ -111,7 +111,12 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         // Newton's method is cheaper than many of these passes, or than summing second derivatives at rejected points.
         var isWasted = Losses.WithCurvature && line.Curvature.Factor is null;
         if (isWasted || (!Problem.IsWide && Number >= Math.Clamp(Problem.Coefficients / 3, 20, 60)))
-            return NewtonPass.From(Problem, line.Point, Losses.Sample > 1 ? NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients) : 1);
+        {
+            // A sample may lack a rare class. Going on from its point would drive the intercept to where the curvature rounds to zero.
+            return Losses.Sample > 1
+                ? NewtonPass.From(Problem, new double[Problem.Coefficients], NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients))
+                : NewtonPass.From(Problem, line.Point, 1);
+        }
         if (Number < MostPasses)
             return new QuasiNewtonPass(LossesAt(line, bound), line, Number + 1);
         return new Trained<LinearClassifier>(Problem.ToModel(line.Point) with

@@ -63,14 +63,19 @@ public sealed class LinearClassifierTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void LogisticRegression_LongTable_ReachesTheOptimum(bool isRare)
+    [InlineData(false, 3)]
+    [InlineData(true, 3)]
+    [InlineData(true, 12)]
+    [InlineData(true, 20)]
+    [InlineData(true, 40)]
+    [InlineData(true, 100)]
+    public void LogisticRegression_LongTable_ReachesTheOptimum(bool isRare, int width)
     {
         // Long enough to start with a sample of the rows. The rare class lies in rows that the sample leaves out.
         var random = new MersenneTwister(5);
-        double[][] columns =
-            [.. Enumerable.Range(0, 3).Select(_ => Enumerable.Range(0, 100_000).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())];
+        var columns = Enumerable.Range(0, width)
+            .Select(_ => Enumerable.Range(0, 100_000).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())
+            .ToArray();
         var target = Enumerable.Range(0, 100_000)
             .Select(row => isRare ? row is > 600 and < 1000 : columns[0][row] - columns[1][row] + random.NextBelow(1 << 20) / 1e5 > 5)
             .Select(isOne => isOne ? 1.0 : 0)
@@ -82,7 +87,7 @@ public sealed class LinearClassifierTests
         // takes.
         var errors = model.PredictProbabilities(table)[1].Zip(target, (probability, truth) => probability - truth).ToArray();
         Assert.Equal(0, errors.Sum(), 1e-7);
-        for (var column = 0; column < 3; column++)
+        for (var column = 0; column < width; column++)
             Assert.Equal(
                 -model.Functions[0].Coefficients[column], errors.Zip(columns[column], (error, value) => error * value).Sum(), 1e-6);
 
