@@ -12,6 +12,8 @@ internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] La
 /// <param name="ask">Sends an order to all shards and merges their answers.</param>
 internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask)
 {
+    private const int NodesAnOrder = 50_000;
+
     private readonly List<BoostedNode[]> _trees = [];
     private readonly List<double> _losses = [];
     private RowGradient[] _largest = [];
@@ -48,7 +50,7 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
     public void Add(BoostingIteration iteration)
     {
         _trees.AddRange(iteration.Trees);
-        _largest = iteration.Largest;
+        (_sent, _largest) = (_trees.Count, iteration.Largest);
         if (iteration.Loss is { } loss)
             _losses.Add(loss);
     }
@@ -58,6 +60,17 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
         var order = new ShardOrder(_trees.Count + grown.Count, [.. _trees.Skip(_sent), .. grown.Skip(_sent - _trees.Count)], wanted);
         _sent = order.Finished;
         var answer = await ask(order).ConfigureAwait(false);
-        return answer is ShardBehind ? await ask(order with { Recent = [.. _trees, .. grown] }).ConfigureAwait(false) : answer;
+        if (answer is not ShardBehind)
+            return answer;
+
+        // All trees at once may not fit a message. Shards that have these trees ignore the orders.
+        BoostedNode[][] all = [.. _trees, .. grown];
+        var finished = 0;
+        foreach (var trees in all.Chunk(Math.Max(1, NodesAnOrder / all.Max(tree => tree.Length))))
+            await ask(new ShardOrder(finished += trees.Length, trees, null)).ConfigureAwait(false);
+        answer = await ask(order).ConfigureAwait(false);
+
+        // Another shard may have moved meanwhile.
+        return answer is ShardBehind ? await ask(order with { Recent = all }).ConfigureAwait(false) : answer;
     }
 }

@@ -2,7 +2,7 @@ namespace Cluster.Learning.Training;
 
 /// <summary>One request of the driver to all shards. It may be repeated.</summary>
 /// <param name="Finished">How many trees are finished.</param>
-/// <param name="Recent">The last of these trees: usually at most one, and all of them after a <see cref="ShardBehind"/>.</param>
+/// <param name="Recent">The last of these trees: usually at most one, and more after a <see cref="ShardBehind"/>.</param>
 /// <param name="Wanted">The histograms to build; null to ask for a <see cref="ShardSummary"/>.</param>
 internal sealed record ShardOrder(int Finished, BoostedNode[][] Recent, WantedNodes? Wanted);
 

@@ -76,6 +76,32 @@ public sealed class BoostingTests
         BoostingShard Load(FeatureBlock block) => new(plan, block.Rows, [block]);
     }
 
+    [Fact]
+    public async Task Shard_LostAfterManyTrees_CatchesUpInSeveralOrders()
+    {
+        var blocks = Tables.Cut(Tables.Read("diabetes"), 1);
+        var settings = new BoostingSettings(IsClassifier: false) { MaxIter = 90, MaxLeafNodes = null, MinSamplesLeaf = 1, MaxBins = 16 };
+        var plan = await LocalBoosting.PlanAsync(settings, blocks);
+        var (shard, largest) = (Load(), 0);
+        var booster = new Booster(settings, plan, order =>
+        {
+            largest = Math.Max(largest, order.Recent.Sum(tree => tree.Length));
+            return Task.FromResult<Partial>(shard.Answer(order, Token));
+        });
+
+        while (!booster.IsDone)
+        {
+            shard = booster.Iterations == 88 ? Load() : shard;
+            booster.Add(await booster.NextAsync());
+        }
+
+        Assert.True(booster.Model.Trees.Take(88).Sum(tree => tree.Length) > 50_000);
+        Assert.InRange(largest, 1, 50_000);
+        Assert.Equal(Hash(await LocalBoosting.RunAsync(settings, blocks)), Hash(booster.Model));
+
+        BoostingShard Load() => new(plan, blocks[0].Rows, blocks);
+    }
+
     [Theory]
     [InlineData(127)]
     [InlineData(16_383)]

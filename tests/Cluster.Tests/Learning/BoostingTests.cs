@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Cluster.Learning;
+using Cluster.Learning.Running;
 using Orleans.Hosting;
 
 namespace Cluster.Tests.Learning;
@@ -87,6 +88,12 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
         await AssertRefusedAsync(Classifier, table, "y", "MB for rows on a silo, and the limit is 16 MB");
         await AssertRefusedAsync(new HistGradientBoostingRegressor { MaxLeafNodes = null, MinSamplesLeaf = 1 }, table, "y", "histograms");
     }
+
+    [Theory]
+    [InlineData(200, 1)]
+    [InlineData(970, 4)]
+    public void NarrowTable_IsSpreadOverTheSilos_IfOneCannotHoldIt(long megabytes, int shards) =>
+        Assert.Equal(shards, BoostingTraining.CountShards(200_000, 5, megabytes << 20, 4, 2, new() { MemoryBytes = 256 << 20 }));
 
     [LongFact]
     public async Task Model_OnOneTwoAndThreeSilos_HasTheSameBits()

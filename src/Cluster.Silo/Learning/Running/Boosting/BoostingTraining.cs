@@ -1,6 +1,7 @@
 using Cluster.Formats;
 using Cluster.Learning.Onnx;
 using Cluster.Learning.Training;
+using Cluster.Silo;
 
 namespace Cluster.Learning.Running;
 
@@ -39,7 +40,9 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         var leaves = Math.Min(plan.Rows / 2 / options.MinSamplesLeaf, 1 << Math.Min(options.MaxDepth ?? 30, 30));
         CheckMemory(Math.Min(leaves, options.MaxLeafNodes ?? leaves) * plan.HistogramBytes, "histograms", "Lower MaxLeafNodes or MaxBins");
 
-        var table = new ShardedTable(_view, plan, CountShards(plan));
+        var bytes = (plan.Rows + plan.Validation.Length) * BoostingShard.BytesPerRow(plan.Features.Length, plan.Loss.Baseline.Length);
+        var shards = CountShards(plan.Rows, plan.Features.Length, bytes, Services.Hosts.Active.Count, Services.Threads, Services.Options);
+        var table = new ShardedTable(_view, plan, shards);
         var booster = new Booster(_settings, plan, order => AskAsync(new ShardWork(table, order)));
         for (var (number, nodes) = (0, 0L); !booster.IsDone; number++)
         {
@@ -82,10 +85,11 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
     }
 
     // A shard has the values of about eight blocks or more: with fewer, its histograms would cost more than its rows.
-    private int CountShards(BoostingPlan plan)
+    // A narrow table of many classes has few values, but its scores may need the memory of all silos.
+    internal static int CountShards(int rows, int features, long bytes, int silos, int threads, ClusterLearningOptions limits)
     {
-        var (silos, worthwhile) = (Services.Hosts.Active.Count, (long)plan.Rows * plan.Features.Length / Services.Options.BlockBytes);
-        var shards = (int)Math.Clamp(worthwhile, 1, Math.Min(plan.Rows, silos * Services.Threads));
+        var worthwhile = Math.Max((long)rows * features / limits.BlockBytes, bytes > limits.MemoryBytes ? silos : 1);
+        var shards = (int)Math.Min(worthwhile, Math.Min(rows, silos * threads));
         return shards > silos ? shards - shards % silos : shards;
     }
 
