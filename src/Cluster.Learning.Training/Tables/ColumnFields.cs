@@ -9,13 +9,14 @@ internal sealed class ColumnCounter(CsvSettings settings)
     /// <summary>Fields up to this length are looked up without making a string.</summary>
     public const int ShortField = 256;
 
+    private readonly HashSet<string> _markers = [];
     private HashSet<string>? _values = [];
     private long _missing;
     private long _spaces;
 
     public ColumnSurvey Survey { get; } = new();
 
-    public ColumnProfile Profile => new(_missing, _values, _spaces);
+    public ColumnProfile Profile => new(_missing, _values, _spaces) { Markers = [.. _markers] };
 
     public static ReadOnlySpan<char> Decode(ReadOnlySpan<byte> field, Span<char> text) =>
         field.Length <= text.Length ? text[..Encoding.UTF8.GetChars(field, text)] : Encoding.UTF8.GetString(field);
@@ -28,14 +29,14 @@ internal sealed class ColumnCounter(CsvSettings settings)
             _spaces += ColumnProfile.SpacesOf(field, (byte)' ');
         if (isMissing)
             _missing++;
-        else if (_values is not null)
-            AddValue(field);
+        if (!field.IsEmpty && (isMissing ? _markers : _values) is { } texts)
+            Add(texts, field);
     }
 
-    private void AddValue(ReadOnlySpan<byte> field)
+    private void Add(HashSet<string> texts, ReadOnlySpan<byte> field)
     {
-        _values!.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, stackalloc char[ShortField]));
-        if (_values.Count > ColumnProfile.MostCategories)
+        texts.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, stackalloc char[ShortField]));
+        if (_values?.Count > ColumnProfile.MostCategories)
             _values = null;
     }
 }

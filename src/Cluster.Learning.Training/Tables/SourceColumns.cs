@@ -55,7 +55,13 @@ internal sealed class SourceColumns
     public static SourceColumn[] Decide(string[] names, TableProfile profile, IReadOnlyList<SurveyedFile> files, CsvSettings settings)
     {
         var columns = new SourceColumns(profile, files, settings);
-        return [.. names.Select((name, index) => columns.Decide(name, index, profile.Columns[index]))];
+        return [.. names.Select((name, index) => WithMarkers(columns.Decide(name, index, profile.Columns[index]), profile.Columns[index]))];
+
+        SourceColumn WithMarkers(SourceColumn column, ColumnProfile fields)
+        {
+            var amongNumbers = column.Kind == SourceColumnKind.Number ? fields.Values?.Where(text => MissingValues.Contains(text)) : null;
+            return column with { Markers = [.. fields.Markers.Concat(amongNumbers ?? []).Except(settings.Missing ?? []).Order()] };
+        }
     }
 
     private static ColumnSurvey Merge(IEnumerable<ColumnSurvey> surveys)

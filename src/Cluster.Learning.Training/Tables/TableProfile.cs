@@ -31,6 +31,9 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     /// <summary>The most categories of a column. Texts with more values are names or notes.</summary>
     public const int MostCategories = 1000;
 
+    /// <summary>The texts that marked missing values, such as NA.</summary>
+    public string[] Markers { get; init; } = [];
+
     /// <summary>The gaps between the words of a value. Padding does not count.</summary>
     public static int SpacesOf<T>(ReadOnlySpan<T> value, T space)
         where T : IEquatable<T>
@@ -45,7 +48,10 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     public ColumnProfile Merge(ColumnProfile other)
     {
         var values = Values is null || other.Values is null ? null : Values.Union(other.Values).ToHashSet();
-        return new ColumnProfile(Missing + other.Missing, values?.Count > MostCategories ? null : values, Spaces + other.Spaces);
+        return new ColumnProfile(Missing + other.Missing, values?.Count > MostCategories ? null : values, Spaces + other.Spaces)
+        {
+            Markers = [.. Markers.Union(other.Markers)],
+        };
     }
 }
 
@@ -84,6 +90,9 @@ internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Mis
 
     /// <summary>What the user should know about how the column is read, if anything.</summary>
     public string? Warning { get; init; }
+
+    /// <summary>The texts that are read as missing values although the user has not declared them, such as NA.</summary>
+    public string[] Markers { get; init; } = [];
 
     /// <summary>Whether the strings are sentences, or the user has declared them as texts.</summary>
     public bool IsFreeText { get; init; }

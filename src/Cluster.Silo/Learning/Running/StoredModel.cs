@@ -1,3 +1,4 @@
+using System.Text;
 using Cluster.Formats;
 using Cluster.Learning.Training;
 
@@ -32,6 +33,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         Categories = Array.ConvertAll(Names.Categories, category =>
         {
             var index = FindCategories(source, category.Name);
+            CheckMarkers(source.Columns[index], category.Categories, source.Settings);
             return source.Columns[index].Kind == SourceColumnKind.Number
                 ? new CategoryColumn(index, Numbers: NumbersOf(category.Name, category.Categories))
                 : new CategoryColumn(index, Codes(source.Columns[index], category.Categories, -1));
@@ -74,6 +76,19 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
                 $"The model takes categories from column '{name}', which has more than {ColumnProfile.MostCategories:N0} different values "
                 + "in this table. Split the table, or use Predict in a pipeline, which has no such limit.")
             : Find(source, name);
+
+    // Parquet and SQL can have the category NA, and a text file can have "none" beside "3+". Here these would silently be gaps.
+    private static void CheckMarkers(SourceColumn column, string[] known, CsvSettings settings)
+    {
+        if (column.Markers.Intersect(known).FirstOrDefault() is not { } marker)
+            return;
+        var remedy = settings.IsMissing(Encoding.UTF8.GetBytes(marker))
+            ? "read the file through SQL (ReadQueryAsync, --query)"
+            : "declare the column as categories (TableOptions.Categories, --category)";
+        throw new TableException(
+            $"The model knows the category '{marker}' of column '{column.Name}', which is a missing value in this table. To keep the "
+            + $"category, {remedy}. Otherwise declare it as missing (TableOptions.MissingValues, --missing).");
+    }
 
     private int FindNumbers(TableSource source, string name)
     {

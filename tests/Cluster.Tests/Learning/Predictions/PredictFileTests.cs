@@ -155,6 +155,38 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
     }
 
     [Fact]
+    public async Task KnownCategory_ThatLooksLikeAGapAmongNumbers_IsRefusedUntilDeclared()
+    {
+        var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "garage,y\n1,1\n1,1\n3+,3\nnone,9\n"), null, Token);
+        var model = await new Pipeline(new SimpleImputer(), new OneHotEncoder(), new DecisionTreeRegressor())
+            .FitAsync(train, "y", null, Token);
+
+        var error = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync("1\nnone", null));
+
+        Assert.Matches("category 'none' of column 'garage'.*--category", error.Message);
+        Assert.Equal([1, 9], await PredictAsync("1\nnone", new() { Categories = ["garage"] }));
+        Assert.Equal([1, 1], await PredictAsync("1\nnone", new() { MissingValues = ["none"] }));
+        Assert.Equal([1, 1], await PredictAsync("1\nNA", null));
+
+        async Task<IReadOnlyList<double>> PredictAsync(string rows, TableOptions? options) => await model.PredictValuesAsync(
+            await Cluster.Learning.ReadAsync(_folder.Write("in.csv", $"garage\n{rows}\n"), options, Token), Token);
+    }
+
+    [Fact]
+    public async Task KnownCategory_ThatIsAGapInATextFile_IsRefused()
+    {
+        var (train, rows) = (_folder.File("train.parquet"), new[] { new { region = "EU", y = 1.5 }, new { region = "NA", y = 9.5 } });
+        await ParquetSerializer.SerializeAsync(rows, train, cancellationToken: Token);
+        var model = await new Pipeline(new SimpleImputer(), new OneHotEncoder(), new DecisionTreeRegressor())
+            .FitAsync(await Cluster.Learning.ReadAsync(train, null, Token), "y", null, Token);
+        var table = await Cluster.Learning.ReadAsync(_folder.Write("in.csv", "id,region\n1,EU\n2,NA\n"), null, Token);
+
+        var error = await Assert.ThrowsAsync<LearningFailedException>(() => model.PredictToFileAsync(table, Output, null, null, Token));
+
+        Assert.Matches("category 'NA' of column 'region'.*--query", error.Message);
+    }
+
+    [Fact]
     public async Task Score_WarnsLikeAFile_OfTheSelectedRowsOnly()
     {
         var train = await Cluster.Learning.ReadAsync(
