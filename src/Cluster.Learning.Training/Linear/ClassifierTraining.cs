@@ -89,12 +89,12 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
 
         private int ClassCount => (int)Range.All.Target.Largest + 1;
 
-        // The sums for the moments, the number of each class's rows if some have no weight, then the weight of each class, rounded up.
+        // The sums for the moments, the number of each class's rows, then the weight of each class, rounded up.
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         protected override TableSums ComputeBlock(FeatureBlock block)
         {
             var rows = new long[ClassCount];
-            foreach (var number in CanSample ? [] : block.Target)
+            foreach (var number in block.Target)
                 rows[(int)number]++;
             block = WeightedRange.CountedRows(block);
             var (classes, factor) = (new long[ClassCount], (1 << WeightBits) / (Range.Heaviest ?? 1));
@@ -121,12 +121,18 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             if (problem.IsWide || Range.SparseWidth > 0)
                 return new WideScalePass(problem, Range);
 
+            // A sample without a rare class drives its intercept to where the curvature rounds to zero. Its rows may all lie together.
+            var rarest = RowsOfClasses(merged).Select(rows => rows.ToDouble(0)).Where(rows => rows > 0).Min();
+            var sparsest = CanSample ? (int)Math.Clamp(rarest / SlicedColumns.Rows, 1, 16) : 1;
+
             // Newton's method takes the fewest rounds, which is what counts where its passes are cheap.
             if (size < 12 || Table.Rows * size * size < 2_000_000)
-                return NewtonPass.From(problem, new double[size], CanSample ? NewtonPass.SampleFor(Table.Rows, (int)size) : 1);
-            var sample = CanSample ? (int)Math.Clamp(Table.Rows / (1000 + 40 * size), 1, 16) : 1;
+                return NewtonPass.From(problem, new double[size], Math.Min(sparsest, NewtonPass.SampleFor(Table.Rows, (int)size)));
+            var sample = (int)Math.Clamp(Table.Rows / (1000 + 40 * size), 1, sparsest);
             return QuasiNewtonPass.From(problem, new double[size], CurvatureEstimate.Guess(problem), sample);
         }
+
+        private ExactSum[] RowsOfClasses(TableSums merged) => merged.Sums[^(2 * ClassCount)..^ClassCount];
 
         private LinearProblem ProblemOf(TableSums merged)
         {
@@ -140,7 +146,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             var factor = 1 / ((Range.Heaviest ?? 1) * classes.Max(OfClass));
 
             // Beside classes without weight, scikit-learn keeps a function for each of the two others. That halves the penalty.
-            var present = merged.Sums[^(2 * ClassCount)..^ClassCount].Count(rows => rows.ToDouble(0) > 0);
+            var present = RowsOfClasses(merged).Count(rows => rows.ToDouble(0) > 0);
             var penalty = factor / Options.C / (loss == ClassifierLoss.Logistic && present > 2 ? 2 : 1);
             return new LinearProblem(loss, penalty, Options.FitIntercept, Table.Rows, classes, [.. scales])
             {

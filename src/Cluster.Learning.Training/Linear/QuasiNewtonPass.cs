@@ -112,10 +112,9 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         var isWasted = Losses.WithCurvature && line.Curvature.Factor is null;
         if (isWasted || (!Problem.IsWide && Number >= Math.Clamp(Problem.Coefficients / 3, 20, 60)))
         {
-            // A sample may lack a rare class. Going on from its point would drive the intercept to where the curvature rounds to zero.
-            return Losses.Sample > 1
-                ? NewtonPass.From(Problem, new double[Problem.Coefficients], NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients))
-                : NewtonPass.From(Problem, line.Point, 1);
+            // It starts again from zero. At this point many rows may have no curvature left, which makes its steps far too long.
+            var sample = Math.Min(Losses.Sample, NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients));
+            return NewtonPass.From(Problem, new double[Problem.Coefficients], sample);
         }
         if (Number < MostPasses)
             return new QuasiNewtonPass(LossesAt(line, bound), line, Number + 1);

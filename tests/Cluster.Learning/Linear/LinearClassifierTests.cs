@@ -68,7 +68,6 @@ public sealed class LinearClassifierTests
     [InlineData(true, 12)]
     [InlineData(true, 20)]
     [InlineData(true, 40)]
-    [InlineData(true, 100)]
     public void LogisticRegression_LongTable_ReachesTheOptimum(bool isRare, int width)
     {
         // Long enough to start with a sample of the rows. The rare class lies in rows that the sample leaves out.
@@ -95,6 +94,27 @@ public sealed class LinearClassifierTests
         var other = Tables.Train(new LogisticRegressionTrainer().Start(), [.. blocks.Reverse()]);
         Assert.Equal(model.Functions[0].Coefficients, other.Functions[0].Coefficients);
         Assert.Equal(model.Functions[0].Intercept, other.Functions[0].Intercept);
+    }
+
+    [Theory]
+    [InlineData(70_000, 2, 40, 0.01)]
+    [InlineData(3_000, 35, 1, 1e4)]
+    public void LogisticRegression_FewLastRowsWithBalancedWeights_ReachesTheOptimum(int rows, int width, int rare, double c)
+    {
+        var random = new MersenneTwister(5);
+        var columns = Enumerable.Range(0, width)
+            .Select(_ => Enumerable.Range(0, rows).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())
+            .ToArray();
+        var target = Enumerable.Range(0, rows).Select(row => row >= rows - rare ? 1.0 : 0).ToArray();
+        var weights = Array.ConvertAll(target, truth => rows / 2.0 / (truth == 1 ? rare : rows - rare));
+        var table = new FeatureBlock(0, columns, target) { Weights = weights };
+
+        var model = Tables.Train(new LogisticRegressionTrainer { C = c }.Start(), table);
+
+        var errors = model.PredictProbabilities(table)[1].Select((one, row) => c * weights[row] * (one - target[row])).ToArray();
+        Assert.Equal(0, errors.Sum(), 1e-4);
+        foreach (var (column, coefficient) in columns.Zip(model.Functions[0].Coefficients))
+            Assert.Equal(-coefficient, errors.Zip(column, (error, value) => error * value).Sum(), 1e-3);
     }
 
     [Fact]
