@@ -153,8 +153,8 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         Task? kill = null;
         var progress = new Told(now =>
         {
-            if (now.Round >= 3 && three.Driver is { } driver)
-                kill ??= three.Silos.KillSiloAsync(three.Silos.Silos.First(silo => silo == driver == isDriver), Token);
+            if (kill is null && now.Round >= 3 && three.Driver is { } driver)
+                kill = three.Silos.KillSiloAsync(three.Silos.Silos.First(silo => silo == driver == isDriver), Token);
         });
 
         foreach (var (pipeline, told) in new[] { (Bayes, null), (logistic, progress) })
