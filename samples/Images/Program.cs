@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 using SkiaSharp;
 
 var builder = Host.CreateApplicationBuilder(args);
-builder.Logging.SetMinimumLevel(LogLevel.Error); // keep logs out of the sample's output
+builder.Logging.SetMinimumLevel(LogLevel.Error).AddFilter("Orleans", LogLevel.Error); // keep logs out of the sample's output
 var data = Directory.CreateTempSubdirectory("cluster-images-").FullName;
 builder.UseOrleans(silo => silo.AddCluster().UseSqlite(Path.Combine(data, "silo")).AddMedia());
 using var host = builder.Build();
