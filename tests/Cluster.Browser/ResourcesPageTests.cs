@@ -59,6 +59,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await ActAsync(tab, "silo-3", "Stop");
         var question = tab.Page.GetByRole(AriaRole.Dialog);
         await Expect(question).ToContainTextAsync("It drains first");
+        await Expect(tab.Page.GetByRole(AriaRole.Menuitem)).ToHaveCountAsync(0);
         await question.GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();
         await Expect(Row(tab, "silo-3")).ToContainTextAsync("Exited", new() { Timeout = Patience.Milliseconds });
         Assert.Equal(ResourceState.Exited, (await cluster.ResourceAsync("silo-3")).State);
