@@ -112,7 +112,7 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         var isWasted = Losses.WithCurvature && line.Curvature.Factor is null;
         if (isWasted || (!Problem.IsWide && Number >= Math.Clamp(Problem.Coefficients / 3, 20, 60)))
         {
-            // It starts again from zero. At this point many rows may have no curvature left, which makes its steps far too long.
+            // Newton's method starts from zero. Where L-BFGS stopped, many rows may have no curvature, so steps would be far too long.
             var sample = Math.Min(Losses.Sample, NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients));
             return NewtonPass.From(Problem, new double[Problem.Coefficients], sample);
         }
