@@ -194,9 +194,18 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
     {
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
+
+        // Orleans' page throws if its statistics arrive before its first counters, as they can on a busy machine. It recovers by itself.
+        var shown = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await tab.Page.RouteAsync("**/orleans/ClusterStats", async route =>
+        {
+            await shown.Task;
+            await route.ContinueAsync();
+        });
         await tab.Page.GotoAsync(path);
 
         await Expect(tab.Page.GetByText(shows).First).ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
+        shown.SetResult();
         await tab.ShootAsync(path.Trim('/'), fullPage: false);
     }
 

@@ -74,7 +74,7 @@ public sealed class Tab : IAsyncDisposable
         await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Repository.Screenshot(name), FullPage = fullPage, Clip = top });
         var overflow = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         Assert.True(overflow <= 0, $"{name} is {overflow} px wider than the screen.");
-        Assert.Empty(_sins);
+        Assert.True(_sins.IsEmpty, $"{name}: {string.Join('\n', _sins.Distinct())}");
     }
 
     /// <summary>Cuts the page off from the dashboard without a goodbye, as a laptop that goes to sleep does.</summary>
