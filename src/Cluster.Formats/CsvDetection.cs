@@ -62,7 +62,11 @@ internal static class CsvDetection
         var names = hasHeader
             ? Names(rows[first].Fields, width)
             : [.. Enumerable.Range(1, width).Select(number => number.ToString(CultureInfo.InvariantCulture))];
-        return (new CsvDialect(separator, hasHeader, names), start with { Offset = start.Offset + skipped });
+        var warning = first > 0 && IsDoubtfulTitle(rows[first - 1], rows[first..], width, hasHeader, settings)
+            ? $"Line {rows[first - 1].Start.Line} of {path} is skipped as a title. If it is the header or a row of data, "
+                + "give the file a header that names every column."
+            : null;
+        return (new CsvDialect(separator, hasHeader, names) { Warning = warning }, start with { Offset = start.Offset + skipped });
     }
 
     /// <summary>The name of a separator for a person.</summary>
@@ -145,6 +149,11 @@ internal static class CsvDetection
     private static bool FillsAllButLast(byte[][] row, int width) =>
         width > 2 && row.Length >= width && row[..(width - 1)].All(field => field.Length > 0 && KindOf(field) == ValueKind.Text);
 
+    // "name," above "Ada,Oslo" has the same form as "Staff," above "name,city". Only a name above typed values proves a header.
+    private static bool IsDoubtfulTitle(Row title, List<Row> table, int width, bool hasHeader, CsvSettings settings) =>
+        title.Next.Line == table[0].Start.Line && title.Fields.Length >= width && title.Fields[..(width - 1)].All(field => field.Length > 0)
+        && !(hasHeader && Enumerable.Range(0, width).Any(column => UsualKind(table[1..], column, settings) != ValueKind.Text));
+
     // As in city,2023,2024.
     private static bool HasYears(byte[][] row)
     {
@@ -161,20 +170,25 @@ internal static class CsvDetection
         var isSame = false;
         for (var column = 0; column < first.Length; column++)
         {
-            var kinds = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column]))
-                .Select(row => KindOf(row.Fields[column])).ToList();
-            var usual = kinds.CountBy(kind => kind).FirstOrDefault(kind => kind.Value * 2 > kinds.Count, new(ValueKind.Text, 0)).Key;
+            var usual = UsualKind(data, column, settings);
             if (usual == ValueKind.Text || first[column].Length == 0)
                 continue;
             // Anything else above numbers, dates or booleans is their name.
-            if (KindOf(first[column]) != usual && !IsMissing(first[column]))
+            if (KindOf(first[column]) != usual && !IsMissing(first[column], settings))
                 return true;
             isSame = true;
         }
         return !isSame;
-
-        bool IsMissing(byte[] field) => settings.IsMissing(field) || MissingValues.Contains(field);
     }
+
+    private static ValueKind UsualKind(List<Row> data, int column, CsvSettings settings)
+    {
+        var kinds = data.Where(row => row.Fields.Length > column && !IsMissing(row.Fields[column], settings))
+            .Select(row => KindOf(row.Fields[column])).ToList();
+        return kinds.CountBy(kind => kind).FirstOrDefault(kind => kind.Value * 2 > kinds.Count, new(ValueKind.Text, 0)).Key;
+    }
+
+    private static bool IsMissing(byte[] field, CsvSettings settings) => settings.IsMissing(field) || MissingValues.Contains(field);
 
     private static ValueKind KindOf(byte[] field)
     {

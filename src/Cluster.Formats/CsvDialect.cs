@@ -6,7 +6,11 @@ namespace Cluster.Formats;
 /// <param name="Separator">What stands between fields.</param>
 /// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
 /// <param name="Names">The names of the columns; those of a table without a header are 1, 2, 3 and so on.</param>
-internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names);
+internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names)
+{
+    /// <summary>What the user should know about a guess that may have cost a row, if anything.</summary>
+    public string? Warning { get; init; }
+}
 
 /// <summary>What a user says of the files of a table. What is null is guessed.</summary>
 /// <param name="Separator">What stands between fields.</param>

@@ -28,6 +28,8 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
         Stream text, string path, CsvDialect dialect, CsvStart start, long? bytes, List<string> warnings,
         CancellationToken cancellationToken)
     {
+        if (dialect.Warning is not null)
+            warnings.Add(dialect.Warning);
         var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path);
         var width = dialect.Names.Length;
         var (hasShortRows, isUtf8) = (false, true);

@@ -84,6 +84,7 @@ internal sealed class SavedCsv
             IsUntidy = isConverted,
         };
         file._warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
+        file._warnings.AddRange(dialect.Warning is { } warning ? [warning] : []);
         file.InspectPreamble();
         file.InspectRows(sample, isWhole || isConverted);
         return file;

@@ -104,11 +104,27 @@ public sealed class CsvTests
     [InlineData("a,b\n1,$5\n2,€5\n", "'€5' in line 3 of table.csv, whose unit differs")]
     [InlineData("a,b\n1,\"1,5\"\n2,\"2,5\"\n", "Give the decimal sign")]
     [InlineData("a,b\n1,2025-01-01\n", "holds dates")]
+    [InlineData("name,\nAda,Oslo\nBo,Rome\n", "Line 1 of table.csv is skipped as a title")]
+    [InlineData("name,city,\nAda,Oslo,x\nBo,Rome,y\n", "Line 1 of table.csv is skipped as a title")]
+    [InlineData("Staff\nname,city,job,\nAda,Oslo,cook,x\nBo,Rome,vet,y\n", "Line 2 of table.csv is skipped as a title")]
+    [InlineData("Ada,\nBo,2\nCy,3\n", "Line 1 of table.csv is skipped as a title")]
     public void Table_ThatMayBeMeantOtherwise_IsReadWithAWarning(string text, string warning)
     {
         var warnings = new List<string>();
         Read(text, bytes: 1, warnings: warnings);
         Assert.Contains(warning, Assert.Single(warnings));
+    }
+
+    [Theory]
+    [InlineData("Staff,\nname,age\nAda,31\n")]
+    [InlineData("Staff,\n,\nname,city\nAda,Oslo\n")]
+    [InlineData("Staff\nname,city\nAda,Oslo\n")]
+    [InlineData("Staff,,\nname,city,job\nAda,Oslo,cook\n")]
+    public void Title_ThatIsClearlyOne_IsSkippedWithoutAWarning(string text)
+    {
+        var warnings = new List<string>();
+        Assert.Equal("name", Read(text, warnings: warnings).Columns[0].Name);
+        Assert.Empty(warnings);
     }
 
     [Fact]

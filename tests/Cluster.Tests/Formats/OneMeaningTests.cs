@@ -98,6 +98,18 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         await ReadAsync<NumberRow>(["name,id,v\ntea,1,2\njam,2,3\nTotal,3,5\n"], withStream: false),
         answer => Assert.True(answer.Values == "2|3|5" && answer.Warning?.Contains("row of totals") == true, $"{answer}"));
 
+    // Pipelines and streams find the header by the names of their properties.
+    [LongFact]
+    public async Task Title_ThatMayBeAHeader_IsSkippedWithAWarning()
+    {
+        var path = _folder.Write("t.csv", "name,\nAda,Oslo\nBo,Rome\n");
+        var query = await cluster.Client.Sql.QueryAsync(SqlQuery.FromText($"SELECT count(*) FROM '{path}'"), Token);
+        var table = await cluster.Client.Learning.ReadAsync(path, null, Token);
+
+        Assert.StartsWith($"Line 1 of {path} is skipped as a title", Assert.Single(query.Warnings));
+        Assert.Equal(query.Warnings, table.Warnings);
+    }
+
     // A stream gets its types from its properties, as a pipeline does.
     [LongTheory]
     [InlineData("0.4", "0.4")]
