@@ -29,8 +29,10 @@ internal sealed class ColumnCounter(CsvSettings settings)
             _spaces += ColumnProfile.SpacesOf(field, (byte)' ');
         if (isMissing)
             _missing++;
-        if (!field.IsEmpty && (isMissing ? _markers : _values) is { } texts)
-            Add(texts, field);
+        else if (_values is not null)
+            Add(_values, field);
+        if (!field.IsEmpty && (isMissing || MissingValues.Contains(field)))
+            Add(_markers, field);
     }
 
     private void Add(HashSet<string> texts, ReadOnlySpan<byte> field)

@@ -59,8 +59,9 @@ internal sealed class SourceColumns
 
         SourceColumn WithMarkers(SourceColumn column, ColumnProfile fields)
         {
-            var amongNumbers = column.Kind == SourceColumnKind.Number ? fields.Values?.Where(text => MissingValues.Contains(text)) : null;
-            return column with { Markers = [.. fields.Markers.Concat(amongNumbers ?? []).Except(settings.Missing ?? []).Order()] };
+            var markers = fields.Markers
+                .Where(text => column.Kind == SourceColumnKind.Number || settings.IsMissing(Encoding.UTF8.GetBytes(text)));
+            return column with { Markers = [.. markers.Except(settings.Missing ?? []).Order()] };
         }
     }
 

@@ -31,7 +31,7 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     /// <summary>The most categories of a column. Texts with more values are names or notes.</summary>
     public const int MostCategories = 1000;
 
-    /// <summary>The texts that marked missing values, such as NA.</summary>
+    /// <summary>The texts that marked missing values, such as NA, and those that do so only among numbers, such as none.</summary>
     public string[] Markers { get; init; } = [];
 
     /// <summary>The gaps between the words of a value. Padding does not count.</summary>

@@ -84,6 +84,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             return;
         var remedy = settings.IsMissing(Encoding.UTF8.GetBytes(marker))
             ? "read the file through SQL (ReadQueryAsync, --query)"
+            : column.Distinct is null ? "use Predict in a pipeline"
             : "declare the column as categories (TableOptions.Categories, --category)";
         throw new TableException(
             $"The model knows the category '{marker}' of column '{column.Name}', which is a missing value in this table. To keep the "

@@ -158,12 +158,15 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
     public async Task KnownCategory_ThatLooksLikeAGapAmongNumbers_IsRefusedUntilDeclared()
     {
         var train = await Cluster.Learning.ReadAsync(_folder.Write("train.csv", "garage,y\n1,1\n1,1\n3+,3\nnone,9\n"), null, Token);
-        var model = await new Pipeline(new SimpleImputer(), new OneHotEncoder(), new DecisionTreeRegressor())
+        var model = await new Pipeline(new SimpleImputer(), new OneHotEncoder { IgnoreUnknown = true }, new DecisionTreeRegressor())
             .FitAsync(train, "y", null, Token);
 
         var error = await Assert.ThrowsAsync<LearningFailedException>(() => PredictAsync("1\nnone", null));
+        var amongMany = await Assert.ThrowsAsync<LearningFailedException>(
+            () => PredictAsync($"none\n{string.Join('\n', Enumerable.Range(0, 1500))}", null));
 
         Assert.Matches("category 'none' of column 'garage'.*--category", error.Message);
+        Assert.Matches("category 'none' of column 'garage'.*Predict in a pipeline", amongMany.Message);
         Assert.Equal([1, 9], await PredictAsync("1\nnone", new() { Categories = ["garage"] }));
         Assert.Equal([1, 1], await PredictAsync("1\nnone", new() { MissingValues = ["none"] }));
         Assert.Equal([1, 1], await PredictAsync("1\nNA", null));
