@@ -11,6 +11,9 @@ internal enum AggregateKind : byte
 
     /// <summary>The key holds a rank and an item. Only the aggregate's least key matters.</summary>
     Pick,
+
+    /// <summary>No aggregate: the group's key once more, with the kinds of its times.</summary>
+    Key,
 }
 
 /// <summary>The methods of a group that return one of its items.</summary>
@@ -210,7 +213,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         {
             // As in LINQ, null wins only if there is nothing else, and the first of equal values wins.
             Key.Write((byte)(value is null ? 1 : 0));
-            flow.Keys.Get<TValue>().Write(Key, value);
+            flow.KeysWithoutKinds.Get<TValue>().Write(Key, value);
             if (kind == PickKind.MaxBy)
             {
                 Key.Invert(start + 1);

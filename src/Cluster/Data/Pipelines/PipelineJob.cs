@@ -62,7 +62,7 @@ internal static class PipelineJob
     {
         PipelineCheck.ThrowIfUnsendable(node, format);
         var counted = WordCount(node);
-        var writer = new PlanWriter();
+        var writer = new PlanWriter { IgnoresKinds = !data.Uploader.HasOldSilo };
         var plan = writer.Write(counted ?? node) with { Format = format, EscapeFormulas = escapeFormulas };
         return ShipAndRunAsync();
 
@@ -90,7 +90,8 @@ internal static class PipelineJob
             {
                 var result = await data.RunAsync(jobId, options with { Assembly = code.Assembly }, null, cancellationToken)
                     .ConfigureAwait(false);
-                return result with { Warnings = queries.Warnings.Concat(result.Warnings).ToArray() };
+                string[] ofKeys = writer is { HasTimeKeys: true, IgnoresKinds: false } ? [TimeKeys.OldSilos] : [];
+                return result with { Warnings = queries.Warnings.Concat(result.Warnings).Concat(ofKeys).ToArray() };
             }
             catch (JobFailedException e) when (code.Explains(e))
             {

@@ -13,6 +13,9 @@ internal sealed class Uploader(IGrainFactory grains)
     /// <summary>The files behind loaded assemblies, by the identities of these.</summary>
     private static readonly ConcurrentDictionary<string, List<LocalAssembly>> Programs = [];
 
+    /// <summary>Whether the client knows of a silo of version 0.2 or earlier.</summary>
+    public bool HasOldSilo => Builds.HasOldSilo((grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>());
+
     /// <summary>Uploads the assemblies of a plan. If the silos refuse, the result names the first one's file in their folder.</summary>
     public async Task<ShippedCode> ShipAsync(IReadOnlyList<Assembly> assemblies, CancellationToken cancellationToken)
     {
@@ -108,7 +111,7 @@ internal sealed class Uploader(IGrainFactory grains)
     private IUploadGrain Grain()
     {
         // An old silo cannot even pass the call on as a gateway.
-        if (Builds.HasOldSilo((grains as IClusterClient)?.ServiceProvider.GetService<IClusterManifestProvider>()))
+        if (HasOldSilo)
         {
             throw new UploadRefusedException(Builds.OldSilos);
         }

@@ -13,6 +13,9 @@ internal sealed class CodecSet(bool forKeys)
     private const ulong SignOfLong = 0x8000_0000_0000_0000;
     private readonly Dictionary<Type, object?> _codecs = [];
 
+    /// <summary>Whether every <see cref="DateTime"/> is written as if its kind were unspecified.</summary>
+    public bool IgnoresKinds { get; init; }
+
     private bool FollowsEquals { get; init; }
 
     /// <summary>
@@ -67,6 +70,8 @@ internal sealed class CodecSet(bool forKeys)
             new WordCodec<DateTime>(8, value => (ulong)value.Ticks, word => new DateTime((long)word, DateTimeKind.Utc)),
 
         // Ticks need 62 bits, the kind two.
+        TypeCode.DateTime when IgnoresKinds =>
+            new WordCodec<DateTime>(8, value => (ulong)value.Ticks << 2, word => new DateTime((long)(word >> 2), DateTimeKind.Unspecified)),
         TypeCode.DateTime => new WordCodec<DateTime>(
             8, value => ((ulong)value.Ticks << 2) | (ulong)value.Kind, word => new DateTime((long)(word >> 2), (DateTimeKind)(word & 3))),
         _ => null,

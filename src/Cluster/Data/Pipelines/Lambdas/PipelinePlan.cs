@@ -38,6 +38,10 @@ internal sealed record PlanNode(
     string Operator, IReadOnlyList<PlanType> Types, IReadOnlyList<PlanFunction> Functions, string? Settings,
     IReadOnlyList<PlanNode> Inputs)
 {
+    /// <summary>Whether the keys contain times, and are compared without the kinds of these.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IgnoresKinds { get; init; }
+
     /// <summary>The operator without <see cref="PlanNames.Extended"/>.</summary>
     [JsonIgnore]
     public string Name => Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal);

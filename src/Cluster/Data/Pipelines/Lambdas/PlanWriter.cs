@@ -14,6 +14,12 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>The user's assemblies that the plan needs, that of its first function first.</summary>
     public IReadOnlyList<Assembly> Assemblies => _assemblies;
 
+    /// <summary>Whether the plan compares times without their kinds. Silos of version 0.2 and the stored keys of streams cannot.</summary>
+    public bool IgnoresKinds { get; init; }
+
+    /// <summary>Whether a key of the written plan contains a time.</summary>
+    public bool HasTimeKeys { get; private set; }
+
     /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
     public PipelinePlan Write(Node root) => PlanOf(WriteNode(root));
 
@@ -27,12 +33,18 @@ internal sealed class PlanWriter(PlanNames? names = null)
     {
         var type = node.GetType();
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+        var hasTimeKeys = TimeKeys.AreIn(node.KeyType);
+        var ignoresKinds = IgnoresKinds && hasTimeKeys;
+        HasTimeKeys |= hasTimeKeys;
         return new PlanNode(
-            _names.Operators.First(named => named.Value == definition).Key + (node.IsExtended ? PlanNames.Extended : ""),
+            _names.Operators.First(named => named.Value == definition).Key + (node.IsExtended || ignoresKinds ? PlanNames.Extended : ""),
             [.. type.GetGenericArguments().Select(WriteType)],
             [.. node.Parts.Functions.Select(WriteFunction)],
             node.Parts.Settings,
-            [.. node.Parts.Inputs.Select(WriteNode)]);
+            [.. node.Parts.Inputs.Select(WriteNode)])
+        {
+            IgnoresKinds = ignoresKinds,
+        };
     }
 
     private PlanType WriteType(Type type)

@@ -33,15 +33,12 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
 }
 
 /// <summary><see cref="Dataset{T}.CountByKey"/>: each different item with how often it occurs.</summary>
-internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValuePair<T, long>>(parts)
+internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyValuePair<T, long>>(parts)
 {
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), Keying.For<T>(flow, output));
+    public override Draining Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => Merged(new Counted(flow, Keys(flow), next));
 
-    public override Draining Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => new Counted(flow, next);
-
-    private sealed class Counted(Flow flow, Receiver<KeyValuePair<T, long>> next) : Draining
+    private sealed class Counted(Flow flow, Codec<T> keys, Receiver<KeyValuePair<T, long>> next) : Draining
     {
-        private readonly Codec<T> _keys = flow.Keys.GetWhole<T>();
         private readonly RowReader _key = new();
 
         public override void Take(ReadOnlySpan<byte> key, long value)
@@ -51,7 +48,7 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValu
             {
                 flow.Begin(key);
                 _key.Load(key);
-                next.Take(new KeyValuePair<T, long>(_keys.Read(_key), value));
+                next.Take(new KeyValuePair<T, long>(keys.Read(_key), value));
             }
         }
 
@@ -60,22 +57,19 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : GatheringNode<KeyValu
 }
 
 /// <summary><see cref="Dataset{T}.Distinct"/>.</summary>
-internal sealed class DistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts)
+internal sealed class DistinctNode<T>(NodeParts parts) : ItemKeyNode<T, T>(parts)
 {
-    public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), Keying.For<T>(flow, output));
+    public override Draining Drain(Flow flow, Receiver<T> next) => Merged(new Single(flow, Keys(flow), next));
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Single(flow, next);
-
-    private sealed class Single(Flow flow, Receiver<T> next) : Draining
+    private sealed class Single(Flow flow, Codec<T> keys, Receiver<T> next) : Draining
     {
-        private readonly Codec<T> _keys = flow.Keys.GetWhole<T>();
         private readonly RowReader _key = new();
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
             flow.Begin(key);
             _key.Load(key);
-            next.Take(_keys.Read(_key));
+            next.Take(keys.Read(_key));
         }
 
         public override void Complete() => next.Complete();
@@ -83,25 +77,31 @@ internal sealed class DistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 }
 
 /// <summary>Makes each item a key.</summary>
-internal static class Keying
+internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts)
 {
-    public static Receiver<T> For<T>(Flow flow, MapOutput output) =>
-        typeof(T) == typeof(string) ? (Receiver<T>)(object)new OfText(flow, output) : new OfItems<T>(flow, output);
+    public override Type KeyType => typeof(T);
 
-    private class OfItems<T>(Flow flow, MapOutput output) : Feeding<T>(output)
+    public override void Feed(Flow flow, MapOutput output) =>
+        flow.Connect(Input<T>(), typeof(T) == typeof(string) ? new OfText(Keys(flow), output) : new OfItems(Keys(flow), output));
+
+    public override int PlaceLength(ReadOnlySpan<byte> key) => Parts.IgnoresKinds ? key.Length / 2 : key.Length;
+
+    protected Codec<T> Keys(Flow flow) => Parts.IgnoresKinds ? new TimeKeys.Halves<T>(flow) : flow.Keys.GetWhole<T>();
+
+    protected Draining Merged(Draining keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(keys) : keys;
+
+    private class OfItems(Codec<T> keys, MapOutput output) : Feeding<T>(output)
     {
-        private readonly Codec<T> _keys = flow.Keys.GetWhole<T>();
-
         public sealed override void Take(T item)
         {
             Key.Length = 0;
-            _keys.Write(Key, item);
+            keys.Write(Key, item);
             Emit();
         }
     }
 
     /// <summary>A text that is a whole key is its UTF-8.</summary>
-    private sealed class OfText(Flow flow, MapOutput output) : OfItems<string>(flow, output), IUtf8Receiver
+    private sealed class OfText(Codec<T> keys, MapOutput output) : OfItems(keys, output), IUtf8Receiver
     {
         public void Take(ReadOnlySpan<byte> text) => Output.Emit(text, 1);
     }

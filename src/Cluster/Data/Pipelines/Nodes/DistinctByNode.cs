@@ -8,23 +8,24 @@ namespace Cluster.Data.Pipelines;
 /// </summary>
 internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 {
+    public override Type KeyType => typeof(TKey);
+
     public override void Feed(Flow flow, MapOutput output) =>
-        flow.Connect(Input<T>(), new Offering(flow, output, (Func<T, TKey>)Parts.Functions[0]));
+        flow.Connect(Input<T>(), new Offering(flow, output, Compared<TKey>(flow), (Func<T, TKey>)Parts.Functions[0]));
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
     public override Draining Drain(Flow flow, Receiver<T> next) => new Choosing(flow, next);
 
-    private sealed class Offering(Flow flow, MapOutput output, Func<T, TKey> selector) : Feeding<T>(output)
+    private sealed class Offering(Flow flow, MapOutput output, Codec<TKey> keys, Func<T, TKey> selector) : Feeding<T>(output)
     {
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly LeastPairs _first = new(output);
 
         public override void Take(T item)
         {
             Key.Length = 0;
-            _keys.Write(Key, selector(item));
+            keys.Write(Key, selector(item));
             var length = Key.Length;
             flow.WritePosition(Key);
             _rows.Write(Key, item);

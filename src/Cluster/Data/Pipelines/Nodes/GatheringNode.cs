@@ -54,6 +54,9 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
     /// <summary>Connected by the flow, which has the pairs.</summary>
     public sealed override void Connect(Flow flow, Receiver<T> next) =>
         throw new InvalidOperationException("A flow connects a gathering node by its pairs.");
+
+    /// <summary>The codec whose bytes decide the order and the equality of this node's keys.</summary>
+    protected Codec<TKey> Compared<TKey>(Flow flow) => (Parts.IgnoresKinds ? flow.KeysWithoutKinds : flow.Keys).Get<TKey>();
 }
 
 /// <summary>Receives the items that pairs are made of.</summary>

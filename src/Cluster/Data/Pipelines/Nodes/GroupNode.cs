@@ -16,10 +16,13 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override bool IsExtended => GroupCalls.MayBeNew(Parts.Functions[1]);
 
-    public override void Feed(Flow flow, MapOutput output) =>
-        flow.Connect(
-            Input<T>(),
-            new Grouping(flow, output, Hashes(flow), (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
+    public override Type KeyType => typeof(TKey);
+
+    public override void Feed(Flow flow, MapOutput output) => flow.Connect(
+        Input<T>(),
+        new Grouping(
+            flow, output, Hashes(flow), Compared<TKey>(flow), Parts.IgnoresKinds ? flow.Keys.Get<TKey>() : null,
+            (Func<T, TKey>)Parts.Functions[0], (Func<Group<TKey, T>, TResult>)Parts.Functions[1]));
 
     public override long Fold(ReadOnlySpan<byte> key, long left, long right) => (AggregateKind)key[^1] switch
     {
@@ -36,17 +39,22 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
     private CallHashes Hashes(Flow flow) => new(Written ?? Parts.Functions[1], flow);
 
     private sealed class Grouping(
-        Flow flow, MapOutput output, CallHashes hashes, Func<T, TKey> keySelector, Func<Group<TKey, T>, TResult> resultSelector)
+        Flow flow, MapOutput output, CallHashes hashes, Codec<TKey> keys, Codec<TKey>? withKinds, Func<T, TKey> keySelector,
+        Func<Group<TKey, T>, TResult> resultSelector)
         : Feeding<T>(output)
     {
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly ItemAggregates<T> _aggregates = new(flow, output, hashes);
 
         public override void Take(T item)
         {
             var key = keySelector(item);
             _aggregates.Key.Length = 0;
-            _keys.Write(_aggregates.Key, key);
+            keys.Write(_aggregates.Key, key);
+            if (withKinds is not null)
+            {
+                EmitKinds(withKinds, key, _aggregates.Key.Written);
+            }
+
             _aggregates.Begin(item);
             var mayDiffer = !TrySelect(key) || hashes.AreNeeded;
             if (mayDiffer && _aggregates.TryBeginAgain())
@@ -58,6 +66,19 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
         }
 
         public override void Complete() => _aggregates.Flush();
+
+        private void EmitKinds(Codec<TKey> codec, TKey key, ReadOnlySpan<byte> compared)
+        {
+            Key.Length = 0;
+            Key.Write(compared);
+            codec.Write(Key, key);
+            if (!Key.Written.EndsWith(compared))
+            {
+                Key.WriteWord((uint)compared.Length, sizeof(int));
+                Key.Write((byte)AggregateKind.Key);
+                Emit();
+            }
+        }
 
         private bool TrySelect(TKey key)
         {
@@ -93,6 +114,13 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
                 _reader.Load(key[..length]);
                 _key = _keys.Read(_reader);
                 _current.Write(key[..length]);
+            }
+
+            if ((AggregateKind)key[^1] == AggregateKind.Key)
+            {
+                _reader.Load(key[length..]);
+                _key = _keys.Read(_reader);
+                return;
             }
 
             _aggregates.Add(key[length..^ItemAggregates<T>.TailBytes], value, (AggregateKind)key[^1]);

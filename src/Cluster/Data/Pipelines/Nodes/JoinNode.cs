@@ -8,6 +8,8 @@ namespace Cluster.Data.Pipelines;
 /// </summary>
 internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode<T>(parts)
 {
+    public override Type KeyType => typeof(TKey);
+
     /// <summary>Whether an item of the right side that has no match is paired with the default value.</summary>
     protected virtual bool IsOuter => false;
 
@@ -15,18 +17,18 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
 
     public override void Feed(Flow flow, MapOutput output)
     {
-        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, output, (Func<TLeft, TKey>)Parts.Functions[0], 0, keepsNull: false));
-        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, output, (Func<TRight, TKey>)Parts.Functions[1], 1, keepsNull: IsOuter));
+        var keys = Compared<TKey>(flow);
+        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, output, keys, (Func<TLeft, TKey>)Parts.Functions[0], 0, keepsNull: false));
+        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, output, keys, (Func<TRight, TKey>)Parts.Functions[1], 1, keepsNull: IsOuter));
     }
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
     public override Draining Drain(Flow flow, Receiver<T> next) => new Matching(flow, Selector, IsOuter, next);
 
-    private sealed class Side<TItem>(Flow flow, MapOutput output, Func<TItem, TKey> selector, byte side, bool keepsNull)
+    private sealed class Side<TItem>(Flow flow, MapOutput output, Codec<TKey> keys, Func<TItem, TKey> selector, byte side, bool keepsNull)
         : Feeding<TItem>(output)
     {
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly Codec<TItem> _rows = flow.Rows.Get<TItem>();
 
         public override void Take(TItem item)
@@ -39,7 +41,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             }
 
             Key.Length = 0;
-            _keys.Write(Key, key);
+            keys.Write(Key, key);
             var length = Key.Length;
             Key.Write(side);
             flow.WritePosition(Key);

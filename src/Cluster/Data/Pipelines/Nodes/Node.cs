@@ -6,7 +6,11 @@ namespace Cluster.Data.Pipelines;
 /// <param name="Inputs">The datasets that it reads.</param>
 /// <param name="Functions">The user's functions.</param>
 /// <param name="Settings">What else it needs, as text, or null.</param>
-internal sealed record NodeParts(IReadOnlyList<Node> Inputs, IReadOnlyList<Delegate> Functions, string? Settings = null);
+internal sealed record NodeParts(IReadOnlyList<Node> Inputs, IReadOnlyList<Delegate> Functions, string? Settings = null)
+{
+    /// <inheritdoc cref="PlanNode.IgnoresKinds"/>
+    public bool IgnoresKinds { get; init; }
+}
 
 /// <summary>An operator of a pipeline with its inputs. It does nothing until a <see cref="Flow"/> connects it.</summary>
 internal abstract class Node(NodeParts parts)
@@ -23,6 +27,9 @@ internal abstract class Node(NodeParts parts)
 
     /// <summary>True when a silo of version 0.2 knows the operator but would run this use of it wrongly.</summary>
     public virtual bool IsExtended => false;
+
+    /// <summary>The type of the keys that the operator compares, or null.</summary>
+    public virtual Type? KeyType => null;
 
     /// <summary>The same operator over other inputs.</summary>
     public Node With(IReadOnlyList<Node> inputs) => (Node)Activator.CreateInstance(GetType(), Parts with { Inputs = inputs })!;
@@ -76,6 +83,9 @@ internal abstract class Flow
 
     /// <summary>Codecs whose bytes sort as the values do.</summary>
     public CodecSet Keys { get; } = new(forKeys: true);
+
+    /// <summary>Like <see cref="Keys"/>, but times that differ only in their kinds get the same bytes.</summary>
+    public CodecSet KeysWithoutKinds { get; } = new(forKeys: true) { IgnoresKinds = true };
 
     /// <summary>Codecs that keep values as they are.</summary>
     public CodecSet Rows { get; } = new(forKeys: false);

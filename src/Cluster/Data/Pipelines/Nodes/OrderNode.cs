@@ -32,6 +32,8 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 
     public override bool IsExtended => _settings.Then.Count > 0;
 
+    public override Type KeyType => typeof(TKey);
+
     protected virtual Func<T, TKey> Selector => (Func<T, TKey>)Parts.Functions[0];
 
     public override Node<T> First(int count) =>
@@ -46,7 +48,7 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     public override void Feed(Flow flow, MapOutput output)
     {
         var further = Parts.Functions.Skip(1).Zip(_settings.Then, (selector, descending) => SortKey<T>.Of(flow, selector, descending));
-        SortKey<T>[] keys = [new SortKey<T, TKey>(flow.Keys.Get<TKey>(), Selector, _settings.Descending), .. further];
+        SortKey<T>[] keys = [new SortKey<T, TKey>(Compared<TKey>(flow), Selector, _settings.Descending), .. further];
         flow.Connect(Input<T>(), new Sorting(flow, output, keys, _settings));
     }
 
@@ -140,7 +142,7 @@ internal abstract class SortKey<T>
     {
         var key = selector.GetType().GetGenericArguments()[1];
         var type = typeof(SortKey<,>).MakeGenericType(typeof(T), key);
-        return (SortKey<T>)Activator.CreateInstance(type, flow.Keys.Get(key), selector, descending)!;
+        return (SortKey<T>)Activator.CreateInstance(type, flow.KeysWithoutKinds.Get(key), selector, descending)!;
     }
 
     public abstract void Write(RowWriter to, T item);

@@ -1,0 +1,71 @@
+using System.Reflection;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>Keys that contain a <see cref="DateTime"/>. .NET compares times without their kinds, but a result must keep the kind.</summary>
+internal static class TimeKeys
+{
+    public const string OldSilos = "A silo runs an earlier version, so DateTime keys of different kinds count as different. "
+        + "Update all silos, or convert the keys to one kind.";
+
+    /// <summary>Whether a value of the type can contain a <see cref="DateTime"/> with a kind.</summary>
+    public static bool AreIn(Type? type) => AreIn(type, [typeof(DateTimeOffset)]);
+
+    private static bool AreIn(Type? type, HashSet<Type> seen) => type == typeof(DateTime) || (type is not null && seen.Add(type)
+        && type.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Select(field => field.FieldType).Append(type.BaseType).Any(part => AreIn(part, seen)));
+
+    /// <summary>Writes a key in two halves of equal length: without its kinds, and with them.</summary>
+    internal sealed class Halves<T>(Flow flow) : Codec<T>
+    {
+        private readonly Codec<T> _compared = flow.KeysWithoutKinds.Get<T>();
+        private readonly Codec<T> _kept = flow.Keys.Get<T>();
+
+        public override void Write(RowWriter to, T value)
+        {
+            _compared.Write(to, value);
+            _kept.Write(to, value);
+        }
+
+        public override T Read(RowReader from)
+        {
+            _compared.Read(from);
+            return _kept.Read(from);
+        }
+    }
+
+    /// <summary>Adds the counts of the keys that have the same first of their <see cref="Halves{T}"/>, and keeps the last key.</summary>
+    internal sealed class Merging(Draining next) : Draining
+    {
+        private readonly RowWriter _key = new();
+        private long _count;
+
+        public override void Take(ReadOnlySpan<byte> key, long value)
+        {
+            if (!key[..(key.Length / 2)].SequenceEqual(_key.Written[..(_key.Length / 2)]))
+            {
+                Flush();
+            }
+
+            _key.Length = 0;
+            _key.Write(key);
+            _count += value;
+        }
+
+        public override void Complete()
+        {
+            Flush();
+            next.Complete();
+        }
+
+        private void Flush()
+        {
+            if (_count > 0)
+            {
+                next.Take(_key.Written, _count);
+            }
+
+            _count = 0;
+        }
+    }
+}
