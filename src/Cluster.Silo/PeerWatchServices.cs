@@ -19,6 +19,9 @@ internal static class PeerWatchServices
             connections.ConfigureSiloInboundConnection(open.Track);
             connections.ConfigureSiloOutboundConnection(open.Track);
         });
+        services.AddSingleton<IncarnationCheck>();
+        services.AddOptions<SiloConnectionOptions>().PostConfigure<IncarnationCheck>(
+            (connections, check) => connections.ConfigureSiloOutboundConnection(check.Enforce));
 
         // Orleans waits a second between attempts, which would add to every heal.
         services.AddDefaults<ConnectionOptions, IServiceProvider>(

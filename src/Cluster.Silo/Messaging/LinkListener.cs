@@ -185,8 +185,8 @@ internal sealed partial class LinkListener(
 
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
-            // These two protect nothing that a link would pass by: links have a limit of their own.
-            if (middleware.Target is not (MessageLimit or SiloConnections))
+            // These protect nothing that a link would pass by: links have a limit of their own.
+            if (middleware.Target is not (MessageLimit or SiloConnections or IncarnationCheck))
                 Found++;
             return this;
         }
