@@ -240,6 +240,7 @@ public sealed class ApiTests(RunningCluster cluster)
     [Fact]
     public async Task Answers_OfARealCluster_HaveTheReleasedFields()
     {
+        await cluster.HealthyAsync();
         var released = ReleasedNames.Read("http-api.txt");
         await cluster.Http.PutAsJsonAsync("api/registers/shape", new { value = "a text" }, Cancel);
         var job = await cluster.Http.PostAsJsonAsync(
@@ -265,8 +266,10 @@ public sealed class ApiTests(RunningCluster cluster)
         })
         {
             Assert.Contains("200", released.Of(call));
-            Assert.Empty(ApiNames.Missing(released, call, await cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel))
-                .Select(name => $"{call}: {name}"));
+            using var answer = await cluster.Http.GetAsync(url, Cancel);
+            var body = await answer.Content.ReadAsStringAsync(Cancel);
+            Assert.True(answer.IsSuccessStatusCode, $"{call}: {body}");
+            Assert.Empty(ApiNames.Missing(released, call, JsonElement.Parse(body)).Select(name => $"{call}: {name}"));
         }
     }
 

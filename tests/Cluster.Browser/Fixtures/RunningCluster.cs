@@ -114,11 +114,20 @@ public sealed class RunningCluster : IAsyncLifetime
         return configuration.Parent!.FullName;
     }
 
-    /// <summary>Waits until nothing is wrong and as many silos are active as are wanted.</summary>
-    public Task<JsonElement> HealthyAsync(int silos = 3) => Patience.UntilAsync(
-        () => Http.GetFromJsonAsync<JsonElement>("api/health"),
-        health => health.GetProperty("status").GetString() == "Healthy" && health.GetProperty("activeSilos").GetInt32() == silos,
-        $"a healthy cluster of {silos} silos");
+    /// <summary>Waits until nothing is wrong, as many silos are active as are wanted, and all shards answer.</summary>
+    public async Task HealthyAsync(int silos = 3)
+    {
+        await Patience.UntilAsync(
+            () => Http.GetFromJsonAsync<JsonElement>("api/health"),
+            health => health.GetProperty("status").GetString() == "Healthy" && health.GetProperty("activeSilos").GetInt32() == silos,
+            $"a healthy cluster of {silos} silos");
+
+        // Health covers only the silos. After they start on a busy machine, the shards may need longer than a call's deadline.
+        foreach (var list in (string[])["api/registers", "api/locks", "api/sagas", "api/transactions"])
+        {
+            await Patience.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
+        }
+    }
 
     /// <summary>Runs the <c>cluster</c> command on it.</summary>
     internal ProgramRun Run(params string[] arguments) =>
