@@ -27,7 +27,9 @@ internal sealed class RegisterInspector(
         for (var asked = limit; ; asked = (int)Math.Min(2L * asked, int.MaxValue))
         {
             var keys = await NamesAsync(prefix, asked);
-            var (found, _, deleting) = await LookAsync(keys);
+            if (keys.Length == 0)
+                return [];
+            var (found, _, deleting) = Compare(keys, await AskEveryShardAsync(host => host.LookAsync(keys)));
             var deleted = await FindDeletedAsync(deleting);
             var existing = found.Where(status => status.Exists && !deleted.Contains(status)).Take(limit).ToArray();
             if (existing.Length == limit || keys.Length < asked)
@@ -40,7 +42,8 @@ internal sealed class RegisterInspector(
     public async Task<RegisterStatus[]> DescribeAsync(string name)
     {
         await WaitUntilServedAsync();
-        var (found, isCertain, _) = await LookAsync(RegisterKeys.Of(name));
+        var keys = RegisterKeys.Of(name);
+        var (found, isCertain, _) = Compare(keys, await AskAllAsync(host => host.LookAsync(keys)));
         return found.Length > 0 || isCertain
             ? found
             : throw new QuorumUnreachableException(
@@ -65,7 +68,7 @@ internal sealed class RegisterInspector(
 
     private async Task<string[]> NamesAsync(string prefix, int limit)
     {
-        var (names, answers) = (new FirstNames(limit), await AskAllAsync(host => host.NamesAsync(prefix, limit)));
+        var (names, answers) = (new FirstNames(limit), await AskEveryShardAsync(host => host.NamesAsync(prefix, limit)));
         foreach (var key in answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
         {
             // Silos of an earlier version name some of the platform's own, too.
@@ -94,12 +97,10 @@ internal sealed class RegisterInspector(
     /// The registers that some replica knows; whether a majority of the replicas of each other one answered; and those that seem to exist
     /// while a replica has accepted their deletion.
     /// </summary>
-    private async Task<(RegisterStatus[] Found, bool IsCertain, List<RegisterStatus> Deleting)> LookAsync(string[] keys)
+    private (RegisterStatus[] Found, bool IsCertain, List<RegisterStatus> Deleting) Compare(
+        string[] keys, List<(string Name, ReplicaViews Answer)> answers)
     {
-        if (keys.Length == 0)
-            return ([], true, []);
-        var views = (await AskAllAsync(host => host.LookAsync(keys)))
-            .ToDictionary(silo => silo.Name, silo => silo.Answer, StringComparer.Ordinal);
+        var views = answers.ToDictionary(silo => silo.Name, silo => silo.Answer, StringComparer.Ordinal);
         var (map, home) = (configurations.Latest, homes.All());
         var (found, isCertain, deleting) = (new List<RegisterStatus>(), true, new List<RegisterStatus>());
         for (var index = 0; index < keys.Length; index++)
@@ -130,6 +131,29 @@ internal sealed class RegisterInspector(
         }
 
         return ([.. found], isCertain, deleting);
+    }
+
+    /// <summary>Without an answer from any of a shard's replicas, its registers would seem absent.</summary>
+    private async Task<List<(string Name, TAnswer Answer)>> AskEveryShardAsync<TAnswer>(Func<IReplicaHost, Task<TAnswer>> ask)
+    {
+        var start = time.GetTimestamp();
+        while (true)
+        {
+            var answers = await AskAllAsync(ask);
+            var silent = configurations.Latest!.Shards.Select(shard => shard.Members.Select(member => member.Name))
+                .FirstOrDefault(members => !answers.Any(silo => members.Contains(silo.Name)));
+            if (silent is null)
+                return answers;
+            if (time.GetElapsedTime(start) >= Patience)
+            {
+                throw new QuorumUnreachableException(
+                    $"Registers cannot be listed: some are held only by silos that did not answer ({string.Join(", ", silent)}). "
+                        + "Start one of them, or try again.",
+                    mayHaveTakenEffect: false);
+            }
+
+            await Task.Delay(Patience / 6, time);
+        }
     }
 
     private async Task<List<(string Name, TAnswer Answer)>> AskAllAsync<TAnswer>(Func<IReplicaHost, Task<TAnswer>> ask)

@@ -9,10 +9,10 @@ internal interface IPartitionDrillGrain : IGrainWithIntegerKey
     Task<string?> StartAsync(string[] cutOff, TimeSpan cutFor);
 
     /// <summary>The last drill, with the samples from a number on; null when there was none since the grain was activated.</summary>
-    [Alias("Describe"), ResponseTimeout("00:00:10")]
+    [Alias("Describe"), Idempotent, ResponseTimeout("00:00:10")]
     Task<PartitionDrill?> DescribeAsync(int samplesFrom);
 
     /// <summary>Whether the silo that hosts the grain allows drills.</summary>
-    [Alias("IsAllowed"), ResponseTimeout("00:00:10")]
+    [Alias("IsAllowed"), Idempotent, ResponseTimeout("00:00:10")]
     Task<bool> IsAllowedAsync();
 }
