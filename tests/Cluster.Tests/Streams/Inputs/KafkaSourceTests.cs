@@ -64,7 +64,8 @@ public sealed class KafkaSourceTests : IDisposable
     [Fact]
     public async Task Group_ThatIsNotAuthorized_IsNamed()
     {
-        _kafka.Answer(MockKafka.FindCoordinator, ErrorCode.GroupAuthorizationFailed);
+        // A real broker refuses every time. The client may drop its first connection before it has read the answer, and ask again.
+        _kafka.Answer(MockKafka.FindCoordinator, [.. Enumerable.Repeat(ErrorCode.GroupAuthorizationFailed, 100)]);
         await using var reader = await Source("sales").OpenAsync("0", null, Ended);
 
         var error = await Assert.ThrowsAsync<ClusterException>(() => ReadUntilAsync(reader, _ => false));
