@@ -15,12 +15,14 @@ public sealed partial class ClusterRegisters
     /// <summary>
     /// Lists the existing registers whose names start with <paramref name="prefix"/>, with their replicas, ordered by name. Each replica is
     /// read separately. The call scans all registers in the cluster, so it is meant for operators and tools, not for an application's hot
-    /// path.
+    /// path. If fewer than a majority of a register's replicas answer, the list may miss recent changes.
     /// </summary>
     /// <param name="prefix">The name prefix, compared ordinally.</param>
     /// <param name="limit">The maximum number of results.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    /// <exception cref="QuorumUnreachableException">The cluster cannot currently serve registers. The message gives the reason.</exception>
+    /// <exception cref="QuorumUnreachableException">
+    /// The cluster cannot currently serve registers, or no replica of some shard answered. The message gives the reason.
+    /// </exception>
     public async Task<IReadOnlyList<RegisterStatus>> ListAsync(
         string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)
     {

@@ -62,7 +62,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
         Assert.NotNull(await Record.ExceptionAsync(() => Ping.PingAsync(former)));
         await RecordAsync(former, SiloStatus.Dead);
 
-        // Orleans closes them after 10 s.
+        // Orleans closes them after 10 s of real time; it takes no TimeProvider for that.
         var end = Task.Delay(TimeSpan.FromSeconds(13), Token);
         var failures = await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ => await Record.ExceptionAsync(async () =>
         {
