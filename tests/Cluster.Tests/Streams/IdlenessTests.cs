@@ -31,6 +31,20 @@ public sealed class IdlenessTests
     }
 
     [Fact]
+    public void Silence_OfSeveralInputs_NamesTheOneThatHoldsTheWatermark()
+    {
+        var stream = Counting(_events.Add(_first, _second).WithTime(time => time, Five, Idleness.Never));
+        _first.Add(Noon.AddHours(1));
+        stream.Run(5);
+        _second.Add(Noon);
+
+        stream.Run(25);
+
+        Assert.Contains("1 has been silent", stream.Report.Silence, StringComparison.Ordinal);
+        Assert.Equal(stream.Record.Watermark, stream.Report.SilentClock);
+    }
+
+    [Fact]
     public void Producer_ThatStallsWithoutARule_HasItsLossCountedAsByIdleness()
     {
         var stream = Counting(_events.Add(_first).WithTime(time => time, Five));

@@ -15,7 +15,7 @@ internal static class StreamStatuses
         var reports = driver?.Reports ?? [];
         var stages = reports.Count == 0 ? [] : plan.Of(PieceKind.State).Select(piece => piece.Title).Prepend("Read");
         var problem = driver?.Held is null ? record.Error ?? driver?.Problem : driver.Problem;
-        var silence = reports.Select(report => report.Silence).OfType<string>().Take(1)
+        var silence = reports.OrderBy(report => report.SilentClock).Select(report => report.Silence).OfType<string>().Take(1)
             .Select(input => $"{input}. Windows stay open until it has a later event or is idle by the rule of "
                 + (plan.Sql is null ? "WithTime." : "idle => INTERVAL ... in tumble or hop."));
         return new StreamStatus

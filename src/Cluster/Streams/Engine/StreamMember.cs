@@ -349,7 +349,8 @@ internal sealed class StreamMember(
         attempt.Meter.EndEpoch(attempt.Parts.Min(part => part.BehindSince));
         var (now, (all, slots)) = (clock(), code.Timelines.Read(attempt.Parts));
         var troubled = attempt.Parts.Find(part => part.Held is not null) ?? attempt.Parts.Find(part => part.ProblemAt(now) is not null);
-        var silent = attempt.Parts.MaxBy(part => part.Clocks.HoldingSilence());
+        var silent = attempt.Parts.MinBy(part => part.Clocks.HoldingSilence());
+        var silence = silent?.Clocks.HoldingSilence();
         return new EpochReport
         {
             Run = end.Run,
@@ -362,9 +363,10 @@ internal sealed class StreamMember(
             Problem = troubled?.ProblemAt(now) ?? attempt.Tables.ProblemAt(now, attempt.Parts)
                 ?? attempt.Worker!.States.OfType<OperatorState>().Select(state => state.Problem).FirstOrDefault(text => text is not null),
             Held = troubled?.Held,
-            Silence = silent?.Clocks.HoldingSilence() is { } ticks
-                ? $"{silent.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s"
+            Silence = silence is { Ticks: var ticks }
+                ? $"{silent!.Title} has been silent for {ticks / TimeSpan.TicksPerSecond:N0} s"
                 : null,
+            SilentClock = silence?.Time,
         };
     }
 

@@ -66,9 +66,11 @@ internal sealed class PartClocks
         Clocks = Own.Length > 1 ? string.Join(' ', Own.Select(clock => Times[clock].ToString(CultureInfo.InvariantCulture))) : null,
     };
 
-    /// <summary>The longest silence during which the part has held event time, if it is notable.</summary>
-    public long? HoldingSilence() => Own.Max(clock =>
-        _timelines.SettingsOf(clock).Idle is not null && !IsIdle(clock) && SilenceOf(clock) > NotableSilence ? SilenceOf(clock) : null);
+    /// <summary>The earliest of the clocks that have held event time through a notable silence, and the length of that silence.</summary>
+    public (long Time, long Ticks)? HoldingSilence() => Own.Min(clock =>
+        _timelines.SettingsOf(clock).Idle is not null && !IsIdle(clock) && SilenceOf(clock) is > NotableSilence and var ticks
+            ? (Times[clock], ticks)
+            : default((long, long)?));
 
     /// <summary>Adds one of the part's clocks to those of other parts.</summary>
     public SiloClock AddTo(SiloClock others, int clock)

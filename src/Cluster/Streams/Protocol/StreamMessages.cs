@@ -188,6 +188,10 @@ internal sealed record EpochReport
     [Id(16)]
     public string? Silence { get; init; }
 
+    /// <summary>The event time at which the input of <see cref="Silence"/> has stopped. Null from earlier releases.</summary>
+    [Id(22)]
+    public long? SilentClock { get; init; }
+
     /// <summary>The sources of tables that the silo has not yet read to their ends.</summary>
     [Id(20)]
     public int[]? Loading { get; init; }
