@@ -23,18 +23,19 @@ internal sealed class IncarnationCheck(Serializer serializer)
         .OfType<SiloAddress>()
         .FirstOrDefault();
 
-    private ConnectionDelegate Before(ConnectionDelegate next) => async connection =>
+    private ConnectionDelegate Before(ConnectionDelegate next) => connection =>
     {
         // Generation 0 stands for any incarnation.
-        if (WantedBy(connection) is { Generation: not 0 } wanted
-            && await PeekAsync(connection).ConfigureAwait(false) is { } found
-            && found.Generation != wanted.Generation)
-        {
-            throw new ConnectionAbortedException($"Silo {wanted} has ended: {found} has its port.");
-        }
-
-        await next(connection).ConfigureAwait(false);
+        if (WantedBy(connection) is { Generation: not 0 } wanted)
+            connection.Transport = new HeldTransport(connection.Transport, CheckAsync(connection, wanted));
+        return next(connection);
     };
+
+    private async Task CheckAsync(ConnectionContext connection, SiloAddress wanted)
+    {
+        if (await PeekAsync(connection).ConfigureAwait(false) is { } found && found.Generation != wanted.Generation)
+            throw new ConnectionAbortedException($"Silo {wanted} has ended: {found} has its port.");
+    }
 
     /// <summary>Reads the other silo's address, and leaves the bytes for Orleans. A silo sends it without waiting for ours.</summary>
     private async Task<SiloAddress?> PeekAsync(ConnectionContext connection)

@@ -44,6 +44,21 @@ public sealed class TlsClusterTests : IAsyncDisposable
         await WorkAsync(await _cluster.StartClientAsync(settings: issue("billing")));
     }
 
+    /// <summary>The pairs of modes that meet while a cluster moves to TLS. Null is a silo without a certificate.</summary>
+    [LongTheory]
+    [InlineData("Accept", null)]
+    [InlineData("Accept", "Accept")]
+    [InlineData("Offer", "Accept")]
+    [InlineData("Require", "Offer")]
+    public async Task Silos_OfNeighboringModes_AreACluster(string first, string? second)
+    {
+        await _cluster.StartSiloAsync("one", settings: _certificates.Issue("silo", first));
+        await _cluster.StartSiloAsync("two", settings: second is null ? null : _certificates.Issue("silo", second))
+            .WaitAsync(TimeSpan.FromMinutes(2), Cancelled);
+
+        await WorkAsync(await _cluster.StartClientAsync(settings: second is null ? null : _certificates.Issue("billing")));
+    }
+
     [LongTheory]
     [InlineData("no certificate", "it showed no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]

@@ -8,8 +8,8 @@ namespace Cluster.Messaging.Hosting;
 /// a message cannot be serialized, and keeps the connection.
 /// </summary>
 /// <remarks>
-/// Orleans flushes a preamble and then writes frames. A frame starts with the lengths of its header and body, and Orleans fills them in
-/// before it commits the frame's first byte.
+/// Orleans writes a preamble and then frames. The preamble starts with its length, and a frame with the lengths of its header and body.
+/// Orleans fills them in before it commits the first byte.
 /// </remarks>
 internal sealed class LimitedTransport(IDuplexPipe transport, MessageLimit limit) : PipeWriter, IDuplexPipe
 {
@@ -28,21 +28,15 @@ internal sealed class LimitedTransport(IDuplexPipe transport, MessageLimit limit
 
     public override void Advance(int bytes)
     {
-        if (_isAfterPreamble)
-        {
-            if (_restOfFrame == 0)
-                _restOfFrame = LengthOf(_buffer.Span);
-            _restOfFrame -= bytes;
-        }
-
+        if (_restOfFrame == 0)
+            _restOfFrame = _isAfterPreamble ? LengthOf(_buffer.Span) : sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(_buffer.Span);
+        _isAfterPreamble = true;
+        _restOfFrame -= bytes;
         _output.Advance(bytes);
     }
 
-    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
-    {
-        _isAfterPreamble = true;
-        return _output.FlushAsync(cancellationToken);
-    }
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+        _output.FlushAsync(cancellationToken);
 
     public override void CancelPendingFlush() => _output.CancelPendingFlush();
 

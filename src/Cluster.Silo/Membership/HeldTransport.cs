@@ -1,0 +1,74 @@
+using System.Buffers;
+using System.IO.Pipelines;
+
+namespace Cluster.Silo.Membership;
+
+/// <summary>A connection that holds back the preambles of both silos until <paramref name="check"/> has passed.</summary>
+/// <remarks>
+/// Only the length of our preamble is sent at once. A silo with TLS says nothing until the first bytes show whether the connection is
+/// encrypted, so both silos would otherwise wait.
+/// </remarks>
+internal sealed class HeldTransport(IDuplexPipe transport, Task check) : PipeWriter, IDuplexPipe
+{
+    private readonly PipeWriter _output = transport.Output;
+
+    /// <summary>What Orleans writes before its first flush; null afterwards.</summary>
+    private ArrayBufferWriter<byte>? _preamble = new();
+
+    public PipeReader Input { get; } = new Reader(transport.Input, check);
+
+    public PipeWriter Output => this;
+
+    private IBufferWriter<byte> Target => (IBufferWriter<byte>?)_preamble ?? _output;
+
+    public override Memory<byte> GetMemory(int sizeHint = 0) => Target.GetMemory(sizeHint);
+
+    public override Span<byte> GetSpan(int sizeHint = 0) => Target.GetSpan(sizeHint);
+
+    public override void Advance(int bytes) => Target.Advance(bytes);
+
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+        _preamble is null ? _output.FlushAsync(cancellationToken) : SendPreambleAsync(_preamble.WrittenMemory, cancellationToken);
+
+    public override void CancelPendingFlush() => _output.CancelPendingFlush();
+
+    public override void Complete(Exception? exception = null) => _output.Complete(exception);
+
+    public override ValueTask CompleteAsync(Exception? exception = null) => _output.CompleteAsync(exception);
+
+    private async ValueTask<FlushResult> SendPreambleAsync(ReadOnlyMemory<byte> preamble, CancellationToken cancellationToken)
+    {
+        _preamble = null;
+        await _output.WriteAsync(preamble[..sizeof(int)], cancellationToken).ConfigureAwait(false);
+        await check.ConfigureAwait(false);
+        return await _output.WriteAsync(preamble[sizeof(int)..], cancellationToken).ConfigureAwait(false);
+    }
+
+    private sealed class Reader(PipeReader input, Task check) : PipeReader
+    {
+        public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) =>
+            check.IsCompletedSuccessfully ? input.ReadAsync(cancellationToken) : ReadCheckedAsync(cancellationToken);
+
+        public override bool TryRead(out ReadResult result)
+        {
+            result = default;
+            return check.IsCompletedSuccessfully && input.TryRead(out result);
+        }
+
+        public override void AdvanceTo(SequencePosition consumed) => input.AdvanceTo(consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => input.AdvanceTo(consumed, examined);
+
+        public override void CancelPendingRead() => input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => input.Complete(exception);
+
+        public override ValueTask CompleteAsync(Exception? exception = null) => input.CompleteAsync(exception);
+
+        private async ValueTask<ReadResult> ReadCheckedAsync(CancellationToken cancellationToken)
+        {
+            await check.ConfigureAwait(false);
+            return await input.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+}
