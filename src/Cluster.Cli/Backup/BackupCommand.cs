@@ -20,7 +20,7 @@ internal sealed class BackupCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var file = context.Terminal.FullPath(context.Arguments.GetRequiredValue(_file));
+        var file = PathOf(context, _file);
         var summary = context.Arguments.GetValue(_verify)
             ? await ClusterBackups.VerifyAsync(file, cancellationToken)
             : await CreateAsync(context, file, cancellationToken);
@@ -32,6 +32,7 @@ internal sealed class BackupCommand : CliCommand
 
         context.WriteLine($"{file}: {Describe(summary)}");
         context.WriteLine($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
+        WriteOmitted(context, summary);
         if (summary.AbsentSilos.Count > 0)
         {
             context.WriteNote($"The backup lacks any weaker writes that had reached only {string.Join(", ", summary.AbsentSilos)}.");
@@ -39,6 +40,16 @@ internal sealed class BackupCommand : CliCommand
 
         return ExitCode.Ok;
     }
+
+    /// <summary>Keeps a store path as it is, so that the client can refuse it by name.</summary>
+    public static string PathOf(CommandContext context, Argument<string> file)
+    {
+        var path = context.Arguments.GetRequiredValue(file);
+        return StorePaths.IsStorePath(path) ? path : context.Terminal.FullPath(path);
+    }
+
+    public static void WriteOmitted(CommandContext context, BackupSummary backup) =>
+        context.WriteNote(string.Join($"{Environment.NewLine}  - ", ["Not in this file:", .. backup.Omitted]));
 
     public static string Describe(BackupSummary backup) =>
         $"the state of {backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, with {Count(backup.Registers, "register")}, "

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Backup;
 using Cluster.Cli.Json;
+using Cluster.Sql;
 
 namespace Cluster.Cli.Backup;
 
@@ -22,9 +23,10 @@ internal sealed class RestoreCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
-        var file = context.Terminal.FullPath(context.Arguments.GetRequiredValue(_file));
+        var file = BackupCommand.PathOf(context, _file);
         var summary = await ClusterBackups.VerifyAsync(file, cancellationToken);
         context.WriteNote($"{file}: {BackupCommand.Describe(summary)}");
+        BackupCommand.WriteOmitted(context, summary);
         Guid restore;
         await using (var connection = await context.ConnectAsync(cancellationToken))
         {
@@ -34,9 +36,11 @@ internal sealed class RestoreCommand : CliCommand
         }
 
         var isDone = await _restart.WaitAsync(context, restore, cancellationToken);
+        var unreadable = isDone ? await CheckTablesAsync(context, cancellationToken) : null;
         if (context.Json)
         {
-            context.WriteDocument(new RestoreDocument(BackupDocument.From(file, summary), isDone), CliJson.Documents.RestoreDocument);
+            context.WriteDocument(
+                new RestoreDocument(BackupDocument.From(file, summary), isDone, unreadable), CliJson.Documents.RestoreDocument);
         }
         else
         {
@@ -44,5 +48,24 @@ internal sealed class RestoreCommand : CliCommand
         }
 
         return ExitCode.Ok;
+    }
+
+    /// <summary>Warns of the restored tables that cannot be read, and returns their names. Returns null if the check fails.</summary>
+    private static async Task<IReadOnlyList<string>?> CheckTablesAsync(CommandContext context, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var connection = await context.ConnectAsync(cancellationToken);
+            var tables = await connection.Client.Tables.ListAsync(cancellationToken);
+            var unreadable = tables.Where(table => table is { Kind: SqlTableKind.Table, Error: not null }).ToList();
+            unreadable.ForEach(table => context.WriteNote($"Warning: the table {table.Name} cannot be read. {table.Error}"));
+            return [.. unreadable.Select(table => table.Name)];
+        }
+        catch (Exception e) when (e is ClusterException or CommandFailedException { ExitCode: ExitCode.NoCluster })
+        {
+            // The restore has taken effect, so the command must not fail.
+            context.WriteNote($"Warning: the files of tables were not checked. {e.Message}");
+            return null;
+        }
     }
 }

@@ -12,6 +12,7 @@ internal sealed record BackupDocument(
     long Sagas,
     long GrainStates,
     IReadOnlyList<string> AbsentSilos,
+    IReadOnlyList<string> Omitted,
     long Bytes,
     string Checksum)
 {
@@ -24,13 +25,15 @@ internal sealed record BackupDocument(
         backup.Sagas,
         backup.GrainStates,
         backup.AbsentSilos,
+        backup.Omitted,
         backup.Bytes,
         backup.Checksum);
 }
 
 /// <summary>A restore that was ordered.</summary>
 /// <param name="IsDone">False with <c>--no-wait</c>.</param>
-internal sealed record RestoreDocument(BackupDocument Backup, bool IsDone);
+/// <param name="UnreadableTables">The tables that cannot be read after the restore, or null if they were not checked.</param>
+internal sealed record RestoreDocument(BackupDocument Backup, bool IsDone, IReadOnlyList<string>? UnreadableTables);
 
 /// <summary>What a recovery keeps and loses.</summary>
 /// <param name="IsOrdered">False with <c>--dry-run</c>.</param>

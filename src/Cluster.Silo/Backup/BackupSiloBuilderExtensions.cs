@@ -12,6 +12,7 @@ internal static class BackupSiloBuilderExtensions
         services.AddSingleton<BackupHosts>();
         services.AddSingleton<BackupSource>();
         services.AddSingleton<FrozenReplicas>();
+        services.AddSingleton<OmittedFiles>();
         services.AddSingleton<RestoreOrders>();
         services.AddSingleton<RestoreSeed>();
         services.AddSingleton<RestoreAgent>();

@@ -7,7 +7,8 @@ namespace Cluster.Silo.Backup;
 
 /// <summary>Writes the state of the running cluster as a backup file.</summary>
 internal sealed class BackupSource(
-    BackupHosts hosts, RestoreOrders orders, RegisterConfigurations configurations, IOptions<ClusterOptions> cluster, TimeProvider time)
+    BackupHosts hosts, RestoreOrders orders, RegisterConfigurations configurations, OmittedFiles files, IOptions<ClusterOptions> cluster,
+    TimeProvider time)
 {
     /// <summary>How long a backup waits for shards that are changing their replicas.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -64,7 +65,8 @@ internal sealed class BackupSource(
             await writer.WriteAsync(shard, await cut.ReadAsync(shard, plan));
         }
 
-        await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)]);
+        var omitted = rows is null ? [] : await files.DescribeAsync(cancellationToken);
+        await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)], omitted);
     }
 
     private CutPlan? Plan(IReadOnlyList<BackupHostStatus> silos) =>

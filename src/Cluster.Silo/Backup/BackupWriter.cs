@@ -62,7 +62,7 @@ internal sealed class BackupWriter : IDisposable
     }
 
     /// <summary>Writes the summary and the checksum.</summary>
-    public async Task EndAsync(DateTimeOffset takenAt, string clusterId, IReadOnlyList<string> absentSilos)
+    public async Task EndAsync(DateTimeOffset takenAt, string clusterId, IReadOnlyList<string> absentSilos, IEnumerable<string> omitted)
     {
         WriteLength(0);
         _buffer.WriteBytes(BackupFile.Tail(new BackupSummary
@@ -74,6 +74,7 @@ internal sealed class BackupWriter : IDisposable
             Sagas = _sagas,
             GrainStates = _rows,
             AbsentSilos = absentSilos,
+            Omitted = [.. omitted, .. BackupFile.AlwaysOmitted],
         }));
         await FlushAsync();
         await _to.WriteAsync(_hash.GetHashAndReset(), _cancellation);

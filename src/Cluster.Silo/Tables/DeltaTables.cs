@@ -32,7 +32,8 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     {
         var table = await FindAsync(LogOf(location), version >= 0 ? version : null, cancellationToken) ?? throw new TableException(
             $"There is no Delta Lake table at {location}: it has no commits in {DeltaLog.Folder}. Check the path and the store. "
-            + "If the table was deleted, or dropped after a backup that is now restored, remove its name with DROP TABLE.");
+            + "A backup has no table files, so after a restore, restore the store too. "
+            + "Remove the name with DROP TABLE only if the files are gone for good.");
         return version is null || version == table.Version
             ? table
             : throw new TableException($"The table at {location} has no version {version}. Its newest version is {table.Version}.");

@@ -16,6 +16,13 @@ internal static class BackupFile
 
     public static ReadOnlySpan<byte> Signature => "Cluster backup\n"u8;
 
+    /// <summary>The data that no backup contains, whatever the cluster holds.</summary>
+    public static IReadOnlyList<string> AlwaysOmitted { get; } =
+    [
+        "in-memory registers, lock holders, and pushed events that no stream had processed",
+        "reminders, and grain storage other than Default",
+    ];
+
     /// <summary>Where the records begin.</summary>
     public static int HeadBytes => Signature.Length + 1;
 
@@ -31,6 +38,7 @@ internal static class BackupFile
         writer.Write(summary.Sagas);
         writer.Write(summary.GrainStates);
         writer.Write(string.Join('\n', summary.AbsentSilos));
+        writer.Write(string.Join('\n', summary.Omitted));
         writer.Write((int)bytes.Length);
         return bytes.ToArray();
     }
@@ -49,8 +57,6 @@ internal static class BackupFile
     /// <exception cref="ClusterException">The file is no backup, is damaged, or has a later format.</exception>
     public static async Task<BackupSummary> VerifyAsync(Stream file, string name, CancellationToken cancellationToken)
     {
-        if (!file.CanSeek)
-            throw new ClusterException($"{name} is a pipe or a device. A backup is read twice: save it to a file first.");
         file.Position = 0;
         if (!HasSignature(file))
             throw new ClusterException($"{name} is not a backup of a cluster. Give a file that 'cluster backup' wrote.");
@@ -77,6 +83,11 @@ internal static class BackupFile
             Sagas = reader.ReadInt64(),
             GrainStates = reader.ReadInt64(),
             AbsentSilos = reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries),
+
+            // The summary of release 0.3.0 ends before this field.
+            Omitted = file.Position < file.Length - TailBytes
+                ? reader.ReadString().Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                : ["the files of all tables and stores", .. AlwaysOmitted],
             Bytes = file.Length,
             Checksum = Convert.ToHexStringLower(checksum),
         };

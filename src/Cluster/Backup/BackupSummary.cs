@@ -31,6 +31,11 @@ public sealed class BackupSummary
     /// </summary>
     public IReadOnlyList<string> AbsentSilos { get; internal init; } = [];
 
+    /// <summary>
+    /// Gets descriptions of the data that the backup does not contain, such as the files of tables. They are meant for people to read.
+    /// </summary>
+    public IReadOnlyList<string> Omitted { get; internal init; } = [];
+
     /// <summary>Gets the size of the file, in bytes.</summary>
     public long Bytes { get; internal set; }
 

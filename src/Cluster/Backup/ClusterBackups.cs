@@ -26,7 +26,7 @@ public sealed class ClusterBackups
     public async Task<BackupSummary> CreateAsync(
         string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        CheckIsLocalFile(path);
         path = Path.GetFullPath(path);
         RefuseToReplace(path);
         var (grain, temporary) = (Grain(Guid.NewGuid()), $"{path}.{Guid.NewGuid():N}.tmp");
@@ -142,9 +142,26 @@ public sealed class ClusterBackups
         }
     }
 
-    private static FileStream Open(string path)
+    private static void CheckIsLocalFile(string path)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        if (StorePaths.IsStorePath(path))
+        {
+            throw new ClusterException($"{path} is in a store. Use a file on this machine, and copy it with 'cluster files put' or 'get'.");
+        }
+
+        // Opening a pipe may never return. A pipe has no length, but a link to it, such as /dev/stdout, has one.
+        var file = new FileInfo(path);
+        if (file.Exists && (file.ResolveLinkTarget(returnFinalTarget: true) ?? file) is not FileInfo { Exists: true, Length: > 0 })
+        {
+            throw new ClusterException(
+                $"{path} exists and is not a backup: it is a pipe, a device, a broken link or an empty file. Give the name of a file.");
+        }
+    }
+
+    private static FileStream Open(string path)
+    {
+        CheckIsLocalFile(path);
         return File.Exists(path) ? File.OpenRead(path) : throw new ClusterException($"There is no backup file {path}.");
     }
 
@@ -157,8 +174,7 @@ public sealed class ClusterBackups
         if (!File.Exists(path))
             return;
 
-        // Devices and pipes have no length, and are not opened: that might never return.
-        using var file = new FileInfo(path).Length == 0 ? Stream.Null : File.OpenRead(path);
+        using var file = File.OpenRead(path);
         if (!BackupFile.HasSignature(file))
             throw new ClusterException($"{path} exists and is not a backup. Delete it, or choose another name.");
     }

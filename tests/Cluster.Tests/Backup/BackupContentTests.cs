@@ -23,7 +23,7 @@ public sealed class BackupContentTests
         using var written = new MemoryStream();
         using var writer = new BackupWriter(written, Token);
         await writer.WriteAsync(new BackupContent.Register("name", [0, 1]));
-        await writer.EndAsync(DateTimeOffset.UnixEpoch, "production", ["c"]);
+        await writer.EndAsync(DateTimeOffset.UnixEpoch, "production", ["c"], []);
         var file = written.ToArray();
 
         var summary = await VerifyAsync(file);

@@ -202,6 +202,6 @@ public sealed class BackupEdgeTests : IDisposable
         using var writer = new BackupWriter(file, Token);
         foreach (var record in records.Prepend(new BackupContent.Floor(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds())))
             await writer.WriteAsync(record);
-        await writer.EndAsync(DateTimeOffset.UtcNow, "test", []);
+        await writer.EndAsync(DateTimeOffset.UtcNow, "test", [], []);
     }
 }

@@ -24,7 +24,7 @@ public sealed class CatalogRestoreTests
 
         Assert.Equal(["gone", "kept", "total"], (await cluster.Client.Tables.ListAsync(Token)).Select(table => table.Name));
         var missing = await Assert.ThrowsAsync<SqlFailedException>(() => RunAsync("INSERT INTO gone VALUES (1)"));
-        Assert.Contains("DROP TABLE", missing.Message, StringComparison.Ordinal);
+        Assert.Contains("restore the store too", missing.Message, StringComparison.Ordinal);
         await RunAsync(
             "INSERT INTO kept VALUES (4)", "DROP TABLE gone", "CREATE TABLE gone AS SELECT 8", "CREATE TABLE later AS SELECT 6",
             "CREATE TABLE found LOCATION 'store://main/tables/later'");

@@ -1,8 +1,10 @@
+using System.IO.Pipes;
 using Cluster.Cli;
 using Cluster.Cli.Connection;
 using Cluster.Tests.Backup;
 using Cluster.Tests.Hosting;
 using Cluster.Tests.Security;
+using Cluster.Tests.Sql;
 
 namespace Cluster.Tests.Cli;
 
@@ -20,7 +22,11 @@ public sealed class BackupCommandTests : IAsyncLifetime
     [LongFact]
     public async Task Commands_RefuseWhatWouldLoseData_AndRestoreWaitsForTheRestart()
     {
-        await using var cluster = await RestartingCluster.StartAsync(1);
+        using var store = new TemporaryFolder();
+        await using var cluster = await RestartingCluster.StartAsync(
+            1, new() { ["Cluster:Stores:main:Url"] = store.Path, ["Cluster:Sql:Worker"] = QueryFiles.Worker });
+        await cluster.Client.Sql.ExecuteAsync($"CREATE TABLE sales AS SELECT 1 AS x", Token);
+        await cluster.Client.Sql.ExecuteAsync($"CREATE TABLE stock AS SELECT 2 AS x", Token);
         await cluster.Client.Registers.Get<int>("kept").WriteAsync(1, cancellationToken: Token);
         var backup = (await RunAsync(() => cluster.Client, "backup", "monday", "--json")).Document;
         var file = backup.GetProperty("file").GetString()!;
@@ -28,7 +34,20 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await File.WriteAllTextAsync($"{file}.txt", "notes", Token);
 
         Assert.Equal(1, backup.GetProperty("registers").GetInt64());
-        Assert.Contains(backup.GetProperty("checksum").GetString()!, (await RunAsync(() => null!, "backup", "monday", "--verify")).Output);
+        Assert.Equal("the rows of 2 tables: sales, stock", backup.GetProperty("omitted")[0].GetString());
+        var verified = await RunAsync(() => null!, "backup", "monday", "--verify");
+        Assert.Contains(backup.GetProperty("checksum").GetString()!, verified.Output);
+        Assert.Matches(@"(?s)Not in this file:.*sales, stock.*the files of the store main.*in-memory registers", verified.Error);
+        await AssertRefusedAsync(ExitCode.Failed, "store://main/b is in a store", "backup", "store://main/b");
+        await AssertRefusedAsync(ExitCode.Failed, "store://main/b is in a store", "restore", "store://main/b");
+        if (OperatingSystem.IsLinux())
+        {
+            using var pipe = new AnonymousPipeServerStream(PipeDirection.In);
+            await AssertRefusedAsync(ExitCode.Failed, "it is a pipe", "backup", $"/dev/fd/{pipe.GetClientHandleAsString()}");
+            await AssertRefusedAsync(ExitCode.Failed, "it is a pipe", "restore", $"/dev/fd/{pipe.GetClientHandleAsString()}");
+            pipe.DisposeLocalCopyOfClientHandle();
+        }
+
         await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
         await AssertRefusedAsync(ExitCode.Failed, "There is no folder", "backup", "nowhere/monday");
         await AssertRefusedAsync(ExitCode.Failed, "damaged or cut short", "restore", "monday.cut", "--replace");
@@ -39,11 +58,14 @@ public sealed class BackupCommandTests : IAsyncLifetime
         Assert.Equal((64, false), (plan.GetProperty("wholeShards").GetInt32(), plan.GetProperty("isOrdered").GetBoolean()));
         Assert.Empty(Directory.GetFiles(Path.GetDirectoryName(file)!, "*.tmp"));
 
+        Directory.Delete(Path.Combine(store.Path, "tables", "sales"), recursive: true);
         var restoring = RunAsync(() => cluster.Client, "restore", "monday", "--replace", "--json");
         await cluster.OrderedAsync();
         await cluster.StartAsync(await cluster.StopAsync());
         await cluster.ConnectAsync();
-        Assert.True((await restoring).Document.GetProperty("isDone").GetBoolean());
+        var restored = (await restoring).Document;
+        Assert.True(restored.GetProperty("isDone").GetBoolean());
+        Assert.Equal("sales", Assert.Single(restored.GetProperty("unreadableTables").EnumerateArray()).GetString());
 
         async Task AssertRefusedAsync(int exitCode, string message, params string[] args)
         {
