@@ -84,6 +84,8 @@ public static class ClusterServiceCollectionExtensions
                 client.AddOutgoingGrainCallFilter<TicketFilter>();
             }
 
+            client.Services.AddSingleton(provider => new GrainInterfaceTypeToGrainTypeResolver(
+                new LastKnownGrainTypes(provider.GetRequiredService<IClusterManifestProvider>())));
             client.Services.AddSingleton<GatewayConnections>();
             client.Services.AddSingleton<IClusterConnectionStatusObserver>(provider => provider.GetRequiredService<GatewayConnections>());
         });
