@@ -22,6 +22,7 @@ internal sealed class ShownResource
     private bool _isLaunched;
     private bool _hasEverBeenHealthy;
     private int _deaths;
+    private string? _failedStart;
 
     public ShownResource(IResource resource, LogStore logs)
     {
@@ -123,8 +124,9 @@ internal sealed class ShownResource
         var now = TimeProvider.System.GetUtcNow().UtcDateTime;
         var lived = (snapshot.StopTimeStamp ?? now) - (snapshot.StartTimeStamp ?? now);
         _deaths = _wasHealthy && lived > Supervisor.StableAfter ? 1 : _deaths + 1;
-        _wasHealthy = false;
         var reason = DescribeEnd(snapshot);
+        _failedStart = _wasHealthy ? null : $"its last start {reason}";
+        _wasHealthy = false;
         if (_deaths >= Supervisor.GiveUpAfter && !_hasEverBeenHealthy)
         {
             Set(ResourceState.FailedToStart, string.Create(CultureInfo.InvariantCulture, $"{reason} (given up after {_deaths} starts)"));
@@ -147,10 +149,12 @@ internal sealed class ShownResource
             if (snapshot.HealthStatus is HealthStatus.Healthy or HealthStatus.Degraded)
             {
                 _wasHealthy = _hasEverBeenHealthy = true;
+                _failedStart = null;
                 return (ResourceState.Running, reason);
             }
 
-            return (_wasHealthy ? ResourceState.Unhealthy : ResourceState.Starting, reason);
+            // If the port is taken, another program answers the health check, and only the failed start has the cause.
+            return (_wasHealthy ? ResourceState.Unhealthy : ResourceState.Starting, _failedStart ?? reason);
         }
 
         return state switch
@@ -169,16 +173,23 @@ internal sealed class ShownResource
 
     private string DescribeEnd(CustomResourceSnapshot snapshot)
     {
+        // An unhandled exception ends the process with a signal. Its first line has the cause, and the stack follows.
+        var crash = Errors().LastOrDefault(line =>
+            line.At >= Status.StartedAt && line.Text.StartsWith("Unhandled exception", StringComparison.Ordinal));
+        if (crash is not null)
+        {
+            return $"crashed: {crash.Text.Trim()}";
+        }
+
         var end = snapshot.ExitCode is { } code and >= 0 and <= 128
             ? string.Create(CultureInfo.InvariantCulture, $"ended with exit code {code}")
             : "was killed";
         return snapshot.ExitCode is > 0 and <= 128 && LastError() is { } error ? $"{end}: {error}" : end;
     }
 
-    /// <summary>The last line on standard error. What a container engine says comes on standard output, marked by its first word.</summary>
-    private string? LastError() => _logs.Tail(name => name == Name, 100)
-        .LastOrDefault(
-            line => (line.IsError || line.Text.StartsWith("Error: ", StringComparison.Ordinal)) && !string.IsNullOrWhiteSpace(line.Text))
-        ?.Text
-        .Trim();
+    private string? LastError() => Errors().LastOrDefault()?.Text.Trim();
+
+    /// <summary>The latest lines on standard error. A container engine writes its errors to standard output, with a prefix.</summary>
+    private IEnumerable<LocalHosting.Control.LogLine> Errors() => _logs.Tail(name => name == Name, 200).Where(
+        line => (line.IsError || line.Text.StartsWith("Error: ", StringComparison.Ordinal)) && !string.IsNullOrWhiteSpace(line.Text));
 }

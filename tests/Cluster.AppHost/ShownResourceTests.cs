@@ -54,6 +54,25 @@ public sealed class ShownResourceTests : IDisposable
         Assert.Null(database.Observe(Snapshot(KnownResourceStates.Exited, hasStarted: true, exitCode: 137)));
     }
 
+    [Theory]
+    [InlineData(134)]
+    [InlineData(-1)]
+    public void Program_ThatCrashesOnATakenPort_NamesThePort_ButNotForALaterKill(int exitCode)
+    {
+        const string crash = "Unhandled exception. System.IO.IOException: Failed to bind to address http://127.0.0.1:15420";
+        var server = Create("redis");
+        server.Observe(Snapshot(KnownResourceStates.Running, hasStarted: true));
+        _logs.Append(server.Name, isError: true, crash);
+        _logs.Append(server.Name, isError: true, "   at Program.Main()");
+
+        server.Observe(Snapshot(KnownResourceStates.Finished, hasStarted: true, exitCode));
+        Assert.Equal($"crashed: {crash}; starts again after 0.5 s", server.Status.Reason);
+
+        server.Observe(Snapshot(KnownResourceStates.Running, hasStarted: true) with { StartTimeStamp = DateTime.UtcNow.AddSeconds(1) });
+        server.Observe(Snapshot(KnownResourceStates.Finished, hasStarted: true, exitCode: 137));
+        Assert.StartsWith("was killed;", server.Status.Reason, StringComparison.Ordinal);
+    }
+
     public void Dispose()
     {
         _logs.Dispose();
