@@ -30,6 +30,7 @@ public static class ClusterApplication
         }
 
         var arguments = ParseOrExit(args);
+        arguments.ExportToPrograms();
         var builder = DistributedApplication.CreateBuilder(new DistributedApplicationOptions { AllowUnsecuredTransport = true });
 
         // Aspire's dashboard needs no certificate on loopback.

@@ -33,6 +33,7 @@ internal static class EngineProgram
                 return 0;
             }
 
+            arguments.ExportToPrograms();
             var configuration = arguments.Over(new ConfigurationBuilder().AddEnvironmentVariables().Build());
             await using var engine = new LocalEngine(programs, arguments.Options, configuration, TimeProvider.System);
             await RunAsync(engine, arguments.Options);
@@ -53,7 +54,7 @@ internal static class EngineProgram
     private static async Task RunAsync(LocalEngine engine, AppHostOptions options)
     {
         using var stop = new CancellationTokenSource();
-        using var signals = new StopSignals(stop.Cancel, engine.Hurry);
+        using var signals = new StopSignals(() => _ = stop.CancelAsync(), engine.Hurry);
         await using var console = AppHostConsole.Create(options.Plain, () => engine.Statuses);
         ConsoleFeed? feed = null;
         try

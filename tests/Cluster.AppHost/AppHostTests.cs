@@ -27,6 +27,15 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
     }
 
     [Fact]
+    public async Task Setting_OnTheCommandLine_ReachesTheSilos()
+    {
+        var silo = (await running.UntilAsync(AllSilosRun(3))).Single(r => r.Name == "silo-1");
+        using var http = new HttpClient { BaseAddress = new Uri(silo.Endpoints[0]) };
+
+        Assert.Matches(@"cluster_registers_quota_bytes\S* 200000123\b", await http.GetStringAsync("/metrics", Cancelled));
+    }
+
+    [Fact]
     public async Task Silo_Killed_ReturnsByItself()
     {
         var before = (await running.UntilAsync(AllSilosRun(3))).Single(r => r.Name == "silo-2");

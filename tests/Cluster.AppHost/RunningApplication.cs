@@ -22,7 +22,7 @@ public sealed class RunningApplication : IAsyncLifetime
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
         var data = Folder;
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
-            [$"--data={data}", "--plain=true", "--silos=3"]);
+            [$"--data={data}", "--plain=true", "--silos=3", "--Cluster:Registers:QuotaBytes=200000123"]);
         Application = await builder.BuildAsync();
         await Application.StartAsync();
         Control = new ControlClient(ControlClient.FindIn(data)!);

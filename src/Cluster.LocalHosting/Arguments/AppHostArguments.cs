@@ -84,6 +84,17 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         return new AppHostArguments(ToOptions(values), values, IsOn(values, "help"));
     }
 
+    /// <summary>Sets the keys that silos and the dashboard read as variables of this process, so that its programs inherit them.</summary>
+    public void ExportToPrograms()
+    {
+        // Assemblies are passed separately, with absolute paths.
+        foreach (var (key, value) in Configuration.Where(given =>
+            given.Key.ToLowerInvariant().Split(':') is ["cluster" or "orleans" or "logging", ..] and not [_, "sagas", "assemblies", ..]))
+        {
+            Environment.SetEnvironmentVariable(key.Replace(":", "__", StringComparison.Ordinal), value);
+        }
+    }
+
     /// <summary>The settings of the command line over those of the environment.</summary>
     public IConfiguration Over(IConfiguration environment) => new ConfigurationBuilder()
         .AddConfiguration(environment)
