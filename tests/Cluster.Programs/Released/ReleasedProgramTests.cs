@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
+using Cluster.Backup;
 using Cluster.Programs.Cli;
 using Cluster.Sagas;
 using Cluster.TestKit.Silos;
@@ -12,6 +13,7 @@ public sealed class ReleasedProgramTests
 {
     private static readonly string Program = NodeAssembly.Of("tests", "Cluster.Released");
     private static readonly string SecondProgram = NodeAssembly.Of("tests", "Cluster.Released2");
+    private static readonly string ThirdProgram = NodeAssembly.Of("tests", "Cluster.Released3");
 
     /// <summary>The program knows the sagas, and so do the silos.</summary>
     private static readonly Dictionary<string, string> Settings = new()
@@ -107,6 +109,61 @@ public sealed class ReleasedProgramTests
 
         await RunAsync(silos, "fill", program);
         await RunAsync(silos, "check", program);
+    }
+
+    /// <summary>The folder has a table, a SQL stream, keyed state in uploaded code, a model and a waiting saga.</summary>
+    [Fact]
+    public async Task DataFolder_WrittenByTheThirdRelease_HasEverything_AndItsWorkContinues()
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, Settings, Unpack("format3.tar.gz"));
+
+        await RunAsync(silos, "check", ThirdProgram);
+    }
+
+    [LongFact]
+    public async Task Backup_WrittenByTheThirdRelease_RestoresIntoANewClusterWithItsStore()
+    {
+        using var old = new TemporaryFolder();
+        Unpack("format3.tar.gz")(old.Path);
+        await using var silos = await SiloProcesses.StartAsync(
+            NodeAssembly.Path, 1, Token, Settings, folder => Directory.Move(old.File("files"), Path.Combine(folder, "files")));
+        Assert.Contains("the files of all tables and stores", (await ClusterBackups.VerifyAsync(old.File("shop.backup"), Token)).Omitted);
+
+        var restore = await (await silos.ConnectAsync(Token)).Backups.RestoreAsync(old.File("shop.backup"), false, 0, null, Token);
+        await Eventually.TrueAsync(() => silos.Silos[0].HasExited, "the silo has stopped for the restore");
+        await silos.RestartAsync(0, Token);
+        var backups = (await silos.ConnectAsync(Token)).Backups;
+        await Eventually.TrueAsync(async () => (await backups.GetStatusAsync(restore, Token)).Stage == RestoreStage.Done, "it is restored");
+
+        await RunAsync(silos, "check", ThirdProgram);
+    }
+
+    [LongestFact]
+    public async Task Program_WrittenForTheThirdRelease_StoresAndFindsEverything()
+    {
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, Token, Settings);
+
+        await RunAsync(silos, "fill", ThirdProgram);
+        await silos.RestartAllAsync(Token);
+        await RunAsync(silos, "check", ThirdProgram);
+    }
+
+    [Fact]
+    public async Task SilosAndClients_OfTheThirdRelease_WorkBesideNewOnes()
+    {
+        var release = Environment.GetEnvironmentVariable("CLUSTER_THIRD_RELEASE");
+        Assert.SkipWhen(release is null, "It needs a build of the third release in CLUSTER_THIRD_RELEASE, as .ci/full makes it.");
+        var program = Path.Combine(release, "tests/Cluster.Released3/bin/Debug/net10.0");
+        await using var silos = await SiloProcesses.StartAsync(
+            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"),
+            1,
+            Token,
+            new Dictionary<string, string> { ["Cluster__Sagas__Assemblies__0"] = Path.Combine(program, "Trips.dll") });
+        await RunAsync(silos, "fill", Path.Combine(program, "Cluster.Released3.dll"));
+
+        await silos.AddAsync(2, Token, NodeAssembly.Path);
+
+        await RunAsync(silos, "check", Path.Combine(program, "Cluster.Released3.dll"));
     }
 
     [Fact]
