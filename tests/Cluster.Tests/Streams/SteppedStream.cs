@@ -93,7 +93,8 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         return (false, refusal);
     }
 
-    public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) => new(await _member.OpenAsync(share));
+    public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
+        new(await _member.OpenAsync(share)) { CanKeepOrder = true };
 
     public Task<EpochReport?> EndAsync(string silo, EpochEnd end) => _member.EndAsync(end);
 

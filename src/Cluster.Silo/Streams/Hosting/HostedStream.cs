@@ -64,7 +64,7 @@ internal sealed class HostedStream : IAsyncDisposable
             }
 
             Changed();
-            return new ShareAnswer(isOpen);
+            return new ShareAnswer(isOpen) { CanKeepOrder = true };
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {

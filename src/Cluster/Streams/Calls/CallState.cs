@@ -10,6 +10,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     private const int MostSimulatedAttempts = 5;
     private readonly Queue<(ItemOrigin Origin, T Item)> _waiting = [];
     private readonly Queue<Call> _calls = [];
+    private readonly Queue<ArraySegment<byte>> _stamps = [];
     private StreamFlow _flow = null!;
     private ReadAhead _ahead = null!;
     private ClusterClient? _cluster;
@@ -40,12 +41,17 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     /// <summary>While the task is an epoch behind, it does not see the events that the silo reads.</summary>
     public override long ReadLimit(long readInEpoch, bool isBehind) => isBehind ? 0 : _ahead.LimitAfter(readInEpoch);
 
-    public override void Add(byte[] block)
+    public override void Add(byte[] block, byte[]? stamps)
     {
         var rows = _flow.Rows.Get<(ItemOrigin, T)>();
         for (var reader = RowReader.Over(block); !reader.IsAtEnd; _ahead.Add())
         {
             _waiting.Enqueue(rows.Read(reader));
+        }
+
+        for (var list = StampList.Over(stamps); list is { IsAtEnd: false };)
+        {
+            _stamps.Enqueue(list.Next());
         }
 
         Poll();
@@ -60,6 +66,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
             foreach (var ((origin, item), (result, error)) in first.Events.Zip(outcomes))
             {
                 _flow.Resume(origin);
+                _flow.Stamper?.Follow(_stamps.Dequeue());
                 if (error is null)
                 {
                     _flow.BranchesOf(node).Take(result!);

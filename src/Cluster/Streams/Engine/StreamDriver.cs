@@ -60,6 +60,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private const long EpochsPastSinks = 1_000_000;
 
     private readonly HashSet<string> _assigned = [];
+    private readonly HashSet<string> _olderSilos = [];
     private bool _hasAskedSinks = record.Run == 0;
     private StreamRecord _saved = record;
     private int[] _owners = [];
@@ -121,6 +122,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         _assigned.Clear();
         _left = silos.LeftAsync(active);
         var parts = await NewPartsAsync().ConfigureAwait(false);
+        var keepsOrder = !_olderSilos.Overlaps(active);
         var answers = await Task.WhenAll(active.Select((silo, i) => silos.OpenAsync(silo, new StreamShare
         {
             Run = Record.Run,
@@ -135,10 +137,14 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             Rewound = Record.Rewound,
             Rebuilds = !Record.IsRebuilt,
             Skipped = Record.Skipped,
+            KeepsOrder = keepsOrder,
         }))).ConfigureAwait(false);
+
+        // A silo of an earlier release writes no stamps, so the others need a run in which they expect none.
+        _olderSilos.UnionWith(active.Where((_, i) => answers[i] is { IsOpen: true, CanKeepOrder: false }));
         return answers.Select(answer => answer.Error).FirstOrDefault(error => error is not null) is { } failure
             ? await FailAsync(failure).ConfigureAwait(false)
-            : answers.All(answer => answer.IsOpen) ? Next.Epoch : Next.Run;
+            : answers.All(answer => answer.IsOpen && (answer.CanKeepOrder || !keepsOrder)) ? Next.Epoch : Next.Run;
     }
 
     /// <summary>

@@ -400,14 +400,14 @@ internal sealed class StreamMember(
         if (ended.States.Any(part => part.Length > 0))
         {
             state = $"{end.Document}{StreamRecord.StateEnding}";
-            await documents.WriteAsync(state, StoredSections.Write(code.StateSlots.Zip(ended.States))).ConfigureAwait(false);
+            var sections = code.StateSlots.Zip(ended.States).Concat(ended.StateStamps);
+            await documents.WriteAsync(state, StoredSections.Write(sections)).ConfigureAwait(false);
         }
 
         if (ended.Results.Count > 0)
         {
             results = $"{end.Document}{StreamRecord.ResultsEnding}";
-            var sections = ended.Results.SelectMany(output => output.Value, (output, bytes) => (code.SinkSlots[output.Key], bytes));
-            await documents.WriteAsync(results, StoredSections.Write(sections)).ConfigureAwait(false);
+            await documents.WriteAsync(results, StoredSections.Write(ended.Results)).ConfigureAwait(false);
         }
 
         return reading with

@@ -30,6 +30,7 @@ internal sealed class StreamWorker
     private readonly StreamShare _share;
     private readonly StreamRules _rules;
     private readonly StreamFlow[] _flows;
+    private readonly OrderedInbox?[] _inboxes;
     private readonly long[] _epochs;
     private readonly Inbound[,] _inbound;
     private readonly Queue<StreamMessage>[,] _outbound;
@@ -95,9 +96,14 @@ internal sealed class StreamWorker
             }
         }
 
+        _inboxes = new OrderedInbox?[code.Tasks];
         for (var task = 1; task < code.Tasks; task++)
         {
             (states[task - 1] as OperatorState)?.Start(_flows[task]);
+            if (share.KeepsOrder && OrderPlan.NeedsInbox(code, task, share.Silos.Length))
+            {
+                _inboxes[task] = new OrderedInbox((IOperatorNode)code.NodeOf(task), clock);
+            }
         }
     }
 
@@ -137,6 +143,7 @@ internal sealed class StreamWorker
             for (var task = 1; task < _code.Tasks; task++)
             {
                 limit = Math.Min(limit, (States[task - 1] as OperatorState)?.ReadLimit(_events, _epochs[task] < Epoch) ?? limit);
+                limit = Math.Min(limit, _inboxes[task]?.ReadLimit(_events) ?? limit);
             }
 
             return limit;
@@ -146,6 +153,7 @@ internal sealed class StreamWorker
     /// <summary>Takes the events that were read of a part. Yields how many.</summary>
     public int Take(PartInput part, long now)
     {
+        _flows[0].Stamper?.BeginRead(_events);
         var taken = part.Take(_flows[0], now);
         _events += taken;
         _sourceEvents[part.Source] += taken;
@@ -262,6 +270,11 @@ internal sealed class StreamWorker
                 }
             }
 
+            if (hasAllMarks)
+            {
+                _inboxes[task]?.DeliverTo(own!);
+            }
+
             hasWorked |= own is not null && SendPairs(task, FoldedBytes);
             if (hasAllMarks && own?.TryClose(CloseOf(task)) != false)
             {
@@ -294,10 +307,30 @@ internal sealed class StreamWorker
                 continue;
             }
 
-            States[task - 1].Add(message.Pairs);
+            Deliver(task, message.Pairs, message.Stamps);
         }
 
         return hasWorked;
+    }
+
+    private void Deliver(int task, byte[] block, byte[]? stamps)
+    {
+        if (States[task - 1] is not OperatorState own || _flows[task].Stamper is null)
+        {
+            States[task - 1].Add(block);
+        }
+        else if (stamps is null)
+        {
+            throw new InvalidOperationException("A silo of an earlier release has sent events without stamps. The stream needs a new run.");
+        }
+        else if (_inboxes[task] is { } inbox)
+        {
+            inbox.Add(block, stamps);
+        }
+        else
+        {
+            own.Add(block, stamps);
+        }
     }
 
     private EpochClose CloseOf(int task)
@@ -353,9 +386,14 @@ internal sealed class StreamWorker
         _flows[task].TakeResults(ended.Results);
         ended.Counts += _flows[task].Fates.Take();
         _flows[task].SetWatermarks(ended.Watermarks);
+        _flows[task].Stamper?.EndEpoch();
         if (task > 0)
         {
             ended.States[task - 1] = States[task - 1].Seal(_epochs[task], ended.IsWhole);
+            if (States[task - 1] is OperatorState { SectionStamps: [_, ..] stamps })
+            {
+                ended.StateStamps.Add((StoredSections.StampSlot(_code.StateSlots[task - 1]), stamps));
+            }
         }
 
         _meters[task].EndEpoch();
@@ -382,14 +420,16 @@ internal sealed class StreamWorker
         {
             hasSent = true;
             _sentBytes += task == 0 ? edge.Bytes : 0;
+            edge.Events?.Take((silo, block, stamps) => Send(silo, edge.Edge.Number, _epochs[task], block, 0, stamps));
             edge.Take(_share, (silo, pairs) => Send(silo, edge.Edge.Number, _epochs[task], pairs, 0));
         }
 
         return hasSent;
     }
 
-    private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark) =>
-        _outbound[silo, edge].Enqueue(new StreamMessage(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark));
+    private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark, byte[]? stamps = null) =>
+        _outbound[silo, edge].Enqueue(
+            new StreamMessage(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark) { Stamps = stamps });
 
     private bool DeliverToSelf()
     {
@@ -449,8 +489,11 @@ internal sealed class SealedEpoch(int states)
 
     public StageReport[] Stages { get; } = new StageReport[states + 1];
 
-    /// <summary>The results by their outputs.</summary>
-    public Dictionary<int, List<byte[]>> Results { get; } = [];
+    /// <summary>The sections with the stamps of the events that wait in <see cref="States"/>.</summary>
+    public List<(int Slot, byte[] Bytes)> StateStamps { get; } = [];
+
+    /// <summary>The sections with the results and their stamps.</summary>
+    public List<(int Slot, byte[] Bytes)> Results { get; } = [];
 
     /// <summary>Known before any task but the first ends the epoch, since each waits for a mark of its own silo.</summary>
     public Watermarks Watermarks { get; set; } = new(0, null);

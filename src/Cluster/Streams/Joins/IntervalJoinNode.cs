@@ -32,6 +32,8 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         .. Parts.Functions.Take(2).Select(StreamPieces.TextOf),
     ];
 
+    public override bool EmitsOnArrival => true;
+
     public override void Feed(StreamFlow flow, EventOutput output)
     {
         new JoinSender<TKey, TLeft>(flow, output, isDated: true)
@@ -48,20 +50,21 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         private readonly JoinIndex[] _sides = [new(), new()];
 
         // By the last time that a match can have, but not before the event's own time: an unmatched event is emitted with that time.
-        private readonly PriorityQueue<JoinRow, long> _ends = new();
+        private readonly PriorityQueue<JoinRow, (long Time, long Id)> _ends = new();
 
         protected override IEnumerable<JoinRow> Rows => _ends.UnorderedItems.Select(item => item.Element);
 
         public override bool TryClose(EpochClose close)
         {
-            while (_ends.TryPeek(out var row, out var end) && Flow.Run.Rules.JoinHasPassed(close.Watermark, end))
+            while (_ends.TryPeek(out var row, out var end) && Flow.Run.Rules.JoinHasPassed(close.Watermark, end.Time))
             {
                 _ends.Dequeue();
                 _sides[(int)row.Role].Remove(row);
                 Store.Drop(row);
                 if (row is { IsMatched: false, Role: JoinRole.Event } && settings.IsLeft)
                 {
-                    Emit(row, null, end);
+                    Resume(row, end.Time);
+                    Emit(row, null, end.Time);
                 }
                 else if (!row.IsMatched)
                 {
@@ -87,6 +90,11 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
                 Emit(left, right, Math.Max(left.Time, right.Time));
             }
 
+            if (row is { IsMatched: false, Role: JoinRole.Event } && settings.IsLeft)
+            {
+                row.Stamp = Flow.Stamper?.Suspend(Math.Max(row.Time, to));
+            }
+
             Store.Keep(row);
             Index(row);
         }
@@ -94,7 +102,7 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         protected override void Index(JoinRow row)
         {
             _sides[(int)row.Role].Add(row);
-            _ends.Enqueue(row, Math.Max(row.Time, IntervalOf(row).To));
+            _ends.Enqueue(row, (Math.Max(row.Time, IntervalOf(row).To), row.Id));
         }
 
         protected override object Describe(TLeft left, TRight? right) => new { Left = left, Right = right };

@@ -54,6 +54,9 @@ internal sealed class JoinRow(JoinRole role, byte[] key, long time, DateTimeKind
     /// <summary>The first time at which a table row is no longer valid.</summary>
     public long Until { get; set; } = long.MaxValue;
 
+    /// <summary>Where the results of a waiting event belong; see <see cref="Stamper.Suspend"/>.</summary>
+    public byte[]? Stamp { get; set; }
+
     public bool IsMatched { get; set; }
 
     /// <summary>Whether the row belongs to the state.</summary>

@@ -21,7 +21,8 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
     /// <summary>All rows that the join keeps.</summary>
     protected abstract IEnumerable<JoinRow> Rows { get; }
 
-    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => Store.Load(stored, isOwn);
+    public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) =>
+        Store.Load(stored, StampList.Over(SectionStamps), isOwn);
 
     public override void Start(StreamFlow flow)
     {
@@ -32,15 +33,36 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
         }
     }
 
-    public override void Add(byte[] pairs)
+    public override void Add(byte[] block, byte[]? stamps)
     {
-        for (var from = RowReader.Over(pairs); !from.IsAtEnd;)
+        var list = StampList.Over(stamps);
+        for (var from = RowReader.Over(block); !from.IsAtEnd;)
         {
+            Flow.Stamper?.Follow(list!.Next());
             Take(JoinRow.Read(from));
         }
     }
 
-    protected override byte[] SealChanges(bool isWhole) => Store.Seal(isWhole ? Rows : null);
+    protected override byte[] SealChanges(bool isWhole)
+    {
+        var stamps = Flow.Stamper is null ? null : new RowWriter();
+        var stored = Store.Seal(isWhole ? Rows : null, stamps);
+        SectionStamps = stamps?.Written.ToArray();
+        return stored;
+    }
+
+    /// <summary>Gives the next results the position of an event that has waited until a time.</summary>
+    protected void Resume(JoinRow row, long time)
+    {
+        if (row.Stamp is null)
+        {
+            Flow.Stamper?.BeginUnstamped(time);
+        }
+        else
+        {
+            Flow.Stamper?.Resume(row.Stamp);
+        }
+    }
 
     /// <summary>Processes a row that has arrived.</summary>
     protected abstract void Take(JoinRow row);

@@ -40,7 +40,8 @@ internal sealed class JoinStore
 
     /// <summary>Ends an epoch, and returns the section to store.</summary>
     /// <param name="all">All kept rows, or null to store only the changes.</param>
-    public byte[] Seal(IEnumerable<JoinRow>? all)
+    /// <param name="stamps">Receives the stamps of the section's events, if they are needed.</param>
+    public byte[] Seal(IEnumerable<JoinRow>? all, RowWriter? stamps)
     {
         var to = new RowWriter();
         foreach (var row in all ?? _changed.Where(row => row.IsKept || row.IsStored))
@@ -52,6 +53,10 @@ internal sealed class JoinStore
             {
                 JoinRow.Write(to, row.Role, row.Key, new ItemTime(row.Time, row.Kind, row.Clock, 0), row.Value);
                 to.WriteNumber((ulong)(long.MaxValue - row.Until));
+                if (stamps is not null && row.Role == JoinRole.Event)
+                {
+                    StampList.Write(stamps, row.Stamp);
+                }
             }
         }
 
@@ -60,13 +65,14 @@ internal sealed class JoinStore
         return to.Written.ToArray();
     }
 
-    public void Load(byte[] stored, Func<int, bool> isOwn)
+    public void Load(byte[] stored, StampList? stamps, Func<int, bool> isOwn)
     {
         for (var from = RowReader.Over(stored); !from.IsAtEnd;)
         {
             var (group, id, mark) = (from.ReadByte(), JoinRow.ReadNumber(from), from.ReadByte());
             var row = mark == Dropped ? null : JoinRow.Read(from);
             row?.Until = long.MaxValue - JoinRow.ReadNumber(from);
+            row?.Stamp = row.Role == JoinRole.Event && stamps?.Next() is { Count: > 0 } stamp ? stamp.ToArray() : null;
             if (!isOwn(group))
             {
                 continue;

@@ -44,6 +44,9 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
 
     public override bool HasTime => EventTime.IsKnown(Parts.Inputs[0]);
 
+    // Running groups retract by value, so the changes of different groups may come in any order.
+    public override Node? OrderedInput => Settings.Kind == TableKind.Groups ? null : Parts.Inputs[1];
+
     private Func<TRow, TKey> KeyOf => (Func<TRow, TKey>)Parts.Functions[2];
 
     public override bool TakesTime(int input) => input == 0 || Settings.IsAsOf;

@@ -67,11 +67,13 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         }
         else if (_settings.IsAsOf)
         {
+            row.Stamp = Flow.Stamper?.Suspend(row.Time);
             Store.Keep(row);
             Index(row);
         }
         else
         {
+            row.Stamp = Flow.Stamper?.Suspend();
             _arrived.Add(row);
         }
     }
@@ -100,6 +102,7 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
             return;
         }
 
+        Resume(item, time);
         foreach (var row in _table.AdvanceTo(item.Key, time).Where(row => row.Role != JoinRole.Tombstone))
         {
             item.IsMatched = true;

@@ -20,6 +20,10 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
 
     public long? Expiry => Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null;
 
+    public override Node? OrderedInput => Parts.Inputs[0];
+
+    public override bool EmitsOnArrival => !HasTime;
+
     /// <summary>Whether the events of a key that exists are dropped.</summary>
     public virtual bool DropsRepeats => false;
 
@@ -43,8 +47,11 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
 
     public override OperatorState Open(long epoch) => new ProcessState<TKey, T, TState, TResult>(this, epoch);
 
-    public override void Feed(StreamFlow flow, EventOutput output) =>
+    public override void Feed(StreamFlow flow, EventOutput output)
+    {
+        output.SortsByTime = HasTime;
         flow.Connect(Input<T>(), new Sending(flow, output, (Func<T, TKey>)Parts.Functions[0], HasTime));
+    }
 
     private static Expression EmptyOf(Type type) => type switch
     {

@@ -45,6 +45,11 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
     // The event time of results, or 0 without event time.
     private long _time;
+
+    // The times by which the epoch's last event and last timer were stamped, and the watermark once all events up to it are done.
+    private long _stampedEvent;
+    private long _stampedTimer;
+    private long? _reached;
     private int _finalTimers;
     private bool _mayUndo;
 
@@ -56,7 +61,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         if (RowReader.Over(stored) is { IsAtEnd: false } from)
         {
-            _waiting.Load(from.Read(from.ReadCount()).ToArray(), isOwn, watermark);
+            _waiting.Load(from.Read(from.ReadCount()).ToArray(), SectionStamps, isOwn, watermark);
             Table.Load(from, isOwn);
         }
     }
@@ -64,27 +69,38 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     public override void Start(StreamFlow flow)
     {
         (_flow, _next, _mayUndo) = (flow, flow.BranchesOf(node), flow.Policy.MayUndo);
+        _key.Clock = flow.Run.Clock();
         if (flow.Run.Rules.RestoresTimers)
         {
             ScheduleAll();
         }
     }
 
-    public override void Add(byte[] pairs)
+    public override void Add(byte[] block, byte[]? stamps)
     {
         if (_hasTime)
         {
-            _waiting.Add(pairs);
+            _waiting.Add(block, stamps);
             return;
         }
 
-        Fire(_byClock, _key.Clock = _flow.Run.Clock());
-        for (var from = RowReader.Over(pairs); !from.IsAtEnd;)
+        var (list, now) = (StampList.Over(stamps), _flow.Run.Clock());
+        if (list is null)
+        {
+            Fire(_byClock, _key.Clock = now);
+        }
+
+        for (var from = RowReader.Over(block); !from.IsAtEnd;)
         {
             var count = ReadBatch(from);
-            Table.FindOrAdd(pairs, _batchKeys.AsSpan(0, count), _batchIndexes, willChange: !_dropsRepeats);
+            Table.FindOrAdd(block, _batchKeys.AsSpan(0, count), _batchIndexes, willChange: !_dropsRepeats);
             for (var i = 0; i < count; i++)
             {
+                if (list is not null)
+                {
+                    AdvanceClockTo(list.Next(), now);
+                }
+
                 Take(_key.Clock, DateTimeKind.Utc, _batchIndexes[i], _batchEvents[i]);
             }
         }
@@ -97,18 +113,21 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         _key.Clock = _flow.Run.Clock();
         if (_hasTime)
         {
-            _waiting.Take(close.Watermark, (time, from) =>
+            _waiting.Take(close.Watermark, (time, stamp, from) =>
             {
                 Fire(_byTime, _flow.Run.Rules.FiresTimersFirst ? time : 0);
+                Follow(stamp, time);
                 Take(_time = time, (DateTimeKind)from.ReadByte(), Table.FindOrAdd(from.Read(from.ReadCount())), _events.Read(from));
             });
             Fire(_byTime, close.Watermark);
+            (_stampedTimer, _reached) = (0, close.Watermark);
 
             // Windows downstream must still fit into the calendar at the end of a simulation.
             _time = Math.Min(close.Watermark, DateTime.MaxValue.AddYears(-100).Ticks);
         }
 
         Fire(_byClock, IsFinal(close.Watermark) ? close.Watermark : _key.Clock);
+        (_stampedEvent, _stampedTimer, _reached) = (0, 0, null);
         return true;
     }
 
@@ -121,11 +140,49 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
             ScheduleAll();
         }
 
-        var stored = _waiting.Seal(isWhole, keys.Written);
+        var stamps = _flow.Stamper is null ? null : new RowWriter();
+        var stored = _waiting.Seal(isWhole, keys.Written, stamps);
+        SectionStamps = stamps?.Written.ToArray();
         return stored is [0] ? [] : stored;
     }
 
     private bool IsFinal(long time) => time > DateTime.MaxValue.Ticks && _flow.Run.IsSimulated;
+
+    /// <summary>An event may have waited in an inbox, so timers and expiry go by the time at which it was read.</summary>
+    private void AdvanceClockTo(ReadOnlySpan<byte> stamp, long now)
+    {
+        var read = Stamper.ClockOf(stamp);
+        _key.Clock = Math.Max(_key.Clock, Math.Min(read, now));
+        Fire(_byClock, Math.Min(read, now));
+        Follow(stamp, read);
+    }
+
+    private void Follow(ReadOnlySpan<byte> stamp, long time)
+    {
+        _stampedEvent = time;
+        if (stamp.IsEmpty)
+        {
+            _flow.Stamper?.BeginUnstamped(time);
+        }
+        else
+        {
+            _flow.Stamper?.Follow(stamp);
+        }
+    }
+
+    /// <summary>Stamps must rise from call to call, so a timer that was due by the last event's time continues that event.</summary>
+    private void StampTimer(long due, bool isClockTimer)
+    {
+        _stampedTimer = Math.Max(_stampedTimer, due);
+        if (_reached is { } watermark)
+        {
+            _flow.Stamper?.BeginTimerAfter(watermark, _stampedTimer);
+        }
+        else if (_stampedTimer > _stampedEvent)
+        {
+            _flow.Stamper?.BeginTimer(_stampedTimer, isClockTimer);
+        }
+    }
 
     private int ReadBatch(RowReader from)
     {
@@ -205,6 +262,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         ref var timer = ref isClockTimer ? ref Table[index].ClockTimer : ref Table[index].Timer;
         (timer, _time, _key.IsNew) = (0, isClockTimer ? _time : due, false);
+        StampTimer(due, isClockTimer);
         BeginCall(index, due, isClockTimer);
         try
         {

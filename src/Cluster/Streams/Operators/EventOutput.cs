@@ -10,17 +10,22 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     public const int BlockBytes = 80_000;
 
     private readonly ItemFates _fates = flow.Fates;
-    private readonly List<(int Silo, byte[] Block)> _full = [];
+    private readonly Stamper? _stamper = OrderPlan.ReceivesStamps(flow.Code, edge.Edge.To) ? flow.Stamper : null;
+    private readonly List<(int Silo, byte[] Block, byte[]? Stamps)> _full = [];
 
     // Where each record begins of an item that may still be set aside.
     private readonly Stack<(RowWriter Block, int Length)>? _pending = flow.Policy.MayUndo ? [] : null;
     private RowWriter[]? _blocks;
+    private RowWriter[]? _stamps;
     private int[]? _owners;
 
     /// <summary>1 if the item at work is added, -1 if it is retracted, and 0 if the operator must ignore it.</summary>
     public int Sign => edge.Sign;
 
-    public long Bytes => _full.Sum(full => (long)full.Block.Length) + (_blocks?.Sum(block => (long)block.Length) ?? 0);
+    /// <summary>Whether the operator sorts the records by event time, so that their stamps must begin with it.</summary>
+    public bool SortsByTime { get; set; }
+
+    public long Bytes => _full.Sum(full => (long)full.Block.Length + (full.Stamps?.Length ?? 0)) + BytesOf(_blocks) + BytesOf(_stamps);
 
     /// <summary>Begins a record for the silo that owns a key group.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -39,17 +44,19 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
         }
     }
 
-    /// <summary>Sends all blocks, each with the number of its silo.</summary>
-    public void Take(Action<int, byte[]> send)
+    /// <summary>Sends all blocks, each with the number of its silo and its stamps.</summary>
+    public void Take(Action<int, byte[], byte[]?> send)
     {
         for (var silo = 0; silo < _blocks?.Length; silo++)
         {
             End(silo);
         }
 
-        _full.ForEach(full => send(full.Silo, full.Block));
+        _full.ForEach(full => send(full.Silo, full.Block, full.Stamps));
         _full.Clear();
     }
+
+    private static long BytesOf(RowWriter[]? blocks) => blocks?.Sum(block => (long)block.Length) ?? 0;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private RowWriter Begin(int silo)
@@ -60,10 +67,22 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
             End(silo);
         }
 
+        if (_stamper is not null)
+        {
+            Stamp(silo, block.Length);
+        }
+
         _pending?.Push((block, block.Length));
         _fates.Used();
         edge.Emitted++;
         return block;
+    }
+
+    private void Stamp(int silo, int offset)
+    {
+        var stamps = (_stamps ??= NewBlocks())[silo];
+        _pending?.Push((stamps, stamps.Length));
+        StampList.Write(stamps, _stamper!.Next(SortsByTime ? flow.Time.Ticks : null), offset);
     }
 
     private RowWriter[] NewBlocks() => Array.ConvertAll(flow.Run.Share.Silos, _ => new RowWriter());
@@ -74,7 +93,8 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
         {
             var copy = GC.AllocateUninitializedArray<byte>(block.Length);
             block.Written.CopyTo(copy);
-            _full.Add((silo, copy));
+            _full.Add((silo, copy, _stamps?[silo].Written.ToArray()));
+            _stamps?[silo].Length = 0;
             block.Length = 0;
         }
     }

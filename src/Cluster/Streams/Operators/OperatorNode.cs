@@ -21,6 +21,12 @@ internal interface IOperatorNode : IGatheringNode
     /// <summary>Whether a result stays in the window of the item that it was made of.</summary>
     bool KeepsWindows { get; }
 
+    /// <summary>The input whose order decides the values of the results, or null.</summary>
+    Node? OrderedInput { get; }
+
+    /// <summary>Whether a record yields results as soon as it arrives, and these depend on the records before it.</summary>
+    bool EmitsOnArrival { get; }
+
     /// <summary>Whether an input may retract its items.</summary>
     bool TakesChanges(int input);
 
@@ -43,6 +49,10 @@ internal abstract class OperatorNode<T>(NodeParts parts) : GatheringNode<T>(part
     public virtual bool Changes => false;
 
     public virtual bool KeepsWindows => false;
+
+    public virtual Node? OrderedInput => null;
+
+    public virtual bool EmitsOnArrival => false;
 
     public virtual bool TakesChanges(int input) => false;
 

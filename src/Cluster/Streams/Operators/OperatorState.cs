@@ -11,6 +11,9 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
     /// <summary>The event behind <see cref="Problem"/>, if it can be skipped.</summary>
     public virtual HeldEvent? Held => null;
 
+    /// <summary>The stamps of the waiting events in the section that was just sealed, or that is loaded next. Null without any.</summary>
+    public byte[]? SectionStamps { get; set; }
+
     /// <summary>How many more events the silo may read now.</summary>
     /// <param name="readInEpoch">How many it has read in this epoch.</param>
     /// <param name="isBehind">Whether the operator has yet to finish the epoch before.</param>
@@ -18,6 +21,11 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
 
     /// <summary>Connects the loaded state to the flow that takes its results.</summary>
     public abstract void Start(StreamFlow flow);
+
+    /// <summary>Takes a block of records, with their <see cref="StampList"/> if the flow has a <see cref="Stamper"/>.</summary>
+    public abstract void Add(byte[] block, byte[]? stamps);
+
+    public sealed override void Add(byte[] pairs) => Add(pairs, null);
 
     /// <summary>Emits the results of asynchronous work. Called at least after each <see cref="StreamRun.Wake"/>.</summary>
     public virtual void Poll()

@@ -84,7 +84,6 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <param name="send">Takes a silo's number and a block.</param>
     public void Take(StreamShare share, Action<int, byte[]> send)
     {
-        Events?.Take(send);
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
         var running = _running.Complete();
         for (var i = 0; i < running.Count; i++)

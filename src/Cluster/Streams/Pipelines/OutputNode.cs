@@ -51,7 +51,7 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
 
     public void Feed(StreamFlow flow, ResultBuffer to)
     {
-        var writing = new Writing(flow, to.Rows, HasKeys, TakesDeadLetters);
+        var writing = new Writing(flow, to.Rows, to.Stamps, HasKeys, TakesDeadLetters);
         if (TakesDeadLetters)
         {
             flow.LetterReceivers.Add((Receiver<DeadLetter>)(object)writing);
@@ -64,7 +64,7 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
 
     public Publisher Open(IConnections connections, int output) => new Publisher<T>(connections.Open((TSink)Sink, output));
 
-    private sealed class Writing(StreamFlow flow, RowWriter to, bool hasKeys, bool isLetters) : Receiver<T>
+    private sealed class Writing(StreamFlow flow, RowWriter to, RowWriter? stamps, bool hasKeys, bool isLetters) : Receiver<T>
     {
         private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly RowWriter _place = new();
@@ -86,6 +86,11 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
             if (typeof(TSink) == typeof(SimulatedSink<T>) && !isLetters)
             {
                 flow.WritePlace(_place);
+            }
+
+            if (stamps is not null)
+            {
+                StampList.Write(stamps, flow.Stamper!.Next());
             }
 
             flow.Fates.Used();

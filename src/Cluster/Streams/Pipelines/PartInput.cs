@@ -38,6 +38,9 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>The place of the event that <see cref="Take"/> is handing on.</summary>
     public abstract string Place { get; }
 
+    /// <summary>The index of that event among those of its read.</summary>
+    public virtual int Index => 0;
+
     /// <inheritdoc cref="IStreamReader{T}.Arrival"/>
     public abstract Task? Arrival { get; }
 
@@ -97,6 +100,8 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
     public override string Title => _reader?.Title ?? $"{StreamPieces.TitleOf(node)}, part {_name}";
 
     public override string Place => _reader?.PlaceOf(_branches!.Index) ?? Title;
+
+    public override int Index => _branches!.Index;
 
     public override Task? Arrival => _reader?.Arrival;
 

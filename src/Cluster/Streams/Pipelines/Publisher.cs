@@ -28,11 +28,12 @@ internal abstract class Publisher : IAsyncDisposable
     /// <summary>Publishes an epoch. If the sink refuses results, it publishes nothing and returns the reasons by the indexes.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <param name="parts">What the silos wrote.</param>
+    /// <param name="stamps">The <see cref="StampList"/> of each part. Without any, the parts follow each other.</param>
     /// <param name="without">The results to leave out.</param>
     /// <param name="letters">Further results, for a sink of dead letters.</param>
     /// <param name="cancellationToken">Ends the attempt.</param>
     public abstract Task<Dictionary<int, string>> PublishAsync(
-        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
+        long epoch, IEnumerable<byte[]> parts, IReadOnlyList<byte[]> stamps, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
         CancellationToken cancellationToken);
 
     /// <summary>Gives the text of a result by its index.</summary>
@@ -49,13 +50,13 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
     public override ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => sink.LastPublishedAsync(cancellationToken);
 
     public override async Task<Dictionary<int, string>> PublishAsync(
-        long epoch, IEnumerable<byte[]> parts, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
+        long epoch, IEnumerable<byte[]> parts, IReadOnlyList<byte[]> stamps, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
         CancellationToken cancellationToken)
     {
         var all = Read(parts, letters);
         var removed = all.FindAll(result => result.Key is [Removed, ..]);
-        var indexes = Enumerable.Range(0, all.Count).Where(index => all[index].Key is not [Removed, ..] && !without.Contains(index))
-            .ToList();
+        var order = stamps.Count > 0 ? StampList.Merge(stamps).Select(result => result.Index) : Enumerable.Range(0, all.Count);
+        var indexes = order.Where(index => all[index].Key is not [Removed, ..] && !without.Contains(index)).ToList();
         var shortened = new HashSet<int>();
         while (indexes.Count + removed.Count > 0)
         {

@@ -39,6 +39,10 @@ internal sealed class StreamFlow : Flow
         : this(code, task, null, policy)
     {
         Run = run!;
+        Stamper = run is { Share.KeepsOrder: true } && OrderPlan.UsesStamps(code, task) ? new Stamper(this, task, run.Share) : null;
+
+        // A window join sorts a key's events by position, so those of a new run must follow the stored ones.
+        Positions = (ulong)(run?.Share.Epoch ?? 0) << 32;
         foreach (var edge in code.Edges.Where(edge => edge.From == task))
         {
             var output = new EdgeOutput(this, edge, code.NodeOf(edge.To));
@@ -50,7 +54,7 @@ internal sealed class StreamFlow : Flow
         foreach (var (number, output) in code.Outputs.Index()
             .Where(output => output.Item.TakesDeadLetters || code.IsIn((Node)output.Item, task)))
         {
-            _outputs.Add(new ResultBuffer(number));
+            _outputs.Add(new ResultBuffer(number, Stamper is not null && OrderPlan.ReceivesStamps(code, output)));
             output.Feed(this, _outputs[^1]);
         }
     }
@@ -59,6 +63,9 @@ internal sealed class StreamFlow : Flow
 
     /// <summary>The run. A flow that only checks a pipeline or serves a view has none.</summary>
     public StreamRun Run { get; } = null!;
+
+    /// <summary>Null if nothing depends on the order of the task's items, or if they cannot lose it.</summary>
+    public Stamper? Stamper { get; }
 
     public BadEvents Policy { get; }
 
@@ -78,7 +85,7 @@ internal sealed class StreamFlow : Flow
         && (_edges.Exists(edge => edge.TakesBack) || _outputs.Exists(output => Code.Outputs[output.Number].HasKeys));
 
     /// <summary>The size of the results that wait for the end of the epoch.</summary>
-    public long ResultBytes => _outputs.Sum(output => (long)output.Rows.Length);
+    public long ResultBytes => _outputs.Sum(output => (long)output.Rows.Length + (output.Stamps?.Length ?? 0));
 
     /// <summary>The part of a source that is being read, in task 0.</summary>
     public PartInput? Part { get; set; }
@@ -164,6 +171,7 @@ internal sealed class StreamFlow : Flow
                 var window = pair.Window;
                 Windows = window.HasRows ? WithoutWindow : [window with { Merges = false }];
                 Time = new ItemTime(window.HasRows ? window.Start : window.End - 1, window.Kind, 0, _watermark);
+                Stamper?.BeginWindow(window, sign);
                 draining = window.HasRows ? null : _drain?.Invoke();
             }
 
@@ -216,7 +224,7 @@ internal sealed class StreamFlow : Flow
     {
         (_markedWindows, _markedTime) = (Windows, Time);
         Part?.Clocks.Times.CopyTo(_markedClocks, 0);
-        _outputs.ForEach(static output => output.Marked = output.Rows.Length);
+        _outputs.ForEach(static output => output.Mark());
     }
 
     /// <summary>Lets the pairs of the item count.</summary>
@@ -229,7 +237,7 @@ internal sealed class StreamFlow : Flow
         {
             (Windows, Time, Straggler) = (_markedWindows, _markedTime, null);
             _markedClocks.CopyTo(Part?.Clocks.Times ?? _markedClocks, 0);
-            _outputs.ForEach(static output => output.Rows.Length = output.Marked);
+            _outputs.ForEach(static output => output.Undo());
             _edges.ForEach(static edge => edge.Discard());
         }
     }
@@ -263,6 +271,18 @@ internal sealed class StreamFlow : Flow
         LetterReceivers.ForEach(receiver => receiver.Take(letter));
     }
 
+    public override void WriteArrival(RowWriter to)
+    {
+        if (Stamper is null)
+        {
+            WritePosition(to);
+        }
+        else
+        {
+            Stamper.WritePosition(to);
+        }
+    }
+
     /// <summary>Writes what tells a result from others. A newer value has the same place; results straight from events have none.</summary>
     public void WritePlace(RowWriter to)
     {
@@ -290,18 +310,19 @@ internal sealed class StreamFlow : Flow
         }
     }
 
-    /// <summary>Gives the results written since the last call, by their outputs.</summary>
-    public void TakeResults(IDictionary<int, List<byte[]>> into)
+    /// <summary>Adds the results written since the last call, and their stamps, to the sections of a document.</summary>
+    public void TakeResults(List<(int Slot, byte[] Bytes)> into)
     {
         foreach (var output in _outputs.Where(output => output.Rows.Length > 0))
         {
-            if (!into.TryGetValue(output.Number, out var parts))
-            {
-                into.Add(output.Number, parts = []);
-            }
-
-            parts.Add(output.Rows.Written.ToArray());
+            var slot = Code.SinkSlots[output.Number];
+            into.Add((slot, output.Rows.Written.ToArray()));
             output.Rows.Length = 0;
+            if (output.Stamps is { } stamps)
+            {
+                into.Add((StoredSections.StampSlot(slot), stamps.Written.ToArray()));
+                stamps.Length = 0;
+            }
         }
     }
 
@@ -331,12 +352,22 @@ internal sealed class StreamFlow : Flow
 }
 
 /// <summary>The results that a task has for an output.</summary>
-internal sealed class ResultBuffer(int number)
+internal sealed class ResultBuffer(int number, bool hasStamps)
 {
+    private (int Rows, int Stamps) _marked;
+
     public int Number { get; } = number;
 
     public RowWriter Rows { get; } = new();
 
-    /// <summary>The length before the item at work.</summary>
-    public int Marked { get; set; }
+    public RowWriter? Stamps { get; } = hasStamps ? new() : null;
+
+    /// <summary>Remembers the lengths before an item.</summary>
+    public void Mark() => _marked = (Rows.Length, Stamps?.Length ?? 0);
+
+    public void Undo()
+    {
+        Rows.Length = _marked.Rows;
+        Stamps?.Length = _marked.Stamps;
+    }
 }

@@ -48,7 +48,8 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         try
         {
             var without = RefusedBy(output).Select(result => result.Index).ToHashSet();
-            refused = await PublisherOf(output).PublishAsync(record.Epoch, PartsOf(output), without, letters, cancellationToken)
+            var stamps = documents.SelectMany(document => StoredSections.Read(document, StoredSections.StampSlot(slot))).ToList();
+            refused = await PublisherOf(output).PublishAsync(record.Epoch, PartsOf(output), stamps, without, letters, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch

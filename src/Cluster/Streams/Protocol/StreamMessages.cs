@@ -90,6 +90,10 @@ internal sealed record StreamShare
     [Id(11)]
     public string[]? Skipped { get; init; }
 
+    /// <summary>Whether items get stamps where they could lose their order. False while a silo of 0.3.0 or earlier takes part.</summary>
+    [Id(20)]
+    public bool KeepsOrder { get; init; }
+
     public Watermarks Watermarks => new(Watermark, SlotWatermarks);
 }
 
@@ -118,7 +122,12 @@ internal sealed record EpochEnd(
 /// <param name="IsOpen">Whether it takes part.</param>
 /// <param name="Error">Why the pipeline cannot run there.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ShareAnswer")]
-internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null);
+internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null)
+{
+    /// <summary>Whether the silo knows <see cref="StreamShare.KeepsOrder"/>.</summary>
+    [Id(2)]
+    public bool CanKeepOrder { get; init; }
+}
 
 /// <summary>A silo has all of an epoch in the shared storage.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochReport")]
@@ -220,7 +229,12 @@ internal sealed record StreamMessage(
     [property: Id(3)] long Number,
     [property: Id(4)] long Epoch,
     [property: Id(5)] byte[]? Pairs,
-    [property: Id(6)] long Watermark);
+    [property: Id(6)] long Watermark)
+{
+    /// <summary>The <see cref="StampList"/> of the records in <see cref="Pairs"/>, if the receiving task needs one.</summary>
+    [Id(7)]
+    public byte[]? Stamps { get; init; }
+}
 
 /// <summary>Where a stream's state is at its last committed epoch.</summary>
 /// <param name="Plan">What the stream runs.</param>

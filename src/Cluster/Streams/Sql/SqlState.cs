@@ -48,7 +48,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
         (_flow, _isOwner, _closed) = (flow, share.Owners[SqlNode.Group] == share.Index, share.Watermarks.Of(flow.Code.StateSlots[0]));
     }
 
-    public override void Add(byte[] block)
+    public override void Add(byte[] block, byte[]? stamps)
     {
         for (var reader = RowReader.Over(block); !reader.IsAtEnd;)
         {

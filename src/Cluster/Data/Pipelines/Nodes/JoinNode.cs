@@ -44,7 +44,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             keys.Write(Key, key);
             var length = Key.Length;
             Key.Write(side);
-            flow.WritePosition(Key);
+            flow.WriteArrival(Key);
             _rows.Write(Key, item);
             Key.WriteWord((uint)length, sizeof(int));
             Emit();

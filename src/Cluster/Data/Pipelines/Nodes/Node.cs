@@ -133,6 +133,9 @@ internal abstract class Flow
         to.WriteNumber(Positions++);
     }
 
+    /// <summary>Writes the position by which a join sorts the items of a key.</summary>
+    public virtual void WriteArrival(RowWriter to) => WritePosition(to);
+
     /// <summary>How many bytes the position has that these begin with.</summary>
     public static int LengthOfPosition(ReadOnlySpan<byte> bytes)
     {

@@ -53,6 +53,9 @@ internal sealed class SimulatedEvents : IConnections
     /// </summary>
     public IReadOnlyList<T> ResultsOf<T>(int output) => _sinks.TryGetValue(output, out var sink) ? ((KeepingSink<T>)sink).Results : [];
 
+    /// <summary>All results of an output, in the order in which its sink received them.</summary>
+    public IReadOnlyList<T> LogOf<T>(int output) => _sinks.TryGetValue(output, out var sink) ? ((KeepingSink<T>)sink).Log : [];
+
     public IStreamSource<T> Open<T>(StreamSource<T> source) => (IStreamSource<T>)_sources[((SimulatedSource<T>)source).Number];
 
     public IStreamSink<T> Open<T>(StreamSink<T> sink, int output)
@@ -112,6 +115,8 @@ internal sealed class SimulatedEvents : IConnections
         private long _last;
         private ulong _appended;
 
+        public List<T> Log { get; } = [];
+
         public IReadOnlyList<T> Results => [.. _byPlace.Values, .. _others];
 
         public ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) => new(_last);
@@ -135,6 +140,7 @@ internal sealed class SimulatedEvents : IConnections
             removed.ToList().ForEach(place => _byPlace.Remove(place));
             foreach (var (place, item) in items)
             {
+                Log.Add(item);
                 if (place.Length == 0)
                 {
                     _others.Add(item);

@@ -18,7 +18,6 @@ internal sealed class StreamSimulation(
 {
     private const int MostSteps = 150_000;
     private const int MostRuns = 100;
-    private const int FirstSilos = 3;
     private const int MostSilos = 5;
     private const long End = long.MaxValue - 1;
     private readonly bool _isFenced = isFenced;
@@ -36,6 +35,12 @@ internal sealed class StreamSimulation(
     private int _named;
     private int _lastTrouble;
     private int _version;
+
+    /// <summary>How many silos there are before any trouble.</summary>
+    public int FirstSilos { get; init; } = 3;
+
+    /// <summary>Selects, by name, the silos that act as those of release 0.3.0, which write no stamps.</summary>
+    public Func<string, bool> IsOlder { get; init; } = _ => false;
 
     /// <summary>The average number of steps between two troubles.</summary>
     public int StepsPerTrouble { get; init; } = 60;
@@ -358,8 +363,14 @@ internal sealed class StreamSimulation(
             return (false, null);
         }
 
-        public Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
-            Ask(silo, async member => new ShareAnswer(await member.OpenAsync(share).ConfigureAwait(false)), new ShareAnswer(false));
+        public Task<ShareAnswer> OpenAsync(string silo, StreamShare share)
+        {
+            var isOlder = world.IsOlder(silo);
+            var known = isOlder ? share with { KeepsOrder = false } : share;
+            return Ask(
+                silo, async member => new ShareAnswer(await member.OpenAsync(known).ConfigureAwait(false)) { CanKeepOrder = !isOlder },
+                new ShareAnswer(false));
+        }
 
         /// <summary>After the last event, time goes to its end.</summary>
         public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) =>

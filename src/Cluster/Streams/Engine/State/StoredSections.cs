@@ -8,6 +8,9 @@ namespace Cluster.Streams.Protocol;
 /// </summary>
 internal static class StoredSections
 {
+    /// <summary>The slot of the stamps that belong to another slot's sections. Earlier releases never read it.</summary>
+    public static int StampSlot(int slot) => slot + (1 << 29);
+
     public static byte[] Write(IEnumerable<(int Slot, byte[] Bytes)> sections)
     {
         var writer = new RowWriter();
@@ -46,6 +49,7 @@ internal static class StoredSections
             {
                 foreach (var section in Read(document, slot))
                 {
+                    (state as OperatorState)?.SectionStamps = Read(document, StampSlot(slot)).SingleOrDefault();
                     state.Load(section, groups.Contains, closed.Of(slot));
                 }
             }
