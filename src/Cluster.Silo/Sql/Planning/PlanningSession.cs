@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Cluster.Formats;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Splitting;
@@ -12,7 +13,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Planning;
 
 /// <summary>Asks DuckDB about one query while it is planned. All questions are ordinary queries, with a query's limits.</summary>
-internal sealed class PlanningSession(QueryWorkers workers, Func<QueryBinder> newBinder, string folder, CancellationToken cancellationToken)
+internal sealed partial class PlanningSession(
+    QueryWorkers workers, Func<QueryBinder> newBinder, string folder, CancellationToken cancellationToken)
 {
     private readonly Dictionary<string, IReadOnlyList<ResultColumn>> _tables = [];
     private readonly Dictionary<string, SqlTable> _answers = [];
@@ -44,6 +46,12 @@ internal sealed class PlanningSession(QueryWorkers workers, Func<QueryBinder> ne
         if (parsed.Text("error_type") == "parser")
         {
             var message = parsed.Text("error_message")!;
+            if (PatternClause().IsMatch(text))
+            {
+                throw Refusal.Of(
+                    $"MATCH_RECOGNIZE is not supported ({message})", "Detect patterns in a C# stream, with KeyBy(...).Process(...).");
+            }
+
             throw new TableException(int.TryParse(parsed.Text("position"), CultureInfo.InvariantCulture, out var at)
                 ? QueryPlace.Describe(message, text, at)
                 : message);
@@ -136,4 +144,7 @@ internal sealed class PlanningSession(QueryWorkers workers, Func<QueryBinder> ne
 
     private async Task<SqlTable> AskAsync(SqlQuestion question) =>
         SqlTable.Read(Checked(await workers.AskAsync(question, request => request, cancellationToken).ConfigureAwait(false)).Content);
+
+    [GeneratedRegex(@"\bMATCH_RECOGNIZE\s*\(", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex PatternClause();
 }

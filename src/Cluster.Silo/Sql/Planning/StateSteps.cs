@@ -75,9 +75,15 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
         // A window that closes may keep all its values, for a median, say.
         var steps = new AggregateSteps(query) { IsContinuous = true }.Split(out var obstacle)
             ?? (closes ? new AggregateSteps(query, givesValues: true) { IsContinuous = true }.Split(out obstacle) : null)
-            ?? throw Refusal.Of(obstacle!, obstacle!.Split(' ')[^1] is "merged" or "order"
-                ? "The stream would have to keep every row. Use count, sum, avg, min, max, arg_min or arg_max, or windows with lateness."
-                : Remedy);
+            ?? throw Refusal.Of(obstacle!, obstacle!.Split(' ')[^1] switch
+            {
+                "merged" => "The stream would have to keep every row. "
+                    + "Use count, sum, avg, min, max, arg_min or arg_max, or windows with lateness.",
+                "order" => "The stream would have to keep every row. Use an aggregate without ORDER BY, or windows with lateness.",
+                "list" => "Keep the first rows with QUALIFY row_number() OVER (ORDER BY ...) <= 3, or use windows with lateness. "
+                    + "To compare two values, use greatest or least.",
+                _ => Remedy,
+            });
         if (steps.GivesValues)
         {
             return (steps, AllOf(steps));

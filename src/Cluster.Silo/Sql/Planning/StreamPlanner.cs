@@ -66,7 +66,15 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             throw Refusal.Of("it has a parameter", "Write the value into the query.");
         }
 
-        var sources = root.Nodes().Where(node => IsSource(node["function"]) || TimeWindows.IsCall(node)).ToList();
+        if (root.Nodes().FirstOrDefault(node => !TimeWindows.IsCall(node) && node["function"]?.Items("children").Any(IsSource) == true)
+            is { } unknown)
+        {
+            throw Refusal.Of($"streams have no window function {unknown["function"].Text("function_name")}", TimeWindows.Usage);
+        }
+
+        // A source in the arguments of a window function is not a second one.
+        var sources = root.Nodes()
+            .Where(node => (IsSource(node["function"]) || TimeWindows.IsCall(node)) && !node.Above().Any(TimeWindows.IsCall)).ToList();
         if (sources is not [var table])
         {
             throw sources.Count == 0
@@ -77,7 +85,8 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         var call = TimeWindows.IsCall(table) ? table["function"]!.Items("children").FirstOrDefault() : table["function"]!.AsObject();
         if (call is null || !IsSource(call))
         {
-            throw Refusal.Of("the first argument of tumble or hop must be the call of a source", TimeWindows.Usage);
+            throw Refusal.Of(
+                "the first argument of tumble or hop must be the call of a source", $"{TimeWindows.Usage} Put WHERE after that call.");
         }
 
         var taken = call.DeepClone().AsObject();
@@ -189,6 +198,13 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         var atState = bounds;
         foreach (var level in levels)
         {
+            if (level.Select["group_sets"] is JsonArray { Count: > 1 })
+            {
+                throw Refusal.Of(
+                    "windows with lateness do not support ROLLUP, CUBE or GROUPING SETS",
+                    "Group by all of the columns and compute the subtotals when you query the view, or remove lateness.");
+            }
+
             if (level.MixesWindows(bounds.Keys) is { } mixing)
             {
                 throw Refusal.Of($"each window is emitted once, but the query {mixing} across windows", PerWindow);

@@ -309,6 +309,8 @@ internal sealed class AggregateSteps
             ("min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor", 1) => Tree.Call(name, Add(call)),
             ("avg" or "mean", 1) => Average(Tree.Call("sum", Add(As(call, "sum"))), Tree.Call("sum", Add(As(call, "count")))),
             (_, 2) when IsContinuous && SafeFunctions.Picking.Contains(name) => Picked(call, name),
+            (_, > 1) when IsContinuous && (name is "min" or "max" || SafeFunctions.Picking.Contains(name)) =>
+                Refuse($"{name} with a count as its last argument returns a list"),
             _ => Refuse($"{name} cannot be merged"),
         };
     }
