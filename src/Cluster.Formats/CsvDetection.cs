@@ -4,7 +4,7 @@ using System.Text;
 namespace Cluster.Formats;
 
 /// <summary>Finds out from the first rows of a file how it is written.</summary>
-internal static class CsvDetection
+internal static partial class CsvDetection
 {
     /// <summary>How many bytes of a text are looked at.</summary>
     public const int SampleBytes = 1 << 18;
@@ -24,12 +24,10 @@ internal static class CsvDetection
         var isCut = sample.Length >= SampleBytes;
         var firstLine = skipped > 0 ? 2 : 1;
         var separators = (settings.Separator ?? declared) is { } given ? [given] : Separators;
-        var (separator, rows) = separators.Select(candidate => (candidate, Rows: Read(text, candidate, firstLine, isCut)))
-            .MaxBy(read => Clarity(read.Rows, settings));
-        if (settings.IsEdgeList && (separator == ' ' || (separators.Length > 1 && Width(rows) < 2)))
-            (separator, rows) = ((byte)' ', [.. Read(text, (byte)' ', firstLine, isCut).SkipWhile(IsComment)]);
-        else if (settings.IsEdgeList)
-            rows = WithoutComments(rows, settings);
+        var (dialect, rows) = settings.IsEdgeList
+            ? ReadEdges(text, (candidate, syntax) => Read(text, candidate, firstLine, isCut, syntax), separators, settings, path)
+            : separators.Select(candidate => (new CsvDialect(candidate, false, []), Rows: Read(text, candidate, firstLine, isCut)))
+                .MaxBy(read => Clarity(read.Rows, settings));
         if (rows.Count == 0)
             throw new TableException($"{path} has no rows.");
 
@@ -41,7 +39,7 @@ internal static class CsvDetection
         if (first < 0)
             throw new TableException(
                 $"{path} is not a table: no row has a value in most of its {width} columns. "
-                + $"Give the separator if it is not {Name(separator)}.");
+                + $"Give the separator if it is not {Name(dialect.Separator)}.");
 
         // A header or first row whose last field is empty looks like a title, but no header follows it.
         if (first > 0 && FillsAllButLast(rows[first - 1].Fields, width)
@@ -66,7 +64,8 @@ internal static class CsvDetection
             ? $"Line {rows[first - 1].Start.Line} of {path} is skipped as a title. If it is the header or a row of data, "
                 + "give the file a header that names every column."
             : null;
-        return (new CsvDialect(separator, hasHeader, names) { Warning = warning }, start with { Offset = start.Offset + skipped });
+        dialect = dialect with { HasHeader = hasHeader, Names = names, Warning = warning ?? dialect.Warning };
+        return (dialect, start with { Offset = start.Offset + skipped });
     }
 
     /// <summary>The name of a separator for a person.</summary>
@@ -76,22 +75,9 @@ internal static class CsvDetection
     private static (int Length, byte? Separator) DeclaredSeparator(ReadOnlySpan<byte> text) =>
         text.StartsWith("sep="u8) && text.IndexOf((byte)'\n') is var end and >= 5 ? (end + 1, text[4]) : (0, null);
 
-    // #tag may be a vertex.
-    private static bool IsComment(Row row) => row.Fields[0] is [(byte)'#' or (byte)'%'] or [(byte)'#' or (byte)'%', (byte)' ', ..];
-
-    // A comment that contains the separator looks like an edge. Above numbers, the last one may be the header, as in SNAP's files.
-    private static List<Row> WithoutComments(List<Row> rows, CsvSettings settings)
+    private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut, RowSyntax syntax = RowSyntax.None)
     {
-        var count = rows.TakeWhile(IsComment).Count();
-        var isHeader = count > 0 && count < rows.Count && rows[count - 1].Fields.Length >= rows[count].Fields.Length
-            && rows[count].Fields.Any(field => NumberText.IsNumber(field))
-            && (settings.HasHeader ?? HasHeader(rows[count - 1].Fields, rows[count..], settings));
-        return rows[(isHeader ? count - 1 : count)..];
-    }
-
-    private static List<Row> Read(byte[] text, byte separator, int firstLine, bool isCut)
-    {
-        var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine) { IsLenient = true };
+        var reader = new CsvTokenizer(new MemoryStream(text), separator, firstLine, syntax: syntax) { IsLenient = true };
         var rows = new List<Row>();
         while (rows.Count < SampleRows && reader.Read())
         {

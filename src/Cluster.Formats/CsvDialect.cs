@@ -10,6 +10,14 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
 {
     /// <summary>What the user should know about a guess that may have cost a row, if anything.</summary>
     public string? Warning { get; init; }
+
+    public RowSyntax Syntax { get; init; }
+
+    /// <summary>Whether the header of an edge list is a comment, and therefore cannot be an edge.</summary>
+    public bool HasCommentHeader { get; init; }
+
+    /// <summary>What an edge list declares about its graph, if anything.</summary>
+    public GraphHeader? Graph { get; init; }
 }
 
 /// <summary>What a user says of the files of a table. What is null is guessed.</summary>

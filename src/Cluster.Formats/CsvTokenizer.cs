@@ -14,14 +14,16 @@ namespace Cluster.Formats;
 /// <param name="separator">What stands between fields.</param>
 /// <param name="firstLine">The number of the first line, for errors.</param>
 /// <param name="path">The file, for errors.</param>
-internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine = 1, string path = "the file")
+/// <param name="syntax">How the rows differ from CSV.</param>
+internal sealed partial class CsvTokenizer(
+    Stream text, byte separator, long firstLine = 1, string path = "the file", RowSyntax syntax = RowSyntax.None)
 {
     /// <summary>The longest row, in bytes. A longer one has a quote that nobody closed.</summary>
     public const int LongestRow = 16 << 20;
 
     private const byte Quote = (byte)'"';
     private readonly List<Field> _fields = [];
-    private readonly byte[] _ends = [separator, (byte)'\n', (byte)'\r'];
+    private readonly byte[] _ends = (syntax & RowSyntax.Blanks) != 0 ? [.. " \t\n\r"u8] : [separator, (byte)'\n', (byte)'\r'];
     private byte[] _buffer = new byte[1 << 16];
     private byte[] _unquoted = new byte[256];
     private int _next;
@@ -111,7 +113,7 @@ internal sealed class CsvTokenizer(Stream text, byte separator, long firstLine =
     {
         while (true)
         {
-            if (_next < _length && Parse() is { } end)
+            if (_next < _length && (syntax == RowSyntax.None ? Parse() : ParseEdge()) is { } end)
             {
                 var row = _buffer.AsSpan(_next, end - _next);
                 // Lines of old Macintosh files end in a carriage return alone.

@@ -11,6 +11,10 @@ internal static class RowFaults
             ? "Put quotes around values that contain the separator."
             : "Add the missing fields, or remove the line if it is a note.");
 
+    /// <summary>A line of an edge list could be a comment or an edge.</summary>
+    public static string Comment(string path, long line) =>
+        $"Line {line} of {path} and others like it are skipped as comments. Put quotes around an ID that begins with # or %.";
+
     /// <summary>A quote opens a field and nothing closes it.</summary>
     public static string OpenQuote(string path, long line) =>
         $"Line {line} of {path} has a quote that is not closed. Close it, or put the value in quotes and double the quotes in it.";

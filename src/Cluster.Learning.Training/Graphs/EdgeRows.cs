@@ -65,6 +65,9 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
 
     public bool HasStrings => hasStrings;
 
+    /// <summary>In a bipartite graph, the end whose IDs are negated: 0 for the source, 1 for the target. IDs must be positive.</summary>
+    public int? SecondSide { get; init; }
+
     /// <summary>Reads 7, or 7.0 as pandas writes it in a column with gaps. 007 and +7 are strings.</summary>
     public static bool IsInteger(ReadOnlySpan<byte> field, out long id) => Utf8Parser.TryParse(field, out id, out var length)
         && (length == 1 || field[id < 0 ? 1 : 0] > '0')
@@ -79,8 +82,11 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
             _ends[_count++] = NumberOf(ColumnCounter.Decode(field, _text));
         else if (settings.IsMissing(field) || MissingValues.Contains(field))
             _ends[_count++] = -1;
-        else if (IsInteger(field, out var id))
-            _ends[_count++] = NumberOf(id);
+        else if (IsInteger(field, out var id) && (SecondSide is null || id > 0))
+        {
+            _ends[_count] = NumberOf((_count & 1) == SecondSide ? -id : id);
+            _count++;
+        }
         else
             return false;
         return true;

@@ -5,9 +5,11 @@ namespace Cluster.Learning.Training;
 /// <summary>Vertices in the order of their IDs. A vertex's position is its number. All IDs are integers, or all are strings.</summary>
 internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] OutDegrees, int[] InDegrees)
 {
+    public const long BytesPerVertex = 16;
+
     public int Count => OutDegrees.Length;
 
-    public long Bytes { get; } = 16L * OutDegrees.Length + (Strings?.Sum(id => 24 + 2L * id.Length) ?? 0);
+    public long Bytes { get; } = BytesPerVertex * OutDegrees.Length + (Strings?.Sum(id => 24 + 2L * id.Length) ?? 0);
 
     public string IdOf(int vertex) => Strings?[vertex] ?? Integers![vertex].ToString(CultureInfo.InvariantCulture);
 

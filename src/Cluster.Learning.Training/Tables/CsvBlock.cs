@@ -60,7 +60,7 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
         return texts;
     }
 
-    private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine, Path);
+    private CsvTokenizer Open() => new(Text, Dialect.Separator, FirstLine, Path, Dialect.Syntax);
 
     private TableException Changed() => new($"{Path} has changed since the table was read. Read it again.");
 }

@@ -30,7 +30,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     {
         if (dialect.Warning is not null)
             warnings.Add(dialect.Warning);
-        var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path);
+        var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path, dialect.Syntax);
         var width = dialect.Names.Length;
         var (hasShortRows, isUtf8) = (false, true);
         Span<byte> label = stackalloc byte[LongestLabel];
@@ -74,6 +74,11 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
         }
         if (part.Rows > 0)
             parts.Add(part);
+        if (reader.DoubtfulComment is { } comment)
+        {
+            warnings.Add(RowFaults.Comment(path, comment));
+        }
+
         if (TotalsRow.Is(label[..labelLength]))
             warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");
         return parts;

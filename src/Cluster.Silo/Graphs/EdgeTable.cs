@@ -21,11 +21,13 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     private const int MostRows = 1_000_000_000;
     private const int MostChunks = 64;
 
-    private static readonly string[] UsualFrom = ["source", "src", "from", "# FromNodeId"];
-    private static readonly string[] UsualTo = ["target", "dst", "to", "ToNodeId"];
+    private static readonly string[] UsualFrom = ["source", "src", "from", "FromNodeId", "SrcNId"];
+    private static readonly string[] UsualTo = ["target", "dst", "to", "ToNodeId", "DstNId"];
 
     /// <summary>Whether IDs are read as strings, because one is not an integer.</summary>
     public bool HasStrings { get; init; }
+
+    public DeclaredGraph? Declared { get; init; }
 
     /// <summary>The least size of a chunk. The sizes of blocks and of small graphs follow from it.</summary>
     public static int ChunkRows(LearningServices services) => Math.Min(services.Options.BlockBytes, MostRows / MostChunks);
@@ -51,8 +53,13 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
             throw new TableException($"Column '{file.Names[from]}' cannot hold both ends of the edges. Name two columns (--from, --to).");
         var rows = Math.Max(ChunkRows(services), source.Rows / MostChunks + 1);
         var chunks = source.Parts.Index().GroupBy(part => part.Item.FirstRow / rows, part => part.Index).Select(chunk => chunk.ToArray());
+        var declared = DeclaredGraph.Of(source);
         return new EdgeTable(
-            source, [.. chunks], from, to, options.Weight is { } weight ? ColumnOf(file, weight) : null, options.Undirected);
+            source with { Warnings = [.. source.Warnings, .. declared?.Warnings(options.Undirected) ?? []] }, [.. chunks], from, to,
+            options.Weight is { } weight ? ColumnOf(file, weight) : null, options.Undirected || declared is { Header.IsUndirected: true })
+        {
+            Declared = declared,
+        };
     }
 
     public string PlaceOf(int chunk, int row) => Source.PlaceOf(Source.Parts[Chunks[chunk][0]].FirstRow + row);
@@ -60,7 +67,10 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     /// <summary>Reads the vertices of a chunk's rows. Returns null if they must be read as strings.</summary>
     public EdgeRows? Read(int chunk, CancellationToken cancellationToken)
     {
-        var edges = new EdgeCollector(PartsOf(chunk, cancellationToken).Sum(part => part.Range.Rows), HasStrings, Source.Settings);
+        var edges = new EdgeCollector(PartsOf(chunk, cancellationToken).Sum(part => part.Range.Rows), HasStrings, Source.Settings)
+        {
+            SecondSide = Declared is { Header.IsBipartite: true } ? (From < To ? 1 : 0) : null,
+        };
         return PartsOf(chunk, cancellationToken).All(part => VertexFields.TryRead(Source.Files[part.File], part.Range, [From, To], edges))
             ? edges.Complete(IsUndirected)
             : null;
@@ -98,7 +108,9 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     // An unknown header is not taken by position: it may be the first edge of a file of strings, which would be lost.
     private static string Usual(TableFile file, string[] usual, int position) =>
         file.Names.Length > 1 && file is CsvTableFile { Dialect.HasHeader: false } ? file.Names[position]
-        : Array.FindAll(file.Names, name => usual.Contains(name, StringComparer.OrdinalIgnoreCase)) is [var found] ? found
+        : Array.FindAll(file.Names, name => usual.Contains(name.TrimStart('#', '%', ' '), StringComparer.OrdinalIgnoreCase)) is [var found]
+            ? found
+        : file is CsvTableFile { Dialect.HasCommentHeader: true, Names.Length: 2 } ? file.Names[position]
         : throw new TableException(
             $"The table has the columns {string.Join(", ", file.Names)}. Name the two that hold the vertices (GraphOptions.From and To; "
             + "--from and --to)." + (file is CsvTableFile ? " If the first row is an edge, say so (HasHeader = false; --no-header)." : ""));

@@ -82,7 +82,8 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
     private async Task<VertexTable?> FindVerticesAsync(EdgeTable table)
     {
         var work = new FindVerticesWork(table, Math.Min(MostVertexBytes, services.Options.MemoryBytes));
-        return ((FoundVertices)(await ComputeAsync(work, table.Chunks.Length))!).Vertices;
+        var found = ((FoundVertices)(await ComputeAsync(work, table.Chunks.Length))!).Vertices;
+        return table.Declared is { } declared ? declared.Complete(found, work.MostBytes) : found;
     }
 
     private Task<Partial?> ComputeAsync(Work work, int units) =>

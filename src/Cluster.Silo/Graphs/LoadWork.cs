@@ -23,11 +23,12 @@ internal sealed record FindVerticesWork(EdgeTable Table, long MostBytes) : Chunk
 /// <summary>The vertices of some chunks; null if they must be read as strings.</summary>
 internal sealed record FoundVertices(VertexTable? Vertices, long MostBytes) : Partial
 {
-    public static FoundVertices Of(VertexTable? vertices, long mostBytes) => vertices?.Bytes > mostBytes
-        ? throw new TableException(
-            $"The graph has {vertices.Count:N0} vertices or more, which exceed the limit of {mostBytes >> 20:N0} MiB "
-            + $"(Cluster:Learning:MemoryBytes, up to {GraphLoader.MostVertexBytes >> 20} MiB). Filter the edges, or use integers as IDs.")
-        : new(vertices, mostBytes);
+    public static FoundVertices Of(VertexTable? vertices, long mostBytes) =>
+        vertices?.Bytes > mostBytes ? throw TooMany(vertices.Count, mostBytes) : new(vertices, mostBytes);
+
+    public static TableException TooMany(long count, long maxBytes) => new(
+        $"The graph has {count:N0} vertices or more, which exceed the limit of {maxBytes >> 20:N0} MiB "
+        + $"(Cluster:Learning:MemoryBytes, up to {GraphLoader.MostVertexBytes >> 20} MiB). Filter the edges, or use integers as IDs.");
 
     public override Partial Merge(Partial other) =>
         Of(((FoundVertices)other).Vertices is { } more ? Vertices?.Union(more) : null, MostBytes);

@@ -37,8 +37,9 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
         return new CsvTableFile(file, dialect, start);
     }
 
-    public override SurveyedFile Surveyed(CsvSettings settings) =>
-        new(File.Path, Dialect.Separator, IsJson || File.Format is { IsWorkbook: true } ? false : settings.DecimalComma);
+    public override SurveyedFile Surveyed(CsvSettings settings) => new(
+        File.Path, Dialect.Separator,
+        IsJson || File.Format is { IsWorkbook: true } || Dialect.Graph?.Size is not null ? false : settings.DecimalComma);
 
     public override IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken)
     {
@@ -70,7 +71,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     public override string PlaceOf(RowRange range, long row)
     {
         using var text = OpenRows(range.Position);
-        var reader = new CsvTokenizer(text, Dialect.Separator, range.Line);
+        var reader = new CsvTokenizer(text, Dialect.Separator, range.Line, syntax: Dialect.Syntax);
         for (var next = 0; next <= row && reader.Read(); next++)
         {
         }
