@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Security.Cryptography;
 using System.Text;
 using Azure;
 using Azure.Identity;
@@ -17,6 +18,9 @@ namespace Cluster.Stores.Azure;
 internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
 {
     private const string Mark = "clusterupload";
+
+    /// <summary>Two blocks with shorter hashed IDs could collide, and one would replace the other.</summary>
+    private const int MinBlockIdBytes = 8;
 
     private readonly BlobContainerClient _container = Connect(settings);
 
@@ -68,6 +72,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
 
     public async Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, bool overwrite, CancellationToken cancellationToken)
     {
+        CheckNewName(key);
         var options = new BlobUploadOptions { Conditions = overwrite ? null : new BlobRequestConditions { IfNoneMatch = ETag.All } };
         try
         {
@@ -80,17 +85,76 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         }
     }
 
-    public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
-        Blob(key).DeleteIfExistsAsync(cancellationToken: cancellationToken);
+    public async Task DeleteAsync(string key, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Blob(key).DeleteIfExistsAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        }
+        catch (RequestFailedException e) when (e.ErrorCode == "SnapshotsPresent")
+        {
+            // The first request omits the option, which a folder of a hierarchical namespace does not take.
+            await Blob(key).DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, null, cancellationToken).ConfigureAwait(false);
+        }
+    }
 
-    public Task<string> BeginAsync(string key, CancellationToken cancellationToken) => Task.FromResult(Guid.NewGuid().ToString("N"));
+    public async Task DeleteEmptyFoldersAsync(string folder, CancellationToken cancellationToken)
+    {
+        if (!IsFolder((await HeadAsync(folder[..^1], cancellationToken).ConfigureAwait(false))?.Metadata))
+        {
+            return;
+        }
+
+        var names = await _container.GetBlobsAsync(BlobTraits.Metadata, BlobStates.None, settings.Prefix + folder, cancellationToken)
+            .ToLookupAsync(blob => IsFolder(blob.Metadata), blob => blob.Name, cancellationToken: cancellationToken).ConfigureAwait(false);
+        var empty = names[true].Append(settings.Prefix + folder[..^1])
+            .Where(name => !names[false].Any(file => file.StartsWith($"{name}/", StringComparison.Ordinal)));
+        try
+        {
+            foreach (var level in empty.GroupBy(name => name.AsSpan().Count('/')).OrderByDescending(level => level.Key))
+            {
+                await Parallel.ForEachAsync(level, cancellationToken, (name, token) =>
+                    new ValueTask(_container.DeleteBlobIfExistsAsync(name, cancellationToken: token))).ConfigureAwait(false);
+            }
+        }
+        catch (RequestFailedException e) when (e.ErrorCode is "DirectoryIsNotEmpty" or "OperationNotSupportedOnDirectory")
+        {
+            // A writer has added a file meanwhile, or the account deletes folders only through the Data Lake API.
+        }
+    }
+
+    public Task<string> BeginAsync(string key, CancellationToken cancellationToken)
+    {
+        CheckNewName(key);
+        return Task.FromResult(Guid.NewGuid().ToString("N"));
+    }
 
     public async Task<string> PutPartAsync(
         string key, string uploadId, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
-        var block = Convert.ToBase64String(Encoding.ASCII.GetBytes($"{uploadId}{number:D16}"));
-        await Blob(key).StageBlockAsync(block, new BinaryData(content).ToStream(), options: null, cancellationToken).ConfigureAwait(false);
-        return block;
+        var (blob, id) = (Blob(key), Encoding.ASCII.GetBytes($"{uploadId}{number:D16}"));
+        try
+        {
+            return await StageAsync(id).ConfigureAwait(false);
+        }
+        catch (RequestFailedException e) when (e.ErrorCode == "InvalidBlobOrBlock")
+        {
+            // All block IDs of a blob have one length, and another tool has chosen it.
+            BlockList blocks = await blob.GetBlockListAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            var length = blocks.UncommittedBlocks.Concat(blocks.CommittedBlocks)
+                .Select(block => Convert.FromBase64String(block.Name).Length).FirstOrDefault(id.Length);
+            return length >= MinBlockIdBytes
+                ? await StageAsync(SHA512.HashData(id)[..length]).ConfigureAwait(false)
+                : throw new RequestFailedException(
+                    e.Status, "another tool left blocks with short IDs there. Upload an empty file to the path to discard them", e);
+        }
+
+        async Task<string> StageAsync(byte[] bytes)
+        {
+            var block = Convert.ToBase64String(bytes);
+            await blob.StageBlockAsync(block, new BinaryData(content).ToStream(), options: null, cancellationToken).ConfigureAwait(false);
+            return block;
+        }
     }
 
     public async Task<bool> CompleteAsync(string key, string uploadId, IReadOnlyList<string> tags, CancellationToken cancellationToken)
@@ -128,6 +192,9 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         _ => null,
     };
 
+    /// <summary>After the first line come the response's headers, or the reasons why no credentials were found.</summary>
+    public string CauseOf(Exception failure) => failure is AuthenticationFailedException ? failure.Message : failure.Message.Split('\n')[0];
+
     private static string Version(ETag etag) => etag.ToString().Trim('"');
 
     private static bool IsMissing(RequestFailedException e) => e.Status == 404 && e.ErrorCode != "ContainerNotFound";
@@ -135,7 +202,20 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
     /// <summary>An account with a hierarchical namespace lists its folders as empty blobs.</summary>
     private static bool IsFolder(IDictionary<string, string>? metadata) => metadata?.ContainsKey("hdi_isfolder") == true;
 
-    private BlockBlobClient Blob(string key) => _container.GetBlockBlobClient(settings.Prefix + key);
+    private static RequestFailedException TrailingDot() =>
+        new(400, "Azure drops a dot at the end of a file's or folder's name, and would use another path. Remove the dot");
+
+    /// <summary>Only writes check the folders, because a table's log may name existing files in such a folder.</summary>
+    private void CheckNewName(string key)
+    {
+        if ($"{settings.Prefix}{key}/".Contains("./", StringComparison.Ordinal))
+        {
+            throw TrailingDot();
+        }
+    }
+
+    private BlockBlobClient Blob(string key) =>
+        key.EndsWith('.') ? throw TrailingDot() : _container.GetBlockBlobClient(settings.Prefix + key);
 
     private async Task<BlobProperties?> HeadAsync(string key, CancellationToken cancellationToken)
     {

@@ -1,8 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using Amazon;
 using Amazon.Runtime;
+using Amazon.Runtime.CredentialManagement;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Cluster.Silo.Stores;
@@ -13,7 +16,7 @@ namespace Cluster.Stores.S3;
 internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposable
 {
     private const string MarkHeader = "x-amz-meta-clusterupload";
-    private const int ConflictAttempts = 5;
+    private const int MaxAttempts = 5;
 
     /// <summary>
     /// S3's own default. SeaweedFS gzips a part that is labeled as text, or as application/octet-stream and looks like text. It then
@@ -21,7 +24,14 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
     /// </summary>
     private const string ContentType = "binary/octet-stream";
 
+    /// <summary>Cloudflare R2 allows one write a second to a key.</summary>
+    private static readonly TimeSpan ThrottledInterval = TimeSpan.FromSeconds(1.1);
+
     private readonly AmazonS3Client _client = Connect(settings);
+
+    /// <summary>Amazon reserves these suffixes for the buckets of S3 Express and their access points.</summary>
+    private bool IsDirectoryBucket =>
+        settings.Bucket.EndsWith("--x-s3", StringComparison.Ordinal) || settings.Bucket.EndsWith("--xa-s3", StringComparison.Ordinal);
 
     public async IAsyncEnumerable<StoredFile> ListAsync(
         string prefix, bool recursive, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -73,40 +83,43 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         {
             return null;
         }
+        catch (AmazonS3Exception e) when (MayBeMissing(e))
+        {
+            if (await IsListedAsync(file.Key, cancellationToken).ConfigureAwait(false))
+            {
+                throw;
+            }
+
+            return null;
+        }
     }
 
     public async Task<bool> PutAsync(string key, ReadOnlyMemory<byte> content, bool overwrite, CancellationToken cancellationToken)
     {
-        for (var attempt = 1; ; attempt++)
+        try
         {
-            var request = new PutObjectRequest
-            {
-                BucketName = settings.Bucket,
-                Key = Full(key),
-                InputStream = AsStream(content),
-                ContentType = ContentType,
-                IfNoneMatch = overwrite ? null : "*",
-                UseChunkEncoding = false,
-            };
-            try
-            {
-                await _client.PutObjectAsync(request, cancellationToken).ConfigureAwait(false);
-                return true;
-            }
-            catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.PreconditionFailed && !overwrite)
-            {
-                return false;
-            }
-            catch (AmazonS3Exception e) when (e.ErrorCode == "ConditionalRequestConflict" && attempt < ConflictAttempts)
-            {
-                // Another write of this key is under way, and may still fail.
-                await Task.Delay(50 * attempt, cancellationToken).ConfigureAwait(false);
-            }
+            await RetryAsync(() => _client.PutObjectAsync(NewRequest(), cancellationToken), cancellationToken).ConfigureAwait(false);
+            return true;
         }
+        catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.PreconditionFailed && !overwrite)
+        {
+            return false;
+        }
+
+        PutObjectRequest NewRequest() => new()
+        {
+            BucketName = settings.Bucket,
+            Key = Full(key),
+            InputStream = AsStream(content),
+            MD5Digest = ChecksumOf(content),
+            ContentType = ContentType,
+            IfNoneMatch = overwrite ? null : "*",
+            UseChunkEncoding = false,
+        };
     }
 
     public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
-        _client.DeleteObjectAsync(settings.Bucket, Full(key), cancellationToken);
+        RetryAsync(() => _client.DeleteObjectAsync(settings.Bucket, Full(key), cancellationToken), cancellationToken);
 
     public async Task<string> BeginAsync(string key, CancellationToken cancellationToken)
     {
@@ -126,6 +139,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
             UploadId = ServerId(uploadId),
             PartNumber = number,
             InputStream = AsStream(content),
+            MD5Digest = ChecksumOf(content),
             UseChunkEncoding = false,
         };
         return (await _client.UploadPartAsync(request, cancellationToken).ConfigureAwait(false)).ETag;
@@ -166,7 +180,9 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
 
     public async Task<IReadOnlyList<string>> ListUploadsAsync(string key, CancellationToken cancellationToken)
     {
-        var request = new ListMultipartUploadsRequest { BucketName = settings.Bucket, Prefix = Full(key) };
+        // A directory bucket takes only a folder as the prefix, and MinIO only a whole key.
+        var prefix = IsDirectoryBucket ? key[..(key.LastIndexOf('/') + 1)] : key;
+        var request = new ListMultipartUploadsRequest { BucketName = settings.Bucket, Prefix = Full(prefix) };
         return await _client.Paginators.ListMultipartUploads(request).Responses.SelectMany(page => page.MultipartUploads ?? [])
             .Where(upload => upload.Key == Full(key)).Select(upload => $":{upload.UploadId}")
             .ToListAsync(cancellationToken).ConfigureAwait(false);
@@ -175,6 +191,9 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
     /// <summary>S3 can report a failed completion in a response with status 200.</summary>
     public int? StatusOf(Exception failure) => failure switch
     {
+        ProfileNotFoundException or ProcessAWSCredentialException => 401,
+        AmazonClientException when failure.Message.StartsWith("Failed to resolve AWS credentials", StringComparison.Ordinal) => 401,
+        AmazonClientException { InnerException: AmazonServiceException { StatusCode: HttpStatusCode.Forbidden } } => 403,
         AmazonServiceException { StatusCode: HttpStatusCode.OK } or AmazonClientException => 0,
         AmazonServiceException { ErrorCode: "RequestTimeout" or "ConditionalRequestConflict" } => 0,
         AmazonServiceException e => (int)e.StatusCode,
@@ -225,7 +244,44 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         ? new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false)
         : new MemoryStream(content.ToArray());
 
+    private static async Task RetryAsync(Func<Task> write, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await write().ConfigureAwait(false);
+                return;
+            }
+            catch (AmazonS3Exception e) when (e.ErrorCode == "ConditionalRequestConflict" && attempt < MaxAttempts)
+            {
+                // Another write of this key is under way, and may still fail.
+                await Task.Delay(50 * attempt, cancellationToken).ConfigureAwait(false);
+            }
+            catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.TooManyRequests && attempt < MaxAttempts)
+            {
+                await Task.Delay(ThrottledInterval, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
     private string Full(string key) => settings.Prefix + key;
+
+    /// <summary>A bucket with Object Lock requires a checksum. Directory buckets support neither Object Lock nor MD5.</summary>
+    [SuppressMessage("Security", "CA5351", Justification = "The protocol prescribes MD5. The signature protects the content.")]
+    private string? ChecksumOf(ReadOnlyMemory<byte> content) =>
+        IsDirectoryBucket ? null : Convert.ToBase64String(MD5.HashData(content.Span));
+
+    /// <summary>S3 answers 403 for a missing key unless the caller may list the bucket. A policy may allow only a prefix.</summary>
+    private bool MayBeMissing(AmazonS3Exception e) => e.StatusCode == HttpStatusCode.Forbidden && !IsDirectoryBucket;
+
+    private async Task<bool> IsListedAsync(string key, CancellationToken cancellationToken)
+    {
+        // A key sorts before all others that begin with it.
+        var request = new ListObjectsV2Request { BucketName = settings.Bucket, Prefix = Full(key), MaxKeys = 1 };
+        var page = await _client.ListObjectsV2Async(request, cancellationToken).ConfigureAwait(false);
+        return page.S3Objects is [var first, ..] && first.Key == request.Prefix;
+    }
 
     private async Task<GetObjectMetadataResponse?> HeadAsync(string key, CancellationToken cancellationToken)
     {
@@ -236,6 +292,13 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         catch (AmazonS3Exception e) when (IsMissing(e))
         {
             return null;
+        }
+        catch (AmazonS3Exception e) when (MayBeMissing(e))
+        {
+            // A listed key is forbidden, or another writer has just created it.
+            return await IsListedAsync(key, cancellationToken).ConfigureAwait(false)
+                ? await _client.GetObjectMetadataAsync(settings.Bucket, Full(key), cancellationToken).ConfigureAwait(false)
+                : null;
         }
     }
 }

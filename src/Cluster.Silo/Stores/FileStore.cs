@@ -128,6 +128,10 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public Task DeleteAsync(string key, CancellationToken cancellationToken) =>
         WriteAsync(key, () => DoneAsync(driver.DeleteAsync(key, cancellationToken)), cancellationToken);
 
+    /// <summary>Deletes the empty folders that some stores keep. Use it only on Cluster's own: a user's may carry permissions.</summary>
+    public Task DeleteEmptyFoldersAsync(string folder, CancellationToken cancellationToken) => WriteAsync(
+        folder.TrimEnd('/'), () => DoneAsync(driver.DeleteEmptyFoldersAsync(AsFolder(folder), cancellationToken)), cancellationToken);
+
     /// <summary>Begins an upload in parts, and returns its ID. Any silo can continue the upload.</summary>
     public Task<string> BeginAsync(string key, CancellationToken cancellationToken) =>
         WriteAsync(key, () => driver.BeginAsync(key, cancellationToken), cancellationToken);
@@ -206,7 +210,9 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         {
             cancellationToken.ThrowIfCancellationRequested();
             var isTransient = status is 0 or 408 or 429 or >= 500;
-            var cause = e is OperationCanceledException ? "the store did not respond in time" : e.Message.Split('\n')[0].TrimEnd('.', '\r');
+            var cause = e is OperationCanceledException
+                ? "the store did not respond in time"
+                : string.Join(' ', driver.CauseOf(e).Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)).TrimEnd('.', ' ');
             var remedy = isTransient ? "Check that the silos can reach the store, and try again."
                 : status is 401 or 403 ? $"Check the credentials in {StoreSettings.Section}:{Name} and their permissions."
                 : $"Check the path and {StoreSettings.Section}:{Name}.";

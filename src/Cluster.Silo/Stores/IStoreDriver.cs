@@ -33,6 +33,9 @@ internal interface IStoreDriver
 
     Task DeleteAsync(string key, CancellationToken cancellationToken);
 
+    /// <summary>Deletes a folder and its subfolders if they have no files. In most stores, a folder vanishes with its last file.</summary>
+    Task DeleteEmptyFoldersAsync(string folder, CancellationToken cancellationToken) => Task.CompletedTask;
+
     Task<string> BeginAsync(string key, CancellationToken cancellationToken);
 
     Task<string> PutPartAsync(string key, string uploadId, int number, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
@@ -46,4 +49,7 @@ internal interface IStoreDriver
 
     /// <summary>Returns the HTTP status of a failed request, 0 if there was no response, or null for other exceptions.</summary>
     int? StatusOf(Exception failure);
+
+    /// <summary>Returns the part of a failure's message that users see.</summary>
+    string CauseOf(Exception failure) => failure.Message;
 }

@@ -61,11 +61,13 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
             cancellationToken);
         if (dropped.Retired is { } location)
         {
-            var folder = await TableFolder.ListAsync(tables.LogOf(location), cancellationToken);
+            var log = tables.LogOf(location);
+            var folder = await TableFolder.ListAsync(log, cancellationToken);
 
             // The data goes first. Otherwise a running query could take half a log for an older version, and return its rows.
             await folder.DeleteAsync(folder.DataFiles, cancellationToken);
             await folder.DeleteAsync(folder.LogFiles, cancellationToken);
+            await log.Store.DeleteEmptyFoldersAsync(log.Root, cancellationToken);
         }
 
         return dropped.Existed;

@@ -30,7 +30,7 @@ internal static partial class TablePartitions
         "" or Null => throw new TableException(
             $"The partition column '{column.Name}' has {(value is "" ? "an empty string" : Null)}, which Delta Lake reads as null. "
             + "Replace it by null or other text."),
-        string text when Encoding.UTF8.GetByteCount(EscapeName(column.Name)) + Uri.EscapeDataString(text).Length >= LongestFolder =>
+        string text when Encoding.UTF8.GetByteCount(EscapeName(column.Name)) + EscapeValue(text).Length >= LongestFolder =>
             throw new TableException(
                 $"A value of the partition column '{column.Name}' is too long for a folder name, which has at most {LongestFolder} "
                 + "characters after percent-encoding. Shorten it, or partition by another column."),
@@ -44,7 +44,7 @@ internal static partial class TablePartitions
 
     /// <summary>A path that no other writer uses.</summary>
     public static string NewPath(TableSchema schema, IReadOnlyDictionary<string, string?> values, string stem = BatchStem) =>
-        string.Concat(schema.PartitionColumns.Select(name => $"{EscapeName(name)}={Uri.EscapeDataString(values[name] ?? Null)}/"))
+        string.Concat(schema.PartitionColumns.Select(name => $"{EscapeName(name)}={EscapeValue(values[name] ?? Null)}/"))
             + $"{stem}-{Guid.NewGuid():N}.parquet";
 
     /// <summary>The stem of a path that <see cref="NewPath"/> made, or null.</summary>
@@ -52,6 +52,10 @@ internal static partial class TablePartitions
 
     /// <summary>A text that is equal for equal lists of partition values.</summary>
     public static string KeyOf(IEnumerable<string?> values) => string.Concat(values.Select(value => $"{value?.Length}:{value}"));
+
+    /// <summary>Azure and Windows drop a dot at the end of a folder's name. The log would then differ from the listing.</summary>
+    private static string EscapeValue(string text) =>
+        text.EndsWith('.') ? $"{Uri.EscapeDataString(text[..^1])}%2E" : Uri.EscapeDataString(text);
 
     /// <summary>Escapes only what a path cannot hold, because Polars does not decode a column's name.</summary>
     private static string EscapeName(string name) => Reserved().Replace(name, match => Uri.EscapeDataString(match.Value));

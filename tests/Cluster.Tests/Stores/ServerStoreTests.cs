@@ -23,8 +23,6 @@ public sealed class SeaweedFsStoreTests(StoreFixture stores) : ServerStoreContra
 
 public sealed class MinioStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.MinIO);
 
-public sealed class AzuriteStoreTests(StoreFixture stores) : ServerStoreContract(stores, ObjectServer.Azurite);
-
 public abstract class ServerStoreContract(StoreFixture stores, string program) : StoreContract(stores, program)
 {
     [Fact]

@@ -30,8 +30,8 @@ public sealed class TableSilos : IAsyncLifetime
     {
         Settings["Cluster:Sql:Worker"] = QueryFiles.Worker;
         Settings.TryAdd("Cluster:Stores:main:Url", _store.Path);
-        _silos = await Task.WhenAll(
-            Enumerable.Range(1, Count).Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddS3Stores(), Settings)));
+        _silos = await Task.WhenAll(Enumerable.Range(1, Count)
+            .Select(number => _cluster.StartSiloAsync($"silo-{number}", silo => silo.AddS3Stores().AddAzureStores(), Settings)));
         Client = await _cluster.StartClientAsync();
     }
 
