@@ -68,6 +68,7 @@ internal sealed class QueryRunner(
         return answer with
         {
             Plan = answer.Plan! with { Reason = answer.Plan.Reason + bound.Notes },
+            ReadsTables = bound.Question.Inputs?.Tables.Count > 0,
             Warnings = [.. answer.Warnings ?? [], .. bound.StreamViews.Select(view => view.Warning).OfType<string>()],
             Error = answer.Error is { } error && bound.Question.Text != question.Text
                 ? MarkedPlace.Move(error, question.Text)

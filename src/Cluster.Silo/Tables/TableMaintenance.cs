@@ -21,11 +21,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
     public async Task<(int Files, long Bytes)> VacuumAsync(string name, TimeSpan? retention, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
-        var log = (await ReadWritableAsync(name, cancellationToken)).Log;
-
-        // The listing comes first, so that the state knows every listed file that was committed by then.
-        var folder = await TableFolder.ListAsync(log, cancellationToken);
-        var state = (await tables.ReadAsync(log.Location, null, cancellationToken)).State;
+        var (log, folder, state) = await ListAsync(name, cancellationToken);
         var longest = Retention.OfFiles(state);
         if (retention < TimeSpan.Zero || retention > longest)
         {
@@ -36,9 +32,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
         var removedBy = (now - (retention ?? longest)).ToUnixTimeMilliseconds();
         var writtenBy = now - AtLeastStandard(longest) - Retention.ShortLife;
-
-        // A file system can list a folder under another spelling than the log's: on Windows and macOS, p=a and p=A are one folder.
-        var knownNames = state.Files.Keys.Concat(state.Tombstones.Keys).Select(path => Path.GetFileName(path)).ToHashSet();
+        var knownNames = NamesIn(state);
         var unused = folder.DataFiles.Where(IsExpired).ToList();
         await folder.DeleteAsync(unused, cancellationToken);
         foreach (var file in log.ExpiredAmong(folder.LogFiles, now - AtLeastStandard(Retention.OfLog(state))))
@@ -52,8 +46,22 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         bool IsExpired(StoredFile file) => state.Tombstones.GetValueOrDefault(folder.PathOf(file))?.DeletionTimestamp is { } removed
             ? removed <= removedBy
             : !knownNames.Contains(Path.GetFileName(file.Key)) && file.Modified < writtenBy;
+    }
 
-        static TimeSpan AtLeastStandard(TimeSpan span) => span > Retention.Standard ? span : Retention.Standard;
+    /// <summary>
+    /// Deletes the expired files of streams that have no tombstone, and that another engine's vacuum may therefore never find. The
+    /// table's owner has not asked for a vacuum, so the log's retention must be over too.
+    /// </summary>
+    public async Task DeleteMergedAsync(string name, CancellationToken cancellationToken)
+    {
+        var now = time.GetUtcNow();
+        var (_, folder, state) = await ListAsync(name, cancellationToken);
+        var writtenBy = now - AtLeastStandard(Retention.OfFiles(state), Retention.OfLog(state)) - Retention.ShortLife;
+        var knownNames = NamesIn(state);
+        await folder.DeleteAsync(
+            folder.DataFiles.Where(file => file.Modified < writtenBy && !knownNames.Contains(Path.GetFileName(file.Key))
+                && TablePartitions.StemOf(folder.PathOf(file)) == TablePartitions.StreamStem),
+            cancellationToken);
     }
 
     /// <summary>Merges the small files of each partition, in one commit.</summary>
@@ -96,13 +104,19 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
                 || !merge.Old.All(file => newest.State.Files.ContainsKey(file.Path)));
             return merges.Count == 0 ? null :
             [
-                LogAction.Describing("OPTIMIZE", 0, now),
+                LogAction.Describing("OPTIMIZE", 0, isBlindAppend: false, now),
                 .. merges.SelectMany(merge => merge.Old)
                     .Select(file => LogAction.Removing(newest!.State.Files[file.Path].Add, changesData: false, now)),
                 .. merges.SelectMany(merge => merge.New).Select(file => LogAction.Adding(file, changesData: false, now)),
             ];
         }
     }
+
+    private static TimeSpan AtLeastStandard(params TimeSpan[] spans) => spans.Append(Retention.Standard).Max();
+
+    /// <summary>Omits the folders, which a listing can spell differently: on Windows and macOS, p=a and p=A are one folder.</summary>
+    private static HashSet<string> NamesIn(LogState state) =>
+        [.. state.Files.Keys.Concat(state.Tombstones.Keys).Select(path => Path.GetFileName(path))];
 
     private static IEnumerable<List<TableFile>> Pack(IEnumerable<TableFile> files)
     {
@@ -122,6 +136,14 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         }
 
         yield return group;
+    }
+
+    /// <summary>The listing comes first, so that the state knows every listed file that was committed by then.</summary>
+    private async Task<(DeltaLog, TableFolder, LogState)> ListAsync(string name, CancellationToken cancellationToken)
+    {
+        var log = (await ReadWritableAsync(name, cancellationToken)).Log;
+        var folder = await TableFolder.ListAsync(log, cancellationToken);
+        return (log, folder, (await tables.ReadAsync(log.Location, null, cancellationToken)).State);
     }
 
     private async Task<TableSnapshot> ReadWritableAsync(string name, CancellationToken cancellationToken)

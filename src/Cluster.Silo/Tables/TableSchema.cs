@@ -60,6 +60,17 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
         }
     }
 
+    /// <summary>What the creator of a table with these columns should know.</summary>
+    public IEnumerable<string> Warnings()
+    {
+        var names = TableTypes.NamesIn(TableTypes.Struct(Columns)).Where(name => name.Any(" ,;{}()=\t\n".Contains)).ToList();
+        if (names.Count > 0)
+        {
+            yield return $"Spark cannot alter a table with these column names: '{string.Join("', '", names)}'. "
+                + "If you use Spark, choose names without spaces and without the characters ,;{}()=.";
+        }
+    }
+
     public void ThrowIfUnknownType()
     {
         foreach (var column in Columns)

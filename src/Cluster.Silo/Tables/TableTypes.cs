@@ -32,6 +32,14 @@ internal static partial class TableTypes
         ? [.. fields.Select(field => new TableColumn($"{field?["name"]}", TextOf(field?["type"]), $"{field?["nullable"]}" != "false"))]
         : throw new TableException("A struct in the schema has no fields.");
 
+    /// <summary>The names of a type's fields, at any depth.</summary>
+    public static IEnumerable<string> NamesIn(string type) => NodeOf(type) switch
+    {
+        JsonObject nested when nested.ContainsKey("fields") => FieldsOf(type).SelectMany(field => NamesIn(field.Type).Prepend(field.Name)),
+        JsonObject nested => nested.SelectMany(part => NamesIn(TextOf(part.Value))),
+        _ => [],
+    };
+
     public static (int Precision, int Scale)? AsDecimal(string type) => DecimalType().Match(type) is { Success: true, Groups: var parts }
         ? (int.Parse(parts[1].ValueSpan, CultureInfo.InvariantCulture), int.Parse(parts[2].ValueSpan, CultureInfo.InvariantCulture))
         : null;
@@ -52,6 +60,9 @@ internal static partial class TableTypes
             "binary" => "BLOB",
             "timestamp" => "TIMESTAMP WITH TIME ZONE",
             "timestamp_ntz" => "TIMESTAMP",
+
+            // Files omit such a column, so it is null. DuckDB gives an untyped NULL this type too.
+            "void" => "INTEGER",
             "array" => $"{Part("elementType")}[]",
             "map" => $"MAP({Part("keyType")}, {Part("valueType")})",
             "struct" => $"STRUCT({string.Join(", ", FieldsOf(type).Select(Field))})",

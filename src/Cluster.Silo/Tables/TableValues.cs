@@ -21,8 +21,8 @@ internal static class TableValues
         "timestamp" or "timestamp_ntz" when DateTime.TryParseExact(text.Replace('T', ' '), TimeFormats, Invariant, InUtc, out var time) =>
             time,
         _ when TableTypes.IsInteger(type) && long.TryParse(text, NumberStyles.AllowLeadingSign, Invariant, out var integer) => integer,
-        _ when TableTypes.AsDecimal(type) is not null && text.Count(char.IsAsciiDigit) <= DecimalDigits
-            && decimal.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, Invariant, out var exact) => exact,
+        _ when TableTypes.AsDecimal(type) is not null && FitsDecimal(text)
+            && decimal.TryParse(text, NumberStyles.Float, Invariant, out var exact) => exact,
         _ => null,
     };
 
@@ -36,5 +36,13 @@ internal static class TableValues
         return same == left.Length || same == right.Length ? left.Length - right.Length : Rank(left[same]) - Rank(right[same]);
 
         static int Rank(char unit) => char.IsSurrogate(unit) ? unit + char.MaxValue : unit;
+    }
+
+    /// <summary>Whether parsing keeps every digit. Spark writes small numbers with an exponent, and zero as 0E-18.</summary>
+    private static bool FitsDecimal(string text)
+    {
+        var parts = text.Split('E', 'e');
+        var shift = parts is [not "0", var power] && long.TryParse(power, Invariant, out var exponent) ? Math.Min(exponent, 0) : 0;
+        return parts[0].Count(char.IsAsciiDigit) <= DecimalDigits + shift;
     }
 }

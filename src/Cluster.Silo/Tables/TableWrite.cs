@@ -30,6 +30,10 @@ internal sealed record TableWrite(
     /// <summary>The commit of an earlier attempt. If there is one, nothing is left to do.</summary>
     [Id(0)]
     public TableCommit? Earlier { get; init; }
+
+    /// <summary>Whether the rows do not depend on the table's. Such an append need not fail another engine's DELETE or MERGE.</summary>
+    [Id(1)]
+    public bool IsBlind { get; init; }
 }
 
 /// <summary>The version that a write committed, and the number of rows that it added.</summary>

@@ -63,7 +63,9 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         TableWrite write, IReadOnlyList<TableFile> files, TransactionAction epoch, CancellationToken cancellationToken) =>
             tables.CommitAsync(
                 tables.LogOf(write.Location),
-                table => table?.ProgressOf(epoch.AppId) >= epoch.Version ? null : Plan(write, write.Schema!, files, table, epoch),
+                table => table?.ProgressOf(epoch.AppId) >= epoch.Version
+                    ? null
+                    : Plan(write with { IsBlind = true }, write.Schema!, files, table, epoch),
                 cancellationToken);
 
     private static void ThrowIfConflict(TableWrite write, TableSchema schema, TableSnapshot? table)
@@ -123,7 +125,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         var operation = isAppend ? "WRITE" : table is null ? "CREATE TABLE" : "REPLACE TABLE";
         return
         [
-            LogAction.Describing(operation, files.Sum(file => file.Rows ?? 0), now),
+            LogAction.Describing(operation, files.Sum(file => file.Rows ?? 0), isAppend && write.IsBlind, now),
             .. isAppend ? [] : Define(schema, table?.State, now),
             new() { Txn = progress with { LastUpdated = now.ToUnixTimeMilliseconds() } },
             .. files.Select(file => LogAction.Adding(file, changesData: true, now)),

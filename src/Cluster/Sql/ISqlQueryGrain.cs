@@ -69,4 +69,8 @@ internal sealed record SqlAnswer(
     /// <summary>See <see cref="SqlTable.Warnings"/>; null for none.</summary>
     [Id(6)]
     public string[]? Warnings { get; init; }
+
+    /// <summary>Whether the query has read a table of the catalog.</summary>
+    [Id(7)]
+    public bool ReadsTables { get; init; }
 }

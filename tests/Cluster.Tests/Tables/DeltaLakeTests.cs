@@ -1,7 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Silo.Streams.Outputs;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
+using Cluster.Streams;
 
 namespace Cluster.Tests.Tables;
 
@@ -18,7 +20,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
 
     private static readonly Sample[] Samples =
     [
-        new(1, "a/b c%20=é:+*", true, -128, 0.7f, 0.1, 19.99m, new(2024, 2, 29), Noon, Noon),
+        new(1, "a/b c%20=é:+*..", true, -128, 0.7f, 0.1, 19.99m, new(2024, 2, 29), Noon, Noon),
         new(2, "NULL", false, 127, -0.1f, -1e300, 1234567890123456789.012345m, new(1969, 12, 31), Noon.AddYears(-60), Noon.AddYears(-60)),
         new(3),
         new(4, new string('z', 31) + "😀é", Money: 0.000001m),
@@ -40,6 +42,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await silos.WriteAsync(Name, WriteMode.Replace, Samples, "Text", "Flag", "Small", "Money", "Day", "Local", "Moment");
         Sample[][] versions = [[], Samples[..2], Samples[..3], Samples[..4], Samples, Samples, Samples];
         await RefereeAsync(silos, "check", versions.Index().ToDictionary());
+        Assert.DoesNotContain((await silos.ReadAsync(Name)).Files, file => file.Path.Contains("./", StringComparison.Ordinal));
 
         await KeepOnlyACheckpointAsync(silos);
         await RefereeAsync(silos, "check", versions.Index().TakeLast(1).ToDictionary());
@@ -75,6 +78,20 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
 
         Assert.Equal(16, (await silos.ReadAsync(Name)).Rows);
         Assert.Equal((await RefereeAsync(silos, "ids")).Deserialize<long[]>(), await IdsAsync(silos));
+    }
+
+    [LongFact]
+    public async Task TheirDelete_WhileAStreamAppends_Commits()
+    {
+        await Python.SkipWithoutAsync("deltalake");
+        await RefereeAsync(silos, "create_write_serializable");
+        await silos.Catalog.AttachAsync(Name, TableWrites.ManagedRoot + Name, replace: false, Name, Token);
+        await using var sink = silos.Create<TableSink<Visit>>(new TableOutput<Visit>(Name), new StreamOutput(Name, 0));
+        await sink.PublishAsync(1, [new(3)], Token);
+
+        await RefereeAsync(silos, "delete_from_first_version", "\"Id\" > 1");
+
+        Assert.Equal([1, 3], await IdsAsync(silos));
     }
 
     private async Task ReadHistoryAsync(TableSilos cluster)

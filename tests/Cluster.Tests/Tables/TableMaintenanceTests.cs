@@ -28,6 +28,22 @@ public sealed class TableMaintenanceTests(TableSilos silos) : TableTest
     }
 
     [Fact]
+    public async Task Vacuum_OfExpiredCommits_AlsoDeletesTheirChecksumsAndCompactions()
+    {
+        await silos.WriteAsync(Name, WriteMode.Create, [1]);
+        await silos.WriteAsync(Name, WriteMode.Append, [2]);
+        await silos.Get<DeltaTables>().CheckpointAsync(await silos.ReadAsync(Name), Token);
+        string[] kept = [$"{1:D20}.crc", $".{1:D20}.json.crc", $"{2:D20}.{3:D20}.compacted.json"];
+        string[] all = [.. kept, $"{0:D20}.crc", $".{0:D20}.json.crc", $"{1:D20}.{3:D20}.compacted.json"];
+        await Task.WhenAll(all.Select(name => File.WriteAllTextAsync($"{silos.UrlOf(Name)}/_delta_log/{name}", "{}", Token)));
+
+        Assert.Equal(0, (await After<TableMaintenance>(days: 6).VacuumAsync(Name, null, Token)).Files);
+        await After<TableMaintenance>(days: 8).VacuumAsync(Name, null, Token);
+
+        Assert.Equal(kept, all.Where(name => File.Exists($"{silos.UrlOf(Name)}/_delta_log/{name}")));
+    }
+
+    [Fact]
     public async Task Vacuum_WithoutRetention_SparesARunningWrite()
     {
         await silos.WriteAsync(Name, WriteMode.Create, [1]);

@@ -47,6 +47,30 @@ public sealed class TableOutputTests(TableSilos silos) : TableTest
         await Eventually.TrueAsync(() => !File.Exists(path), "the abandoned file is deleted");
     }
 
+    [Fact]
+    public async Task Publish_ToATableWithALocation_DeletesOnlyExpiredFilesOfStreams()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var owner = TableSilos.NewId();
+        await silos.WriteAsync<Visit>(owner, WriteMode.Create, [], "Shop");
+        await silos.PrepareAsync(owner, WriteMode.Append, [new Visit(0)]);
+        await silos.Catalog.AttachAsync(Name, TableWrites.ManagedRoot + owner, replace: false, Name, Token);
+        await using var sink = Open(time);
+        await sink.PublishAsync(1, [new(1)], Token);
+        await sink.PublishAsync(2, [new(2)], Token);
+        var merged = (await silos.ReadAsync(Name)).Files.Select(file => $"{silos.UrlOf(owner)}/{file.Path}").ToList();
+        await silos.Get<TableMaintenance>().CompactAsync(Name, DataFileWriter.MergeAsync, Token);
+        var files = Directory.GetFiles(silos.UrlOf(owner), "*", SearchOption.AllDirectories);
+        Array.ForEach(files, file => File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddDays(-8)));
+        File.SetLastWriteTimeUtc(merged[1], DateTime.UtcNow.AddDays(-6));
+
+        time.Advance(TimeSpan.FromDays(1));
+        await sink.PublishAsync(3, [new(3)], Token);
+
+        await Eventually.TrueAsync(() => !File.Exists(merged[0]), "the expired file is deleted");
+        Assert.Single(files, file => !File.Exists(file));
+    }
+
     [LongFact]
     public async Task Stream_RowThatTheTableCannotHold_BecomesADeadLetter()
     {

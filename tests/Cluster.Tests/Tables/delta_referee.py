@@ -74,6 +74,16 @@ def append(numbers):
         write_deltalake(URL, pa.table({"Id": [int(number)], "Shop": ["south"], "Note": ["x"]}), mode="append", storage_options=OPTIONS)
 
 
+def create_write_serializable(_):
+    """deltalake 1.5 ignores the level if it begins with a capital letter."""
+    write_deltalake(URL, pa.table({"Id": [1, 2], "Shop": ["a", "b"]}), configuration={"delta.isolationLevel": "writeSerializable"})
+
+
+def delete_from_first_version(condition):
+    """To this delete, all later commits are concurrent."""
+    table(0).delete(condition)
+
+
 def history(_):
     """Makes a table with a delete, a checkpoint, a new column and a compaction. Returns the rows of each version as text."""
     def write(first, **more):

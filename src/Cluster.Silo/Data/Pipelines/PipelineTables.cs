@@ -6,6 +6,7 @@ using Cluster.Silo.Files;
 using Cluster.Silo.Security;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
+using Cluster.Sql;
 
 namespace Cluster.Silo.Data.Pipelines;
 
@@ -44,6 +45,12 @@ internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, F
                     ? known
                     : pinned[key] = await PinAsync(settings.Table, settings.Version, cancellationToken);
                 TableBinding.Check(settings.Table, schemas[source], RecordOf(code.Sources[source]));
+            }
+
+            if (write is not null && schemas.Count == 0
+                && !plan.Root.Sources().Any(source => source.Settings.Path.StartsWith(ExportedRows.Prefix, StringComparison.Ordinal)))
+            {
+                write = write with { IsBlind = true };
             }
 
             // The plan of a pipeline without tables must name no type that older silos lack.

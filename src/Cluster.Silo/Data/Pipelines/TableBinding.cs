@@ -39,14 +39,14 @@ internal sealed class TableBinding(TableSchema schema)
                 ?? throw new ParquetValueException(column.Name, $"the partition value '{text}' cannot be read. Use ReadSql.");
             property.Use(FieldOf(column, value), value is string letters ? letters.AsMemory() : value);
         }
-        else if (!schema.IsPartition(column)
+        else if (!schema.IsPartition(column) && column.Type != "void"
             && stored.Fields.FirstOrDefault(field => field.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)) is { } field)
         {
             property.Use((DataField)field);
         }
         else
         {
-            // A partition of nulls, or a column that was added after the file was written.
+            // A partition of nulls, a void column, or a column that was added after the file was written.
             property.UseNull(column.Name);
         }
     }

@@ -21,6 +21,8 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
 
     public List<string> Warnings { get; } = [];
 
+    public bool ReadsTables { get; private set; }
+
     /// <summary>Completes, with the message for the client, when the attempt asks for its permit.</summary>
     public Task<StatementProgress> Prepared => _prepared.Task;
 
@@ -40,6 +42,7 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
     public byte[] TableOf(SqlAnswer answer)
     {
         Warnings.AddRange(answer.Warnings ?? []);
+        ReadsTables |= answer.ReadsTables;
         return answer.Table ?? throw new SqlFailedException(MarkedPlace.Move(answer.Error!, order.Question.Text));
     }
 }

@@ -89,9 +89,10 @@ internal sealed class TableStatements(
         using var staging = new StagingFolder(attempt);
         var rows = await staging.WriteAsync(queries.RunAsync, query, output, stop).ConfigureAwait(false);
         var schema = schemaOf(rows);
+        attempt.Warnings.AddRange(write.Mode == WriteMode.Append ? [] : schema.Warnings());
         var upload = new TableUpload(stores, write.Location, schema, staging, rows.Files, partition: null);
         await upload.RunAsync(() => attempt.WaitForPermitAsync(isIdempotent: true, stop), stop).ConfigureAwait(false);
-        return await writes.CommitAsync(write, schema, upload.Files, stop).ConfigureAwait(false);
+        return await writes.CommitAsync(write with { IsBlind = !attempt.ReadsTables }, schema, upload.Files, stop).ConfigureAwait(false);
     }
 
     private async Task<IReadOnlyList<TableFile>> RewriteAsync(

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Merges the small files that streams add to a table, and vacuums a managed table. No epoch waits for either.</summary>
+/// <summary>Merges the small files that streams add to a table, and deletes expired files. No epoch waits for either.</summary>
 internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
@@ -26,10 +26,11 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
             _merging = RunAsync(write.Name, token => maintenance.MergeAsync(table, GroupsOf(table), DataFileWriter.MergeAsync, token));
         }
 
-        if (write.IsManaged && _vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= VacuumInterval)
+        if (_vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= VacuumInterval)
         {
             _vacuumed = time.GetTimestamp();
-            _vacuuming = RunAsync(write.Name, token => maintenance.VacuumAsync(write.Name, null, token));
+            _vacuuming = RunAsync(write.Name, token =>
+                write.IsManaged ? maintenance.VacuumAsync(write.Name, null, token) : maintenance.DeleteMergedAsync(write.Name, token));
         }
     }
 

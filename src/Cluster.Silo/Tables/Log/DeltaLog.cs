@@ -68,9 +68,15 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     /// <summary>The files that no version since a time needs, oldest first. They must be deleted in that order.</summary>
     public IEnumerable<StoredFile> ExpiredAmong(IEnumerable<StoredFile> listed, DateTimeOffset expiry)
     {
-        var old = Sort(listed).TakeWhile(file => file.File.Modified < expiry).ToList();
+        var files = listed.ToList();
+        var old = Sort(files).TakeWhile(file => file.File.Modified < expiry).ToList();
         var kept = NewestCheckpoint(old).FirstOrDefault()?.Version;
-        return old.Where(file => file.Version < kept).Select(file => file.File);
+        var derived =
+            from file in files
+            let name = DerivedFileName().Match(file.Key[root.Length..]).Groups
+            where name[0].Success && long.Parse(name[1].Value, CultureInfo.InvariantCulture) < kept + (name[2].Success ? 1 : 0)
+            select file;
+        return derived.Concat(old.Where(file => file.Version < kept).Select(file => file.File));
     }
 
     /// <summary>All parts of the newest checkpoint that has all its parts.</summary>
@@ -82,6 +88,10 @@ internal sealed partial class DeltaLog(FileStore store, string root)
 
     [GeneratedRegex(@"^_delta_log/00([0-9]{18})\.(?:(json)|checkpoint(?:\.[0-9]{10}\.0([0-9]{9}))?\.parquet)$")]
     private static partial Regex FileName();
+
+    /// <summary>Spark's checksums and compacted commits. A compaction is useless unless it begins after the oldest checkpoint.</summary>
+    [GeneratedRegex(@"^_delta_log/\.?00([0-9]{18})\.(?:([0-9]{20}\.compacted\.json)|[^/]*crc)$")]
+    private static partial Regex DerivedFileName();
 
     [GeneratedRegex(@"\.checkpoint\.[0-9a-f-]{36}\.(json|parquet)$")]
     private static partial Regex SecondCheckpointName();

@@ -28,7 +28,7 @@ internal sealed record LogAction
     public RemoveAction? Remove { get; init; }
 
     /// <summary>Describes a commit. Its ID makes the commit's bytes unique, so that a writer recognizes its own.</summary>
-    public static LogAction Describing(string operation, long rows, DateTimeOffset now) => new()
+    public static LogAction Describing(string operation, long rows, bool isBlindAppend, DateTimeOffset now) => new()
     {
         CommitInfo = new JsonObject
         {
@@ -36,6 +36,7 @@ internal sealed record LogAction
             ["operation"] = operation,
             ["operationParameters"] = new JsonObject(),
             ["operationMetrics"] = new JsonObject { ["numOutputRows"] = $"{rows}" },
+            ["isBlindAppend"] = isBlindAppend,
             ["engineInfo"] = "Cluster",
             ["txnId"] = $"{Guid.NewGuid()}",
         },

@@ -67,7 +67,7 @@ internal static partial class TableSubset
     {
         var text = file.PartitionValues?.FirstOrDefault(entry => entry.Key.Equals(column.Name, StringComparison.OrdinalIgnoreCase)).Value;
         return string.IsNullOrEmpty(text) ? null
-            : column.Type != "timestamp" || TimeInUtc().IsMatch(text) ? text
+            : column.Type != "timestamp" || IsUtc(text, file) ? text
             : throw Unreadable(location, $"partition times without a time zone ({column.Name}={text})");
     }
 
@@ -89,6 +89,7 @@ internal static partial class TableSubset
         var feature = protocol.MinWriterVersion is > 2 and not WriterWithFeatures ? $"writer version {protocol.MinWriterVersion}"
             : unknown.Length > 0 ? $"the feature {unknown}"
             : table.State.Metadata!.SchemaString!.Contains("\"delta.invariants\"", StringComparison.Ordinal) ? "invariants"
+            : table.Schema.Columns.Any(column => VoidType().IsMatch(column.Type)) ? "the type void"
             : table.Schema.Columns.Any(column => column.IsNested && (!column.IsNullable || NotNull().IsMatch(column.Type)))
                 ? "NOT NULL in a nested column"
             : null;
@@ -106,8 +107,18 @@ internal static partial class TableSubset
     private static partial Regex Scheme();
 
     /// <summary>Without a zone, Spark means its session's, which the log lacks. deltalake means UTC, and writes six places.</summary>
-    [GeneratedRegex(@"(Z|\.[0-9]{6})$")]
-    private static partial Regex TimeInUtc();
+    private static bool IsUtc(string time, AddAction file) =>
+        time.EndsWith('Z') || (SixPlaces().IsMatch(time) && !SparkFile().IsMatch(file.Path));
+
+    [GeneratedRegex(@"\.[0-9]{6}$")]
+    private static partial Regex SixPlaces();
+
+    /// <summary>In a partition, Spark's files end like .c000.snappy.parquet, and deltalake's like -c000.snappy.parquet.</summary>
+    [GeneratedRegex(@"\.c[0-9]{3,}\.[^/]*$")]
+    private static partial Regex SparkFile();
+
+    [GeneratedRegex("^void$|[Tt]ype\":\"void\"")]
+    private static partial Regex VoidType();
 
     [GeneratedRegex("\"(nullable|containsNull|valueContainsNull)\":false")]
     private static partial Regex NotNull();

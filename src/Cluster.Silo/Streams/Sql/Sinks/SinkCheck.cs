@@ -61,7 +61,8 @@ internal sealed class SinkCheck(
             case SqlSinkKind.Table:
                 var write = await writes.BeginAsync(sink.Name, WriteMode.Append, attempt.OperationId, null, stop);
                 names.CheckAccess(write.Name, write.Location, attempt);
-                TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
+                var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
+                attempt.Warnings.AddRange(write.Schema is null ? schema.Warnings() : []);
                 if (source.Kind == SqlSourceKind.Table && (await catalog.FindAsync(source.Name, stop))?.Location == write.Location)
                 {
                     throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
