@@ -35,4 +35,7 @@ internal static partial class StreamLog
 
     [LoggerMessage(10, LogLevel.Warning, "Stream {Stream}: {Losses}")]
     public static partial void EventsMissing(this ILogger logger, string stream, string losses);
+
+    [LoggerMessage(11, LogLevel.Warning, "Stream {Stream}: its build cannot be loaded, so the types of its state are not recorded yet.")]
+    public static partial void NotDescribed(this ILogger logger, Exception exception, string stream);
 }

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Cluster.Registers.Typing;
+namespace Cluster.Shapes;
 
 /// <summary>The members of a class that Orleans' generated serializer writes, found by the rules of its generator.</summary>
 internal static class SerializedMembers
@@ -8,26 +8,39 @@ internal static class SerializedMembers
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     /// <summary>The members that one class declares, with the keys by which they are told apart.</summary>
-    public static IEnumerable<(uint Key, Type Type)> Of(Type type, int layer)
+    public static IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Of(Type type, int layer)
     {
         var members = type.GetProperties(Own).Select(property => (Member: (MemberInfo)property, Type: property.PropertyType))
             .Concat(type.GetFields(Own).Select(field => (Member: (MemberInfo)field, Type: field.FieldType)))
             .Where(member => !member.Member.IsDefined(typeof(NonSerializedAttribute)))
             .ToList();
         var named = members.Where(member => IdOf(member.Member) is not null)
-            .Select(member => (MemberKey.Of(layer, IdOf(member.Member)!.Value, isParameter: false), member.Type)).ToList();
+            .Select(member => (
+                MemberKey.Of(layer, IdOf(member.Member)!.Value, isParameter: false), member.Type, (MemberInfo?)member.Member))
+            .ToList();
         var positional = PrimaryParameters(type)
             .Where(parameter => members.Exists(member => member.Member.Name == parameter.Name && IdOf(member.Member) is null))
-            .Select(
-                parameter => (MemberKey.Of(layer, IdOf(parameter) ?? (uint)parameter.Position, isParameter: true), parameter.ParameterType))
+            .Select(parameter => (
+                MemberKey.Of(layer, IdOf(parameter) ?? (uint)parameter.Position, isParameter: true), parameter.ParameterType,
+                (MemberInfo?)members.Find(member => member.Member.Name == parameter.Name).Member))
             .ToList();
         return named.Count + positional.Count > 0 ? [.. named, .. positional] : Implicit(type, layer);
     }
 
+    /// <summary>Whether Orleans writes a section for a class's primary constructor: for a record, unless the attribute decides.</summary>
+    public static bool HasParameters(Type type) =>
+        type.GetCustomAttributesData().Where(attribute => attribute.AttributeType == typeof(GenerateSerializerAttribute))
+            .SelectMany(attribute => attribute.NamedArguments)
+            .Where(argument => argument.MemberName == nameof(GenerateSerializerAttribute.IncludePrimaryConstructorParameters))
+            .Select(argument => (bool?)argument.TypedValue.Value).FirstOrDefault()
+        ?? type.GetMethod("PrintMembers", Own) is not null;
+
     /// <summary>With ids that the generator makes of the names, the name stands for the id.</summary>
-    private static IEnumerable<(uint Key, Type Type)> Implicit(Type type, int layer) =>
+    private static IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Implicit(Type type, int layer) =>
         type.GetProperties(Own).Where(property => property.GetMethod is { IsPublic: true })
-            .Select(property => (MemberKey.Of(layer, StableHash.ComputeHash(property.Name), isParameter: false), property.PropertyType));
+            .Select(property => (
+                MemberKey.Of(layer, StableHash.ComputeHash(property.Name), isParameter: false), property.PropertyType,
+                (MemberInfo?)property));
 
     private static uint? IdOf(MemberInfo member) => member.GetCustomAttribute<IdAttribute>()?.Id;
 
@@ -36,12 +49,12 @@ internal static class SerializedMembers
     /// <summary>The parameters of a record's primary constructor; of another class only if it says that they are written.</summary>
     private static ParameterInfo[] PrimaryParameters(Type type)
     {
-        var isRecord = type.GetMethod("PrintMembers", Own) is not null;
-        if (!(type.GetCustomAttribute<GenerateSerializerAttribute>(inherit: false)!.IncludePrimaryConstructorParameters || isRecord))
+        if (!HasParameters(type))
             return [];
-        return type.GetConstructors(Own).Select(constructor => constructor.GetParameters())
-            .Where(parameters =>
-                Array.TrueForAll(parameters, parameter => type.GetProperty(parameter.Name!, Own)?.PropertyType == parameter.ParameterType))
-            .MaxBy(parameters => parameters.Length) ?? [];
+        return type.GetConstructors(Own).OrderBy(constructor => constructor.MetadataToken)
+            .Select(constructor => constructor.GetParameters())
+            .Where(parameters => Array.TrueForAll(parameters, parameter => type.GetProperties(Own & ~BindingFlags.DeclaredOnly)
+                .Any(property => property.Name == parameter.Name && property.PropertyType == parameter.ParameterType)))
+            .FirstOrDefault(parameters => parameters.Length > 0) ?? [];
     }
 }

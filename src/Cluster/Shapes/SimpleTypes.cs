@@ -4,7 +4,7 @@ using System.Numerics;
 using System.Reflection;
 using Orleans.Serialization;
 
-namespace Cluster.Registers.Typing;
+namespace Cluster.Shapes;
 
 /// <summary>
 /// Types whose values are one thing: numbers, texts, dates. They can be read without a type that the program has, shown as text, and

@@ -1,6 +1,9 @@
+using System.Globalization;
+using System.Reflection;
 using System.Text;
+using System.Text.Json.Serialization;
 
-namespace Cluster.Registers.Typing;
+namespace Cluster.Shapes;
 
 /// <summary>One part of a <see cref="TypeShape"/>.</summary>
 /// <param name="Parent">The index of the part that this one belongs to; -1 for the type as a whole.</param>
@@ -11,21 +14,49 @@ namespace Cluster.Registers.Typing;
 /// Of a composite the number of its layers, base classes included; of a generic type a hash of its name; of a repeated one the index of its
 /// first description.
 /// </param>
-internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail);
+internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail)
+{
+    /// <summary>The member's name. Versions up to 0.3 stored none.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The members of an enum.</summary>
+    public Dictionary<string, long>? Values { get; init; }
+
+    public bool IsFlags { get; init; }
+
+    /// <summary>Whether Orleans writes a composite's constructor parameters apart from its other members; null if unknown.</summary>
+    public bool? HasParameters { get; init; }
+
+    /// <summary>In a row, the bytes of the member's default.</summary>
+    public byte[]? Default { get; init; }
+
+    /// <summary>In a layout, whether rows may have been stored without this member.</summary>
+    public bool IsAdded { get; init; }
+
+    /// <summary>The type that is written, if the shape is one of this program.</summary>
+    [JsonIgnore]
+    public Type? Type { get; init; }
+
+    /// <summary>The property or field, if the shape is one of this program.</summary>
+    [JsonIgnore]
+    public MemberInfo? Member { get; init; }
+}
 
 /// <summary>
-/// What a value was made of when it was written: the types of its members by their ids, which is all that Orleans' serializer goes by and
-/// does not write down. Names play no part, so classes and members may be renamed; members that only one side knows are passed over.
+/// What a value was made of when it was written: its members with their names, places and types, which the stored bytes do not say.
+/// <see cref="ShapeChange"/> compares two shapes.
 /// </summary>
 /// <param name="Name">The type's name, for people.</param>
 /// <param name="Parts">The parts, each after its parent. The first is the type as a whole.</param>
 internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
 {
     private const byte Nullable = 0x80;
+    private const string NamesMark = "names ";
 
+    [JsonIgnore]
     public ValueKind Kind => Parts[0].Kind;
 
-    /// <summary>Reads shapes that stand one behind the other.</summary>
+    /// <summary>Reads consecutive shapes, and gives them the names that follow them.</summary>
     /// <exception cref="FormatException">The bytes are no shapes.</exception>
     public static IReadOnlyList<TypeShape> Decode(ReadOnlySpan<byte> bytes)
     {
@@ -35,7 +66,8 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
             var shapes = new List<TypeShape>();
             while (reader.BaseStream.Position < bytes.Length)
                 shapes.Add(Decode(reader));
-            return shapes;
+            var names = shapes.FindAll(shape => shape.Name.StartsWith(NamesMark, StringComparison.Ordinal));
+            return names.Count == 0 ? shapes : [.. shapes.Zip(names, (shape, named) => shape.WithNames(named.Name[NamesMark.Length..]))];
         }
         catch (EndOfStreamException exception)
         {
@@ -62,9 +94,26 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
         return bytes.ToArray();
     }
 
-    /// <summary>Looks whether a value of this shape is read rightly by a program whose type has another one.</summary>
-    /// <returns>Why not; null if it is.</returns>
-    public string? Differs(TypeShape own) => Differs(own, 0, 0, "", []);
+    /// <summary>Encodes the names, which <see cref="Encode"/> leaves out, as one more shape. Versions up to 0.3 ignore it.</summary>
+    public byte[] EncodeNames()
+    {
+        var parts = Parts.Select(part => string.Join(
+            ' ',
+            [
+                Uri.EscapeDataString(part.Name ?? ""),
+                part.Values is not null ? (part.IsFlags ? "F" : "E") : part.HasParameters switch { true => "R", false => "C", _ => "" },
+                .. (part.Values ?? []).Select(value => FormattableString.Invariant($"{Uri.EscapeDataString(value.Key)} {value.Value}")),
+            ]).TrimEnd());
+        return new TypeShape(NamesMark + string.Join(',', parts), [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
+    }
+
+    /// <summary>The index of the part that describes a part's type.</summary>
+    public int First(int index) => Parts[index].Kind == ValueKind.Repeated ? (int)Parts[index].Detail : index;
+
+    public ValueKind KindOf(ShapePart part) => part.Kind == ValueKind.Repeated ? Parts[(int)part.Detail].Kind : part.Kind;
+
+    public IEnumerable<int> PartsOf(int parent) =>
+        Enumerable.Range(parent + 1, Parts.Count - parent - 1).Where(index => Parts[index].Parent == parent);
 
     private static TypeShape Decode(BinaryReader reader)
     {
@@ -84,46 +133,20 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
 
     private static bool HasDetail(ValueKind kind) => kind is ValueKind.Composite or ValueKind.Generic or ValueKind.Repeated;
 
-    private static int First(TypeShape shape, int index) =>
-        shape.Parts[index].Kind == ValueKind.Repeated ? (int)shape.Parts[index].Detail : index;
-
-    private static string Describe(ShapePart part) => part.Kind switch
+    private static ShapePart WithNames(ShapePart part, string text)
     {
-        ValueKind.Composite => "a class or struct",
-        ValueKind.Generic => "a collection or another generic type",
-        _ => SimpleTypes.NameOf(part.Kind),
-    };
-
-    private string? Differs(TypeShape own, int stored, int wanted, string path, HashSet<(int, int)> compared)
-    {
-        var mayBeNull = Parts[stored].MayBeNull && !own.Parts[wanted].MayBeNull;
-        (stored, wanted) = (First(this, stored), First(own, wanted));
-        if (!compared.Add((stored, wanted)))
-            return null;
-        var (there, here) = (Parts[stored], own.Parts[wanted]);
-        if (there.Kind == ValueKind.Other || here.Kind == ValueKind.Other)
-            return null;
-        var what = path.Length == 0 ? "it" : $"member {path}";
-        if (there.Kind != here.Kind || !HasDetail(there.Kind))
-            return SimpleTypes.IsReadExactly(there.Kind, here.Kind) ? null : $"{what} was {Describe(there)} and is {Describe(here)} here";
-        if (there.Detail != here.Detail)
-            return there.Kind == ValueKind.Composite
-                ? $"{what} had {there.Detail} serialized classes above each other and has {here.Detail} here"
-                : $"{what} was another generic type";
-        if (mayBeNull && path.Length > 0)
-            return $"{what} could be null and can't be here";
-        foreach (var part in own.PartsOf(wanted))
+        var words = Array.ConvertAll(text.Split(' '), word => Uri.UnescapeDataString(word));
+        var kind = words.ElementAtOrDefault(1);
+        return part with
         {
-            var before = PartsOf(stored).FirstOrDefault(other => Parts[other].Key == own.Parts[part].Key, -1);
-            var place = there.Kind == ValueKind.Composite ? MemberKey.Describe(own.Parts[part].Key) : $"<{own.Parts[part].Key}>";
-            if (before >= 0
-                && Differs(own, before, part, path.Length == 0 || place[0] == '<' ? path + place : $"{path}.{place}", compared) is { } why)
-                return why;
-        }
-
-        return null;
+            Name = words[0].Length > 0 ? words[0] : null,
+            HasParameters = kind is "R" or "C" ? kind == "R" : null,
+            IsFlags = kind == "F",
+            Values = kind is "E" or "F"
+                ? words.Skip(2).Chunk(2).ToDictionary(pair => pair[0], pair => long.Parse(pair[1], CultureInfo.InvariantCulture))
+                : null,
+        };
     }
 
-    private IEnumerable<int> PartsOf(int parent) =>
-        Enumerable.Range(parent + 1, Parts.Count - parent - 1).Where(index => Parts[index].Parent == parent);
+    private TypeShape WithNames(string names) => this with { Parts = [.. Parts.Zip(names.Split(','), WithNames)] };
 }

@@ -1,4 +1,4 @@
-namespace Cluster.Registers.Typing;
+namespace Cluster.Shapes;
 
 /// <summary>What a value or a member is, as far as reading it goes. The numbers are part of what is stored.</summary>
 internal enum ValueKind : byte

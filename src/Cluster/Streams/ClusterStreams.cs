@@ -108,20 +108,21 @@ public sealed class ClusterStreams
         ThrowIfInvalid(name);
         var plan = StreamCode.Write(outputs, out assemblies);
         var pieces = StreamPieces.Of(StreamCode.Read(plan, assemblies));
-        return pieces.Where(piece => piece.Name is not null).GroupBy(piece => piece.Title, StringComparer.OrdinalIgnoreCase)
+        return pieces.Where(piece => piece.Name is not null).OrderBy(piece => piece.Kind == PieceKind.State)
+            .GroupBy(piece => piece.Kind == PieceKind.State ? $"operator {piece.Name}" : piece.Title, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Count() > 1) is { } twice
             ? throw new ArgumentException($"The stream {name} has the {twice.Key} twice. Give each a name of its own.")
             : new StreamPlan(name, plan.Write(), null) { Pieces = pieces };
     }
 
-    private static void ThrowIfInvalid(string name)
+    internal static void ThrowIfInvalid(string name, string named = "a stream")
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > LongestName
             || name.Any(character => !char.IsAsciiLetterOrDigit(character) && character is not ('-' or '_' or '.')))
         {
             throw new ArgumentException(
-                $"'{name}' cannot be the name of a stream. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
+                $"'{name}' cannot be the name of {named}. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
         }
     }
 }

@@ -30,6 +30,28 @@ public sealed partial class EventStream<T>
     /// <summary>Filters the events by a predicate.</summary>
     public EventStream<T> Where(Func<T, bool> predicate) => new(new WhereNode<T>(Parts(predicate)));
 
+    /// <summary>
+    /// Names the last stateful operator before this point, so that its state follows the name from build to build. A named
+    /// <c>GroupBy</c> or <c>Process</c> keeps its state even if its key selector changes, so choose a new name when the keys get another
+    /// meaning.
+    /// </summary>
+    /// <param name="name">Unique in the stream: 1 to 64 letters, digits, <c>-</c>, <c>_</c> or <c>.</c>.</param>
+    /// <exception cref="InvalidOperationException">No single operator without a name comes before this point.</exception>
+    public EventStream<T> Named(string name)
+    {
+        ClusterStreams.ThrowIfInvalid(name, "an operator");
+        return new((Node<T>)Name(Node));
+
+        Node Name(Node node) => node switch
+        {
+            { IsGathering: false, Parts.Inputs: [var input] } => node.With([Name(input)]),
+            { IsGathering: true, Parts.StateName: null } =>
+                (Node)Activator.CreateInstance(node.GetType(), node.Parts with { StateName = name })!,
+            _ => throw new InvalidOperationException(
+                $"There is no operator to name {name}. Call Named once, after an operator with state such as Process or CountByKey."),
+        };
+    }
+
     /// <summary>Merges the events of two streams.</summary>
     public EventStream<T> Concat(EventStream<T> other)
     {

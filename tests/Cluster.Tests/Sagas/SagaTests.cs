@@ -48,7 +48,7 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
 
         var refusal = await Assert.ThrowsAsync<RegisterTypeException>(() => saga.WaitAsync<NumberedPlay>(Token));
 
-        Assert.Contains("[Id(0)] was String and is Int32 here", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("was String and is Int32 here", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(id, (await saga.WaitAsync<Play>(Token)).Value.Script);
     }
 

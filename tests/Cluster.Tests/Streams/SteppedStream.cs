@@ -13,6 +13,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     private readonly Dictionary<string, byte[]> _documents = [];
     private readonly SimulatedEvents _events;
     private StreamCode _code;
+    private StreamPlan? _plan;
     private StreamMember _member = null!;
     private StreamDriver _driver = null!;
     private StreamSinks _sinks = null!;
@@ -47,6 +48,23 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         (_member, _sinks) = (new StreamMember(_code, _events, this, () => _now, StreamRules.Standard), new StreamSinks(_code, _events));
         _driver = new StreamDriver(change?.Invoke(record) ?? record, this, StreamRules.Standard);
         _driving = Task.Run(() => Task.FromResult(_driver.RunAsync())).Result;
+    }
+
+    /// <summary>Lets another build take over, unless it would drop something.</summary>
+    /// <returns>The reasons for a refusal, or null.</returns>
+    public string? Upgrade(params Node[] outputs)
+    {
+        var before = _plan ?? new("stepped", "", null) { Pieces = StreamPieces.Of(_code) };
+        var change = new PlanChange(before, ClusterStreams.PlanOf(before.Name, outputs, out var assemblies));
+        if (change.Dropped.Count > 0)
+        {
+            return string.Join(' ', change.Differences);
+        }
+
+        (_plan, var record) = change.Apply(JsonSerializer.Deserialize<StreamRecord>(_stored)!);
+        _code = StreamCode.Read(PipelinePlan.Read(_plan.Unguarded()), assemblies, _plan);
+        Restart(_ => record);
+        return null;
     }
 
     /// <summary>Runs epochs, each after some seconds and a read of all parts.</summary>

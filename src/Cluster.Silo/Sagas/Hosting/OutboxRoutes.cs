@@ -1,3 +1,4 @@
+using Cluster.Registers.Typing;
 using Orleans.Serialization;
 
 namespace Cluster.Silo.Sagas.Hosting;
@@ -26,7 +27,7 @@ internal sealed class OutboxRoutes
     /// <exception cref="ClusterException">Nobody takes messages of that type.</exception>
     public Task DeliverAsync(byte[] content, string key, CancellationToken cancellationToken)
     {
-        var message = _serializer.Deserialize<object>(content)!;
+        var message = TypedValue.Read<object>(_serializer, content);
         return _routes.TryGetValue(message.GetType(), out var route)
             ? route.HandleAsync(_services, message, key, cancellationToken)
             : throw new ClusterException(

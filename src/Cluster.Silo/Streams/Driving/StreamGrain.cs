@@ -43,6 +43,13 @@ internal sealed class StreamGrain(
     {
         _storage = new StreamStorage(this.GetGrainId(), services.Storage, services.Time, services.Logger);
         _stream = await _storage.ReadAsync();
+        if (_stream is not null && await DescribeAsync(_stream.Plan) is var plan && plan != _stream.Plan)
+        {
+            // Stored at once: without uploads, the next build replaces the only copy of these types.
+            var described = _stream with { Plan = plan };
+            _stream = await _storage.WriteAsync(described, cancellationToken) ? described : await _storage.ReadAsync();
+        }
+
         if (_stream?.Record.Phase == StreamPhase.Running)
         {
             Drive(_stream);
@@ -72,11 +79,13 @@ internal sealed class StreamGrain(
             }
 
             await builds.UseAsync(plan.Assembly);
-            await CheckAsync(plan);
+            plan = StreamPieces.Describe(plan, await CheckAsync(plan));
             plan = plan with { Life = Guid.NewGuid(), Revision = Guid.NewGuid(), Format = 1 };
             var stream = Current ?? new StoredStream(plan, services.Time.GetUtcNow(), new StreamRecord());
             var before = stream.Plan;
-            stream = stream.Plan.IsSameBuild(plan) ? stream : await UpgradeAsync(plan, mayDrop);
+            stream = stream.Plan.IsSameBuild(plan)
+                ? stream with { Plan = await DescribeAsync(stream.Plan) }
+                : await UpgradeAsync(plan, mayDrop);
             await RunAsync(stream);
             await cleanup.RunAsync(before, stream.Plan, _stopping.Token);
         },
@@ -258,12 +267,15 @@ internal sealed class StreamGrain(
     private async Task<StoredStream> UpgradeAsync(StreamPlan plan, StreamPiece[] mayDrop)
     {
         StreamServices.ThrowIfUnreadable(_stream!.Plan);
-        var change = new PlanChange(_stream.Plan, plan);
-        if (change.Dropped.Except(mayDrop).Any())
+        var change = new PlanChange(await DescribeAsync(_stream.Plan), plan);
+
+        // Older clients return the pieces without their descriptions.
+        if (change.Dropped.Select(IdentityOf).Except(mayDrop.Select(IdentityOf)).Any())
         {
             throw new ArgumentException(
                 $"The stream {Name} has another pipeline, and this one would drop: "
                 + $"{string.Join("; ", change.Dropped.Select(piece => piece.Title))}. "
+                + string.Concat(change.Differences.Select(difference => $"{difference} "))
                 + "If that is meant, call PlanUpgradeAsync and ApplyAsync. Otherwise choose another name.");
         }
 
@@ -281,6 +293,25 @@ internal sealed class StreamGrain(
 
         var (next, record) = change.Apply(Current.Record);
         return new StoredStream(next, _stream.StartedAt, record);
+
+        static (string, string, string, int) IdentityOf(StreamPiece piece) => (piece.Title, piece.Form, piece.Detail, piece.Slot);
+    }
+
+    /// <summary>Describes the types of a plan that a version up to 0.3 stored, from the build that it names.</summary>
+    private async Task<StreamPlan> DescribeAsync(StreamPlan plan)
+    {
+        try
+        {
+            return plan.IsDescribed() || plan.Sql is not null
+                ? plan
+                : await Task.Run(async () => StreamPieces.Describe(plan, await services.CodeOfAsync(plan)));
+        }
+        catch (Exception e) when (e is not OrleansException)
+        {
+            // The build is gone or broken, which a run reports. The stream must still be stopped, forgotten or upgraded.
+            services.Logger.NotDescribed(e, Name);
+            return plan;
+        }
     }
 
     /// <summary>Asks the driver to stop, and waits a moment. A driver that is stuck is ended as a crash would end it.</summary>
@@ -313,7 +344,7 @@ internal sealed class StreamGrain(
     }
 
     /// <summary>Finds out before a stream starts whether a silo can run it.</summary>
-    private async Task CheckAsync(StreamPlan plan)
+    private async Task<StreamCode> CheckAsync(StreamPlan plan)
     {
         try
         {
@@ -333,6 +364,7 @@ internal sealed class StreamGrain(
 
             await tables.RunAsync(
                 code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
+            return code;
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {

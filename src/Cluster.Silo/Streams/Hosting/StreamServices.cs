@@ -80,7 +80,7 @@ internal sealed class StreamServices(
         ThrowIfUnreadable(plan);
         try
         {
-            var pipeline = PipelinePlan.Read(plan.Pipeline);
+            var pipeline = PipelinePlan.Read(plan.Unguarded());
             var build = await uploads.FetchAsync(plan.Assembly);
             var grains = provider.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Interfaces;
             build = pipeline.Root.Uses(ICallNode.SelectAsync) ? build?.Sharing(grains.Select(grain => grain.Assembly)) : build;
@@ -116,9 +116,10 @@ internal sealed class StreamServices(
 
         public IStreamSource<T> Open<T>(StreamSource<T> source)
         {
-            if (source is PushedEvents<T> pushed)
+            var input = source is PushedEvents<T> pushed ? plan.Of(PieceKind.Source).First(piece => piece.Name == pushed.Name) : null;
+            if (input is not null)
             {
-                source = new PushedEvents<T>(plan.InboxOf(plan.Of(PieceKind.Source).First(input => input.Name == pushed.Name)));
+                source = new PushedEvents<T>(plan.InboxOf(input));
             }
             else if (source is SqlSource { Kind: SqlSourceKind.Pushed } followed)
             {
@@ -127,6 +128,7 @@ internal sealed class StreamServices(
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
+            (opened as Inputs.PushedEventSource<T>)?.IsRetyped = input is { IsRetyped: true };
             (opened as IOwningSource)?.Plan = plan;
             return opened;
         }

@@ -17,6 +17,9 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
     public Func<byte[], T>? Parse { get; set; }
 
+    /// <summary>Whether events may have been accepted for another type, so that they must pass the checks of a push again.</summary>
+    public bool IsRetyped { get; set; }
+
     public bool HasSharedProducers => true;
 
     public async ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken)
@@ -29,7 +32,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         ValueTask.FromResult<IStreamReader<T>>(
-            new Reader(hosts, time, Parse, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
+            new Reader(hosts, time, Parse, IsRetyped, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
 
     public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken)
     {
@@ -52,14 +55,15 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     }
 
     /// <summary>Keeps a request open once it has read all, so that a new event arrives at once.</summary>
-    private sealed class Reader(EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, string log, long position) : IStreamReader<T>
+    private sealed class Reader(EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, bool isRetyped, string log, long position)
+        : IStreamReader<T>
     {
         private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
 
         /// <summary>The log of a dead silo grows only when a disk comes back.</summary>
         private static readonly TimeSpan PauseWhenEnded = TimeSpan.FromSeconds(10);
 
-        private readonly JsonRecord? _record = parse is null ? new(typeof(T), JsonOrigin.Accepted) : null;
+        private readonly JsonRecord? _record = parse is null ? new(typeof(T), isRetyped ? JsonOrigin.Push : JsonOrigin.Accepted) : null;
         private long _position = position;
         private Task<IReadOnlyList<PushedEvent>>? _next;
         private long _askedAt;

@@ -191,7 +191,9 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         if (!codec.IsWord || output.TakesBack)
         {
             // Each different value is a pair of its own; they arrive sorted.
+            HasFailed = true;
             codec.Write(Key, value);
+            HasFailed = false;
             Emit(1, AggregateKind.Sum);
             return value;
         }

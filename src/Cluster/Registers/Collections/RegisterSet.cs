@@ -1,5 +1,6 @@
 using Cluster.Registers.Protocol;
 using Cluster.Registers.Typing;
+using Cluster.Shapes;
 
 namespace Cluster.Registers;
 
@@ -13,6 +14,9 @@ public sealed class RegisterSet<T>
 {
     private readonly ClusterRegisters _registers;
 
+    // Whether each element is known to be stored under the bytes that this build gives it.
+    private volatile bool _isCurrent = !typeof(T).IsEnum && SimpleTypes.IsSimple(SimpleTypes.KindOf(typeof(T)));
+
     internal RegisterSet(ClusterRegisters registers, string name) => (_registers, Name) = (registers, name);
 
     /// <summary>Gets the name of the set. Other register types with the same name are unrelated.</summary>
@@ -22,26 +26,62 @@ public sealed class RegisterSet<T>
     /// <exception cref="OutcomeUnknownException">
     /// The silo was lost. The change may have taken effect, may still do so, or may never do so.
     /// </exception>
-    public ValueTask AddAsync(T element, CancellationToken cancellationToken = default)
+    public async ValueTask AddAsync(T element, CancellationToken cancellationToken = default)
     {
         var bytes = _registers.Bytes(element);
-        return _registers.ChangeAsync(
-            Name,
-            new ConvergentChange(ConvergentType.Set) { Key = KeyOf(bytes), Value = bytes[TypedValue.LengthOf(bytes)..] },
-            cancellationToken);
+        var moved = await FindMovedAsync(cancellationToken).ConfigureAwait(false);
+
+        // If another build's element has these bytes, the shape becomes part of the key. Readers join key and value anyway.
+        var length = moved.Contains(KeyOf(bytes)) ? bytes.Length - 1 : TypedValue.LengthOf(bytes);
+        var change = new ConvergentChange(ConvergentType.Set) { Key = Convert.ToBase64String(bytes, 0, length), Value = bytes[length..] };
+        await _registers.ChangeAsync(Name, change, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Removes an element.</summary>
     /// <inheritdoc cref="AddAsync" path="/exception"/>
-    public ValueTask RemoveAsync(T element, CancellationToken cancellationToken = default) =>
-        _registers.ChangeAsync(
-            Name, new ConvergentChange(ConvergentType.Set) { Key = KeyOf(_registers.Bytes(element)) }, cancellationToken);
+    public async ValueTask RemoveAsync(T element, CancellationToken cancellationToken = default)
+    {
+        var own = KeyOf(_registers.Bytes(element));
+        var moved = await FindMovedAsync(cancellationToken).ConfigureAwait(false);
+        foreach (var key in moved.Where(keys => keys.Contains(own)).Select(keys => keys.Key).Concat(moved.Contains(own) ? [] : [own]))
+        {
+            await _registers.ChangeAsync(Name, new ConvergentChange(ConvergentType.Set) { Key = key }, cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
 
     /// <summary>Reads the elements from the nearest replica.</summary>
     public async ValueTask<IReadOnlySet<T>> ReadAsync(CancellationToken cancellationToken = default)
     {
         var reply = await _registers.ReadAsync(Name, new ConvergentChange(ConvergentType.Set), cancellationToken).ConfigureAwait(false);
-        return reply.Entries!.Select(entry => _registers.Value<T>([.. Convert.FromBase64String(entry.Key), .. entry.Value])).ToHashSet();
+        return reply.Entries!.Select(ElementOf).ToHashSet();
+    }
+
+    private T ElementOf(KeyValuePair<string, byte[]> entry) =>
+        _registers.Value<T>([.. Convert.FromBase64String(entry.Key), .. entry.Value]);
+
+    /// <summary>Maps the keys under which other builds stored elements to this build's keys, where the two differ.</summary>
+    private async ValueTask<ILookup<string, string?>> FindMovedAsync(CancellationToken cancellationToken)
+    {
+        var read = new ConvergentChange(ConvergentType.Set);
+        var entries = _isCurrent ? [] : (await _registers.ReadAsync(Name, read, cancellationToken).ConfigureAwait(false)).Entries!;
+        var moved = entries.Select(entry => (entry.Key, Own: OwnKeyOf(entry))).Where(keys => keys.Key != keys.Own)
+            .ToLookup(keys => keys.Key, keys => keys.Own);
+        _isCurrent = moved.Count == 0;
+        return moved;
+    }
+
+    private string? OwnKeyOf(KeyValuePair<string, byte[]> entry)
+    {
+        try
+        {
+            return KeyOf(_registers.Bytes(ElementOf(entry)));
+        }
+        catch (RegisterTypeException)
+        {
+            // An element that this build cannot read equals none of its own. ReadAsync reports it.
+            return null;
+        }
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Shapes;
 
 namespace Cluster.Registers.Typing;
 

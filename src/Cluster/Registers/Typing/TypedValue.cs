@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Cluster.Shapes;
 using Orleans.Serialization;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Codecs;
@@ -19,7 +20,7 @@ namespace Cluster.Registers.Typing;
 /// chance would have to name its own length, too.</para>
 /// <para>
 /// Types that Orleans writes by name within the value, because a member was declared as a base class or an interface, have their shapes
-/// behind the first, in the order of their names.
+/// behind the first, in the order of their names. The names of members follow all shapes.
 /// </para>
 /// </remarks>
 internal static class TypedValue
@@ -41,9 +42,7 @@ internal static class TypedValue
             List<Type?> names = SimpleTypes.IsSimple(shape.Shape.Kind) || !HasNames(session)
                 ? []
                 : NamedTypes(serializer, writer.Output.ToArray());
-            writer.Write(shape.Bytes);
-            foreach (var named in names)
-                writer.Write(ShapeOf(named, session).Bytes);
+            writer.Write(Encode(shape, names, session));
             Span<byte> tail = stackalloc byte[TailBytes];
             BinaryPrimitives.WriteUInt32LittleEndian(tail, (uint)length);
             BinaryPrimitives.WriteUInt32LittleEndian(tail[4..], (uint)(writer.Position - length));
@@ -82,12 +81,19 @@ internal static class TypedValue
 
     /// <summary>Reads a value as what it is.</summary>
     /// <exception cref="RegisterTypeException">It cannot be read as this type without changing it.</exception>
-    public static T Read<T>(Serializer serializer, ReadOnlySpan<byte> stored)
+    public static T Read<T>(Serializer serializer, ReadOnlySpan<byte> stored) => Read<T>(serializer, stored, StoredForm.Shared);
+
+    /// <summary>Rewrites a value for this build. Unlike a read, it loses no member and leaves no new one without a default.</summary>
+    /// <exception cref="RegisterTypeException">It cannot be carried over. The message names the difference.</exception>
+    public static byte[] Carry<T>(Serializer serializer, ReadOnlySpan<byte> stored) =>
+        Write(serializer, Read<T>(serializer, stored, StoredForm.Owned));
+
+    private static T Read<T>(Serializer serializer, ReadOnlySpan<byte> stored, StoredForm form)
     {
         var length = LengthOf(stored);
         try
         {
-            return Read<T>(serializer, stored[..length], length == stored.Length ? default : stored[length..^TailBytes]);
+            return Read<T>(serializer, stored[..length], length == stored.Length ? default : stored[length..^TailBytes], form);
         }
         catch (Exception exception) when (exception is not RegisterTypeException)
         {
@@ -138,48 +144,62 @@ internal static class TypedValue
         return $", written as {(shape.Name.Length > 0 ? shape.Name : SimpleTypes.NameOf(shape.Kind))},";
     }
 
-    private static T Read<T>(Serializer serializer, ReadOnlySpan<byte> value, ReadOnlySpan<byte> shapes)
+    private static T Read<T>(Serializer serializer, ReadOnlySpan<byte> value, ReadOnlySpan<byte> shapes, StoredForm form)
     {
         using var session = serializer.SessionPool.GetSession();
         var reader = Reader.Create(value, session);
         var field = reader.ReadFieldHeader();
         if (field.WireType == WireType.Reference && default(T) is not null)
             throw new InvalidCastException("it is null.");
-        var type = field.FieldType ?? Expected<T>.Type;
+        var type = Expected<T>.Type.IsEnum ? Expected<T>.Type : field.FieldType ?? Expected<T>.Type;
         var own = TypeShapes.Of(type, session.CodecProvider);
-        IReadOnlyList<TypeShape> written = [];
         if (shapes.IsEmpty)
         {
             // Of an unknown number Orleans makes a fraction, by its bits; the only fraction that it writes like this is a Half.
             if (field.WireType == WireType.VarInt && own.Shape.Kind is ValueKind.Single or ValueKind.Double or ValueKind.Decimal)
                 throw new InvalidCastException("it is an integer or a boolean.");
         }
-        else if (!shapes.SequenceEqual(own.Bytes))
+        else if (!shapes.SequenceEqual(own.Alone) && NamedTypes(serializer, value) is var named
+            && !shapes.StartsWith(Encode(own, named, session)))
         {
-            written = TypeShape.Decode(shapes);
+            var written = TypeShape.Decode(shapes);
             var stored = written[0];
+            if (stored.Parts[0].Values is not null && type.IsEnum && !field.IsReference)
+            {
+                var number = EnumMap.NumberOf(SimpleTypes.Read(stored.Kind, serializer, value)!);
+                var members = new EnumMap(stored.Parts[0], own.Shape.Parts[0]);
+                if (members.Change is not null)
+                    return (T)Enum.ToObject(type, members.Translate(number));
+            }
+
             if (stored.Kind != own.Shape.Kind && SimpleTypes.IsNumber(stored.Kind) && SimpleTypes.IsNumber(own.Shape.Kind))
                 return field.WireType == WireType.Reference ? default! : SimpleTypes.ConvertNumber<T>(stored.Kind, serializer, value);
             if (type == typeof(object) && SimpleTypes.IsSimple(stored.Kind))
                 return (T)SimpleTypes.Read(stored.Kind, serializer, value)!;
-            Check(stored, own.Shape);
+            var change = Compare(stored, own.Shape, form);
+            var others = written.Skip(1).Zip(named, ShapesOf(named, session)).ToList<(TypeShape Shape, Type? Type, KnownShape Own)>();
+            var changes = others.Where(other => other.Type is not null).DistinctBy(other => other.Type)
+                .ToDictionary(other => other.Type!, other => Compare(other.Shape, other.Own.Shape, form));
+            var missing = others.Find(other => other.Type is null && other.Shape.Parts[0] is { Kind: ValueKind.Composite, Detail: > 1 });
+            if (missing.Shape is not null || changes.Values.Append(change).Any(other => other.Carried is not null))
+                return serializer.Deserialize<T>(new WireCarrier(serializer, changes, missing.Shape?.Name).Carry(value, change))!;
         }
 
-        var read = session.CodecProvider.GetCodec<T>().ReadValue(ref reader, field);
-        if (written.Count > 1)
-        {
-            foreach (var (stored, named) in written.Skip(1).Zip(NamedTypes(session)))
-                Check(stored, ShapeOf(named, session).Shape);
-        }
-
-        return read!;
+        return session.CodecProvider.GetCodec<T>().ReadValue(ref reader, field)!;
     }
 
-    private static void Check(TypeShape stored, TypeShape own)
+    private static ShapeChange Compare(TypeShape stored, TypeShape own, StoredForm form)
     {
-        if (stored.Differs(own) is { } why)
-            throw new InvalidCastException($"{why}.");
+        // Versions up to 0.3 stored no names and left out some members, so their values cannot be judged strictly.
+        var change = new ShapeChange(stored, own, stored.Parts.Any(part => part.HasParameters is not null) ? form : StoredForm.Shared);
+        return change.Difference is null ? change : throw new InvalidCastException($"{change.Difference}.");
     }
+
+    private static byte[] Encode(KnownShape shape, List<Type?> named, SerializerSession session) =>
+        named.Count == 0 ? shape.Alone : KnownShape.Encode([shape, .. ShapesOf(named, session)]);
+
+    private static List<KnownShape> ShapesOf(List<Type?> named, SerializerSession session) =>
+        named.ConvertAll(type => ShapeOf(type, session));
 
     /// <summary>The shape of a type that was written by name; one that this program does not have is passed over.</summary>
     private static KnownShape ShapeOf(Type? named, SerializerSession session) =>
@@ -193,16 +213,11 @@ internal static class TypedValue
     }
 
     /// <summary>The types that Orleans has written by name, in their order.</summary>
-    private static List<Type?> NamedTypes(Serializer serializer, byte[] value)
+    private static List<Type?> NamedTypes(Serializer serializer, ReadOnlySpan<byte> value)
     {
         using var session = serializer.SessionPool.GetSession();
         var reader = Reader.Create(value, session);
         reader.SkipField(reader.ReadFieldHeader());
-        return NamedTypes(session);
-    }
-
-    private static List<Type?> NamedTypes(SerializerSession session)
-    {
         var types = new List<Type?>();
         while (session.ReferencedTypes.TryGetReferencedType((uint)types.Count + 1, out var type))
             types.Add(type);

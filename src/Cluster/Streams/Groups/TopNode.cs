@@ -14,7 +14,10 @@ internal interface ITopNode
     TopSettings Settings { get; }
 
     /// <summary>What a new build must leave unchanged to keep the state, besides the row type and the windows.</summary>
-    IEnumerable<string?> Form { get; }
+    IEnumerable<object?> Form { get; }
+
+    /// <summary>The stored types besides the row.</summary>
+    IEnumerable<StoredType> Types { get; }
 }
 
 /// <summary>
@@ -28,9 +31,13 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
     public TopSettings Settings { get; } = JsonSerializer.Deserialize<TopSettings>(parts.Settings!)!;
 
     // A new build recomputes a top of changing rows.
-    public IEnumerable<string?> Form => Settings.Rows == RowKind.Changes
+    public IEnumerable<object?> Form => Settings.Rows == RowKind.Changes
         ? []
-        : [Parts.Settings, StreamPieces.ShapeOf(typeof((TValue, TKey))), .. KeySelectors.Select(StreamPieces.TextOf)];
+        : [Parts.Settings, typeof((TValue, TKey)), .. KeySelectors.Select(StreamPieces.TextOf)];
+
+    public IEnumerable<StoredType> Types => Settings.Rows == RowKind.Changes
+        ? []
+        : [new(StoredType.Ranked, typeof(TValue)), new(StoredType.Key, typeof(TKey)) { FollowsEquals = true }];
 
     private IEnumerable<Delegate> KeySelectors => Parts.Functions.Take(Settings.HasPartitions ? 2 : 1);
 
@@ -57,15 +64,16 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(
         Input<T>(),
-        new Entering(flow, output, (Func<T, TValue>)Parts.Functions[0], Settings.HasPartitions ? (Func<T, TKey>)Parts.Functions[1] : null));
+        new Entering(
+            flow, Parts, output, (Func<T, TValue>)Parts.Functions[0], Settings.HasPartitions ? (Func<T, TKey>)Parts.Functions[1] : null));
 
     public override Draining Drain(Flow flow, Receiver<TResult> next) => new Ranked((StreamFlow)flow, this, next);
 
-    private sealed class Entering(Flow flow, MapOutput output, Func<T, TValue> by, Func<T, TKey>? per) : Feeding<T>(output)
+    private sealed class Entering(Flow flow, NodeParts parts, MapOutput output, Func<T, TValue> by, Func<T, TKey>? per) : Feeding<T>(output)
     {
-        private readonly Codec<TKey> _partitions = CodecSet.ForEquality<TKey>();
+        private readonly Codec<TKey> _partitions = CodecSet.ForEquality<TKey>(parts.LayoutOf(StoredType.Key));
         private readonly SortKey<T, TValue> _value = new(CodecSet.ForEquality<TValue>(), by, descending: true);
-        private readonly Codec<T> _rows = flow.Rows.Get<T>();
+        private readonly Codec<T> _rows = flow.Rows.Get<T>(parts.LayoutOf(StoredType.Row));
 
         public override void Take(T item)
         {
@@ -87,7 +95,7 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
 
         // The state of changing rows hands out whole tops. One that is retracted may be from a build with a greater count.
         private readonly int _count = node.Settings.Rows == RowKind.Changes ? int.MaxValue : node.Settings.Count;
-        private readonly Codec<T> _rows = flow.Rows.Get<T>();
+        private readonly Codec<T> _rows = flow.Rows.Get<T>(node.Parts.LayoutOf(StoredType.Row));
         private readonly RowWriter _partition = new();
         private readonly RowReader _row = new();
         private int _rank;

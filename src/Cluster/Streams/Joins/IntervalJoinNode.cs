@@ -25,10 +25,11 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
         $"{(_settings.IsLeft ? "Left" : "")}Join of {TypeNames.Of(typeof(TLeft))} with {TypeNames.Of(typeof(TRight))} "
         + $"from {new TimeSpan(_settings.From)} to {new TimeSpan(_settings.To)}";
 
-    public override IEnumerable<string?> Form =>
+    public override IEnumerable<object?> Form =>
     [
         $"{new TimeSpan(_settings.From)} {new TimeSpan(_settings.To)}",
-        StreamPieces.ShapeOf(typeof(TLeft)), StreamPieces.ShapeOf(typeof(TRight)), StreamPieces.ShapeOf(typeof(TKey)),
+        new StoredType(StoredType.Left, typeof(TLeft)), new StoredType(StoredType.Right, typeof(TRight)),
+        new StoredType(StoredType.Key, typeof(TKey)) { FollowsEquals = true },
         .. Parts.Functions.Take(2).Select(StreamPieces.TextOf),
     ];
 
@@ -36,9 +37,9 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
 
     public override void Feed(StreamFlow flow, EventOutput output)
     {
-        new JoinSender<TKey, TLeft>(flow, output, isDated: true)
+        new JoinSender<TKey, TLeft>(flow, output, Parts, StoredType.Left, isDated: true)
             .SendEvents(Input<TLeft>(0), (Func<TLeft, TKey>)Parts.Functions[0], JoinRole.Event, _settings.IsLeft, dropsLate: true);
-        new JoinSender<TKey, TRight>(flow, output, isDated: true)
+        new JoinSender<TKey, TRight>(flow, output, Parts, StoredType.Right, isDated: true)
             .SendEvents(Input<TRight>(1), (Func<TRight, TKey>)Parts.Functions[1], JoinRole.Other, isOuter: false, dropsLate: true);
     }
 

@@ -6,11 +6,13 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Sends one input of a join to the silos that own its keys.</summary>
 /// <param name="flow">The sending task.</param>
 /// <param name="output">The edge to the join.</param>
+/// <param name="join">The join.</param>
+/// <param name="side">The input's <see cref="StoredType.Role"/>.</param>
 /// <param name="isDated">Whether the rows carry their event time. Otherwise all have the time 0.</param>
-internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput output, bool isDated)
+internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput output, NodeParts join, string side, bool isDated)
 {
-    private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
-    private readonly Codec<TValue> _values = flow.Rows.Get<TValue>();
+    private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>(join.LayoutOf(StoredType.Key));
+    private readonly Codec<TValue> _values = flow.Rows.Get<TValue>(join.LayoutOf(side));
     private readonly RowWriter _bytes = new();
 
     private ItemTime Time => isDated ? flow.Time : default;

@@ -26,7 +26,9 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
 
     public override void Start(StreamFlow flow)
     {
-        (Flow, _lefts, _rights, _results) = (flow, flow.Rows.Get<TLeft>(), flow.Rows.Get<TRight>(), flow.BranchesOf(node));
+        (Flow, _results) = (flow, flow.BranchesOf(node));
+        _lefts = flow.Rows.Get<TLeft>(node.Parts.LayoutOf(StoredType.Left));
+        _rights = flow.Rows.Get<TRight>(node.Parts.LayoutOf(StoredType.Right));
         foreach (var row in Store.TakeLoaded())
         {
             Index(row);

@@ -35,10 +35,11 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
         + $"of {TypeNames.Of(typeof(TEvent))} with a table of {TypeNames.Of(typeof(TRow))}";
 
     // Only an as-of join stores events.
-    public override IEnumerable<string?> Form =>
+    public override IEnumerable<object?> Form =>
     [
-        $"{Settings.Kind} {Settings.IsDated}", StreamPieces.ShapeOf(typeof(TRow)), StreamPieces.ShapeOf(typeof(TKey)),
-        Settings.IsAsOf ? StreamPieces.ShapeOf(typeof(TEvent)) + StreamPieces.TextOf(Parts.Functions[0]) : null,
+        $"{Settings.Kind} {Settings.IsDated}", new StoredType(StoredType.Right, typeof(TRow)),
+        new StoredType(StoredType.Key, typeof(TKey)) { FollowsEquals = true },
+        Settings.IsAsOf ? new StoredType(StoredType.Left, typeof(TEvent)) { Suffix = StreamPieces.TextOf(Parts.Functions[0]) } : null,
         .. Parts.Functions.Skip(2).Select(StreamPieces.TextOf),
     ];
 
@@ -55,9 +56,9 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
 
     public override void Feed(StreamFlow flow, EventOutput output)
     {
-        new JoinSender<TKey, TEvent>(flow, output, HasTime)
+        new JoinSender<TKey, TEvent>(flow, output, Parts, StoredType.Left, HasTime)
             .SendEvents(Input<TEvent>(0), (Func<TEvent, TKey>)Parts.Functions[0], JoinRole.Event, Settings.IsLeft, Settings.IsAsOf);
-        var table = new JoinSender<TKey, TRow>(flow, output, Settings.IsDated);
+        var table = new JoinSender<TKey, TRow>(flow, output, Parts, StoredType.Right, Settings.IsDated);
         var passes = Parts.Functions.Skip(Settings.Kind == TableKind.Registers ? 2 : 3).Cast<Func<TRow, bool>>()
             .DefaultIfEmpty(_ => true).Aggregate((first, second) => row => first(row) && second(row));
         switch (Settings.Kind)

@@ -8,14 +8,18 @@ namespace Cluster.Streams;
 public sealed class KeyContext<TKey, TState, TResult>
     where TState : notnull
 {
-    private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
+    private readonly Codec<TKey> _keys;
     private readonly RowReader _key = new();
     private readonly Func<TState> _empty;
     private readonly bool _hasTime;
     private readonly bool _hasHandler;
 
-    internal KeyContext(Func<TState> empty, bool hasTime, bool hasHandler) =>
+    internal KeyContext(Func<TState> empty, bool hasTime, bool hasHandler, NodeParts parts)
+    {
         (_empty, _hasTime, _hasHandler) = (empty, hasTime, hasHandler);
+        _keys = CodecSet.ForEquality<TKey>(parts.LayoutOf(StoredType.Key));
+        Table = new(parts.LayoutOf(StoredType.State));
+    }
 
     /// <summary>The key. A <see cref="DateTime"/> in it has the kind UTC, whatever the event's was.</summary>
     public TKey Key
@@ -50,7 +54,7 @@ public sealed class KeyContext<TKey, TState, TResult>
     /// <summary>Whether the call is for a timer from <see cref="SetClockTimer"/>.</summary>
     public bool IsClockTimer { get; internal set; }
 
-    internal KeyTable<TState> Table { get; } = new();
+    internal KeyTable<TState> Table { get; }
 
     internal int Index { get; set; }
 

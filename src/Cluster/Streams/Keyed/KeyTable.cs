@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
+using Cluster.Shapes;
 
 namespace Cluster.Streams.Protocol;
 
@@ -20,9 +21,9 @@ internal struct KeyEntry<TState>
 }
 
 /// <summary>The entries of a silo's keys, and which of them have changed. An index is valid until <see cref="Compact"/>.</summary>
-internal sealed class KeyTable<TState>
+internal sealed class KeyTable<TState>(TypeShape? layout)
 {
-    private readonly Codec<TState> _states = new CodecSet(forKeys: false).Get<TState>();
+    private readonly Codec<TState> _states = new CodecSet(forKeys: false).GetMarked<TState>(layout);
     private readonly List<int> _changed = [];
 
     // The value of a pair is 1 if the key existed when it was last stored.
@@ -139,10 +140,13 @@ internal sealed class KeyTable<TState>
         to.WriteNumber((ulong)entry.ClockTimer);
         to.WriteNumber((ulong)entry.LastEvent);
         to.Write((byte)entry.Kind);
-        to.Write(entry.HasState ? (byte)1 : (byte)0);
         if (entry.HasState)
         {
             _states.Write(to, entry.State);
+        }
+        else
+        {
+            to.Write((byte)0);
         }
     }
 
@@ -154,7 +158,7 @@ internal sealed class KeyTable<TState>
             ClockTimer = (long)from.ReadWord(from.ReadByte()),
             LastEvent = (long)from.ReadWord(from.ReadByte()),
             Kind = (DateTimeKind)from.ReadByte(),
-            HasState = from.ReadByte() == 1,
+            HasState = !from.TrySkipZero(),
         };
         return entry.HasState ? entry with { State = _states.Read(from) } : entry;
     }

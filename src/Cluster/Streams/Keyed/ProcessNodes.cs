@@ -12,10 +12,10 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     public override string Title => $"Process of {TypeNames.Of(typeof(TState))} by {TypeNames.Of(typeof(TKey))}";
 
     /// <summary>With event time, the state includes the events that wait for the watermark.</summary>
-    public override IEnumerable<string?> Form =>
+    public override IEnumerable<object?> Form =>
     [
-        StreamPieces.ShapeOf(typeof(TKey)), StreamPieces.TextOf(Parts.Functions[0]), StreamPieces.ShapeOf(typeof(TState)),
-        HasTime ? StreamPieces.ShapeOf(typeof(T)) : null,
+        new StoredType(StoredType.Key, typeof(TKey)) { FollowsEquals = true }, Parts.Functions[0],
+        new StoredType(StoredType.State, typeof(TState)), HasTime ? new StoredType(StoredType.Left, typeof(T)) : null,
     ];
 
     public long? Expiry => Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null;
@@ -37,7 +37,7 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     {
         try
         {
-            return new(Expression.Lambda<Func<TState>>(EmptyOf(typeof(TState))).Compile(), HasTime, OnTimer is not null);
+            return new(Expression.Lambda<Func<TState>>(EmptyOf(typeof(TState))).Compile(), HasTime, OnTimer is not null, Parts);
         }
         catch (CannotTravelException e)
         {
@@ -50,7 +50,7 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     public override void Feed(StreamFlow flow, EventOutput output)
     {
         output.SortsByTime = HasTime;
-        flow.Connect(Input<T>(), new Sending(flow, output, (Func<T, TKey>)Parts.Functions[0], HasTime));
+        flow.Connect(Input<T>(), new Sending(flow, Parts, output, (Func<T, TKey>)Parts.Functions[0], HasTime));
     }
 
     private static Expression EmptyOf(Type type) => type switch
@@ -67,10 +67,10 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     };
 
     /// <summary>Writes the records of <see cref="WaitingEvents"/>. Without event time, a record begins with its key.</summary>
-    private sealed class Sending(StreamFlow flow, EventOutput output, Func<T, TKey> keyOf, bool hasTime) : Receiver<T>
+    private sealed class Sending(StreamFlow flow, NodeParts parts, EventOutput output, Func<T, TKey> keyOf, bool hasTime) : Receiver<T>
     {
-        private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>();
-        private readonly Codec<T> _events = flow.Rows.Get<T>();
+        private readonly Codec<TKey> _keys = CodecSet.ForEquality<TKey>(parts.LayoutOf(StoredType.Key));
+        private readonly Codec<T> _events = flow.Rows.Get<T>(parts.LayoutOf(StoredType.Left));
         private readonly RowWriter _key = new();
         private readonly RowWriter _rest = new();
 

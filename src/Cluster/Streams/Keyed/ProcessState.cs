@@ -26,7 +26,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     private const int BatchSize = 64;
 
     private readonly KeyContext<TKey, TState, TResult> _key = node.NewContext();
-    private readonly Codec<T> _events = new CodecSet(forKeys: false).Get<T>();
+    private readonly Codec<T> _events = new CodecSet(forKeys: false).Get<T>(node.Parts.LayoutOf(StoredType.Left));
     private readonly Action<T, KeyContext<TKey, TState, TResult>> _onEvent = node.OnEvent;
     private readonly Action<KeyContext<TKey, TState, TResult>>? _onTimer = node.OnTimer;
     private readonly bool _hasTime = node.HasTime;

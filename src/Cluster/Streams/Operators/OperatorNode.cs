@@ -9,8 +9,11 @@ internal interface IOperatorNode : IGatheringNode
 {
     string Title { get; }
 
-    /// <summary>A new build keeps the state if these strings are equal.</summary>
-    IEnumerable<string?> Form { get; }
+    /// <summary>
+    /// What decides whether a new build keeps the state: strings that must be equal, each <see cref="StoredType"/>, and the key selector,
+    /// as a delegate, if a named operator may change it.
+    /// </summary>
+    IEnumerable<object?> Form { get; }
 
     /// <summary>Whether the operator gets the watermark of its inputs, and its results have event time.</summary>
     bool HasTime { get; }
@@ -42,7 +45,7 @@ internal abstract class OperatorNode<T>(NodeParts parts) : GatheringNode<T>(part
 {
     public abstract string Title { get; }
 
-    public abstract IEnumerable<string?> Form { get; }
+    public abstract IEnumerable<object?> Form { get; }
 
     public virtual bool HasTime => EventTime.InputsOf(this).All(EventTime.IsKnown);
 

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -11,7 +12,11 @@ namespace Cluster.Streams.Pipelines;
 internal static class EventJson
 {
     /// <summary>The options of clients.</summary>
-    public static JsonSerializerOptions Shared { get; } = Create();
+    public static JsonSerializerOptions Shared { get; } = CreateExact();
+
+    /// <summary>Options that reject a derived value instead of writing only the properties of its declared type.</summary>
+    public static JsonSerializerOptions CreateExact() =>
+        new(Create()) { TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(RejectDerived) };
 
     public static JsonSerializerOptions Create() => new()
     {
@@ -22,4 +27,18 @@ internal static class EventJson
         PropertyNameCaseInsensitive = true,
         TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
     };
+
+    private static void RejectDerived(JsonTypeInfo info)
+    {
+        if (info is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, Type: { IsClass: true, IsSealed: false } declared })
+        {
+            info.OnSerializing += value =>
+            {
+                if (value.GetType() != declared)
+                {
+                    throw new ArgumentException(CannotTravelException.Derived(declared, value.GetType()).Message);
+                }
+            };
+        }
+    }
 }

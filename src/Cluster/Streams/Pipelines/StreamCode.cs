@@ -36,6 +36,11 @@ internal sealed class StreamCode
 
         StateSlots = [.. slots?.Of(PieceKind.State).Select(piece => piece.Slot) ?? Enumerable.Range(0, _gatherings.Count)];
         SinkSlots = [.. slots?.Of(PieceKind.Sink).Select(piece => piece.Slot) ?? Enumerable.Range(0, Outputs.Count)];
+        foreach (var (node, piece) in _gatherings.Cast<Node>().Zip(slots?.Of(PieceKind.State) ?? []))
+        {
+            node.Parts.Layouts = StoredTypes.LayoutsOf(piece);
+        }
+
         Timelines = new Timelines(this, _nodes);
     }
 

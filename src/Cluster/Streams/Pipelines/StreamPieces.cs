@@ -22,17 +22,29 @@ internal static class StreamPieces
     [
         .. code.Sources.Cast<Node>().Select((node, i) => TableSources.DescribeSource(code, i, Source(node, i))),
         .. Enumerable.Range(1, code.Tasks - 1)
-            .Select(task => TableSources.DescribeState(code, task, State((Node)code.NodeOf(task), task - 1))),
+            .Select(task => TableSources.DescribeState(code, task, State(code, task))),
         .. code.Outputs.Cast<Node>().Select(Sink),
         .. code.Views.Select(view => view.Settings.Name)
             .Select((name, i) => new StreamPiece(PieceKind.View, $"view {name}", Hash("view", name), "", i, name)),
     ];
 
+    /// <summary>Adds what versions up to 0.3 left out of a plan's pieces. The code must be that of the plan.</summary>
+    public static StreamPlan Describe(StreamPlan plan, StreamCode code) => plan.IsDescribed() ? plan : plan with
+    {
+        Pieces =
+        [
+            .. plan.Pieces.Zip(
+                Of(code), (piece, own) => piece with { Name = own.Name, Shapes = own.Shapes, Frame = own.Frame, KeyCode = own.KeyCode }),
+        ],
+    };
+
     /// <summary>What people call a source, a sink or an operator with state.</summary>
-    public static string TitleOf(Node node) => node is IGatheringNode ? State(node, 0).Title : $"{KindOf(node)} {NameOf(node)}".TrimEnd();
+    public static string TitleOf(Node node) => node is IGatheringNode
+        ? StateOf(node).Title + (node.Parts.StateName is { } name ? $" named {name}" : "")
+        : $"{KindOf(node)} {NameOf(node)}".TrimEnd();
 
     /// <summary>Tells a type from those that the codecs write otherwise.</summary>
-    public static byte[] FormOf(Type type) => Convert.FromHexString(Hash(ShapeOf(type, [])))[..sizeof(int)];
+    public static string FormOf(Type type) => Hash(ShapeOf(type, []))[..(2 * sizeof(int))];
 
     /// <summary>Whether an operator is a group that asks for no aggregate but <c>Min</c> and <c>Max</c>.</summary>
     public static bool HasOnlyExtremes(Node node) => OperatorOf(node) == "group" && !AggregatesOf(node.Parts.Functions[1].Method)
@@ -42,7 +54,11 @@ internal static class StreamPieces
         PieceKind.Source, $"source {TitleOf(node)}", Hash(KindOf(node), node.Parts.Settings), "", slot,
         KindOf(node) == nameof(PushedEvents<>) || node is IEventNode { Source: SqlSource { Kind: SqlSourceKind.Pushed } }
             ? NameOf(node)
-            : null);
+            : null)
+    {
+        // Only pushed events wait in the cluster.
+        Shapes = StoredTypes.Write(KindOf(node) == nameof(PushedEvents<>) ? [new StoredType(StoredType.Left, TypesOf(node)[0])] : []),
+    };
 
     private static StreamPiece Sink(Node node, int slot)
     {
@@ -50,34 +66,71 @@ internal static class StreamPieces
         var row = ShapeOf(TypesOf(node)[0], []);
         return new(
             PieceKind.Sink, $"sink {TitleOf(node)}",
-            Hash(KindOf(node), node.Parts.Settings, KindOf(node) == nameof(CsvOutput<>) ? row : ""), Hash(row), slot);
+            Hash(KindOf(node), node.Parts.Settings, KindOf(node) == nameof(CsvOutput<>) ? row : ""), Hash(row), slot)
+        {
+            Shapes = StoredTypes.Write([new StoredType(StoredType.Row, TypesOf(node)[0])]),
+        };
     }
 
-    private static StreamPiece State(Node node, int slot)
+    private static StreamPiece State(StreamCode code, int task)
+    {
+        var node = (Node)code.NodeOf(task);
+        var form = StateOf(node).Form;
+        var exact = form.Select(part => part switch
+        {
+            StoredType stored => ShapeOf(stored.Type) + stored.Suffix,
+            Type type => ShapeOf(type),
+            Delegate key => TextOf(key),
+            _ => (string?)part,
+        });
+        var view = node is IKeptRowsNode ? code.Views.First(view => ((Node)view).Parts.Inputs[0] == node) : null;
+        var name = view is null ? node.Parts.StateName : StreamPiece.ViewPrefix + view.Settings.Name;
+        return new(PieceKind.State, TitleOf(node), Hash([.. exact]), LineageOf(node), task - 1, name)
+        {
+            Shapes = StoredTypes.Write([.. form.OfType<StoredType>(), .. OtherTypes(code, task)]),
+            Frame = Hash([.. form.Select(part => part is StoredType stored ? stored.Role + stored.Suffix : part as string)]),
+            KeyCode = Hash([.. form.OfType<Delegate>().Select(TextOf)]),
+        };
+    }
+
+    /// <summary>An operator's title, and its form as <see cref="IOperatorNode.Form"/> describes it.</summary>
+    private static (string Title, object?[] Form) StateOf(Node node)
     {
         if (node is IOperatorNode own)
         {
-            return new(PieceKind.State, own.Title, Hash([OperatorOf(node), .. own.Form]), LineageOf(node), slot);
+            return (own.Title, [OperatorOf(node), .. own.Form]);
         }
 
         var (types, functions) = (TypesOf(node), node.Parts.Functions);
-        var (title, stored, keys) = OperatorOf(node) switch
+        (string Title, StoredType[] Stored, object?[] Code) state = OperatorOf(node) switch
         {
-            "group" or "windowGroup" => ("GroupBy", types[..1], functions.Take(1)),
-            "join" => ("Join", types[..3], functions.Take(2)),
-            "top" => ("Top", types[2..3], []),
-            "countByKey" => ("CountByKey", types, []),
-            "distinct" => ("Distinct", types, []),
-            _ => ("Rows", types, Enumerable.Empty<Delegate>()),
+            "group" or "windowGroup" => ("GroupBy", [new(StoredType.Key, types[0])], [functions[0], .. AggregatesOf(functions[1].Method)]),
+            "join" => (
+                "Join", [new(StoredType.Left, types[0]), new(StoredType.Right, types[1]), new(StoredType.Key, types[2])],
+                [.. functions.Take(2).Select(TextOf)]),
+            "top" => ("Top", [new(StoredType.Row, types[2])], [.. ((ITopNode)node).Form]),
+            "countByKey" => ("CountByKey", [new(StoredType.Key, types[0])], []),
+            "distinct" => ("Distinct", [new(StoredType.Key, types[0])], []),
+            _ => ("Rows", [new(StoredType.Row, types[0])], []),
         };
         var window = EventTime.WindowsOf((IGatheringNode)node);
-        var form = Hash(
-        [
-            title, window?.Write(), .. stored.Select(type => ShapeOf(type, [])), .. keys.Select(TextOf),
-            .. title == "GroupBy" ? AggregatesOf(functions[1].Method) : [], .. (node as ITopNode)?.Form ?? [],
-        ]);
         var within = window is null ? "" : $" in {(window.IsSession ? "sessions with gaps" : "windows")} of {new TimeSpan(window.Size)}";
-        return new(PieceKind.State, $"{title} of {TypeNames.Of(stored[^1])}{within}", form, LineageOf(node), slot);
+        return (
+            $"{state.Title} of {TypeNames.Of(state.Stored[^1].Type)}{within}",
+            [state.Title, window?.Write(), .. state.Stored, .. state.Code]);
+    }
+
+    /// <summary>The stored types that the form does not list one by one: those of tops, of extremes and of late events.</summary>
+    private static IEnumerable<StoredType> OtherTypes(StreamCode code, int task)
+    {
+        var node = (Node)code.NodeOf(task);
+        var extremes = (OperatorOf(node) is "group" or "windowGroup" ? GroupCalls.Reached(node.Parts.Functions[1].Method) : [])
+            .SelectMany(MethodCode.Resolved).Select(step => step.Operand).OfType<MethodInfo>()
+            .Where(called => called.IsGenericMethod && GroupCalls.IsGroup(called.DeclaringType))
+            .Select((called, index) => new StoredType($"{StoredType.Ranked} {index + 1} ({called.Name})", called.ReturnType));
+        var late = node.Parts.Inputs.Where(input => code.JudgeOf(input) == task && code.KeepsLate(input))
+            .Select(input => new StoredType(StoredType.Late, TypesOf(input)[0]) { Name = FormOf(TypesOf(input)[0]) });
+        return extremes.Concat(late).Concat((node as ITopNode)?.Types ?? []);
     }
 
     /// <summary>The aggregates that a function asks its group for, with their selectors. What it makes of them is not stored.</summary>
@@ -107,8 +160,8 @@ internal static class StreamPieces
             closure?.Variables.Select(variable => variable.Value is { } value ? Convert.ToBase64String(value) : ValuesOf(variable.Closure))
                 ?? []);
 
-    /// <summary>What decides how the codecs write a type. The name of a record does not.</summary>
-    public static string ShapeOf(Type type, params Type[] within) => type switch
+    /// <summary>A type as it goes into a form, which is all that versions up to 0.3 compare.</summary>
+    private static string ShapeOf(Type type, params Type[] within) => type switch
     {
         { IsEnum: true } => type.GetEnumUnderlyingType().Name,
         { IsArray: true } => $"{ShapeOf(type.GetElementType()!, within)}[]",

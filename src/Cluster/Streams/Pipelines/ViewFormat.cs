@@ -14,7 +14,7 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
     /// <summary>Deeper values stay JSON, since a record may hold records of its own type.</summary>
     private const int MostDepth = 4;
 
-    private readonly JsonSerializerOptions _options = new(EventJson.Create()) { Converters = { new DecimalAsText() } };
+    private readonly JsonSerializerOptions _options = new(EventJson.CreateExact()) { Converters = { new DecimalAsText() } };
     private readonly bool _isRow;
 
     public ViewFormat()

@@ -101,16 +101,19 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
     public override void Feed(Flow flow, MapOutput output) =>
         flow.Connect(
             Input<T>(),
-            new Keeping((StreamFlow)flow, output, Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
+            new Keeping(
+                (StreamFlow)flow, output, Rows(flow),
+                Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null));
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Repeating(flow.Rows.Get<T>(), next);
+    public override Draining Drain(Flow flow, Receiver<T> next) => new Repeating(Rows(flow), next);
 
-    private sealed class Keeping(StreamFlow flow, MapOutput output, long? keep) : Feeding<T>(output)
+    private Codec<T> Rows(Flow flow) => flow.Rows.Get<T>(Parts.LayoutOf(StoredType.Row));
+
+    private sealed class Keeping(StreamFlow flow, MapOutput output, Codec<T> rows, long? keep) : Feeding<T>(output)
     {
         /// <summary>Rows expire in so many steps, since each window is a table.</summary>
         private const int Steps = 16;
 
-        private readonly Codec<T> _rows = flow.Rows.Get<T>();
         private readonly List<TimeWindow> _window = [TimeWindow.Forever];
 
         public override void Take(T item)
@@ -123,7 +126,7 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
             }
 
             Key.Length = 0;
-            _rows.Write(Key, item);
+            rows.Write(Key, item);
             (var before, flow.Windows) = (flow.Windows, _window);
             Emit();
             flow.Windows = before;

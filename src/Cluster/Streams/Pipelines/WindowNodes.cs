@@ -21,21 +21,28 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         if (Settings.IsLate && stream.Code.JudgeOf(this) is { } judge)
         {
             // A straggler that an earlier build kept with another type is counted, and cannot be given.
-            var (branch, form, rows) = (new Branches<T>(stream), StreamPieces.FormOf(typeof(T)), flow.Rows.Get<T>());
+            var (branch, (form, rows)) = (new Branches<T>(stream), LateRows(stream));
             branch.Add(next);
             stream.ReadLate(
                 judge, row => branch.Take(row.AsSpan().StartsWith(form) ? [rows.Read(RowReader.Over(row[form.Length..]))] : []));
         }
         else
         {
-            flow.Connect(Input<T>(), new Windowing(stream, Settings, stream.Code.KeepsLate(this), next));
+            flow.Connect(Input<T>(), new Windowing(stream, Settings, stream.Code.KeepsLate(this) ? LateRows(stream) : null, next));
         }
     }
 
-    private sealed class Windowing(StreamFlow flow, WindowSettings settings, bool keepsLate, Receiver<T> next) : Receiver<T>
+    /// <summary>How sessions keep the events that may be late: the mark of their type, and its codec.</summary>
+    private (byte[] Form, Codec<T> Rows) LateRows(StreamFlow flow)
+    {
+        var layout = ((Node)flow.Code.NodeOf(flow.Code.JudgeOf(this)!.Value)).Parts.LayoutOf(StoredType.Late);
+        return (Convert.FromHexString(layout?.Name ?? StreamPieces.FormOf(typeof(T))), flow.Rows.Get<T>(layout));
+    }
+
+    private sealed class Windowing(StreamFlow flow, WindowSettings settings, (byte[] Form, Codec<T> Rows)? late, Receiver<T> next)
+        : Receiver<T>
     {
         private readonly FixedWindows? _fixed = settings.IsSession ? null : new(settings);
-        private readonly byte[]? _form = keepsLate ? StreamPieces.FormOf(typeof(T)) : null;
         private readonly List<TimeWindow> _windows = [];
         private readonly RowWriter _row = new();
 
@@ -87,10 +94,10 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
             {
                 _row.Length = 0;
                 _row.Write(IsInTimeByItsInput(time) ? (byte)1 : (byte)0);
-                if (_form is not null)
+                if (late is var (form, rows))
                 {
-                    _row.Write(_form);
-                    flow.Rows.Get<T>().Write(_row, item);
+                    _row.Write(form);
+                    rows.Write(_row, item);
                 }
 
                 flow.Straggler = _row.Written.ToArray();

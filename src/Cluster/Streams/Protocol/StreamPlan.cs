@@ -7,6 +7,9 @@ namespace Cluster.Streams.Protocol;
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
 internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly)
 {
+    private const string Root = "\"Root\":{\"Operator\":\"outputs\"";
+    private const string GuardedRoot = "\"Root\":{\"Operator\":\"outputs of version 0.4\"";
+
     /// <summary>The sources, operators with state, sinks and views; those of a kind in the order of the pipeline.</summary>
     [Id(3)]
     public StreamPiece[] Pieces { get; init; } = [];
@@ -40,7 +43,16 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     public string? Warning { get; init; }
 
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
-    public bool IsSameBuild(StreamPlan other) => Pipeline == other.Pipeline && Assembly == other.Assembly;
+    public bool IsSameBuild(StreamPlan other) => Unguarded() == other.Unguarded() && Assembly == other.Assembly;
+
+    /// <summary>The plan with an operator that silos up to version 0.3 fail to find. They would ignore the layouts of its state.</summary>
+    public StreamPlan Guarded() => this with { Pipeline = Pipeline.Replace(Root, GuardedRoot, StringComparison.Ordinal) };
+
+    /// <summary>The pipeline as its build wrote it.</summary>
+    public string Unguarded() => Pipeline.Replace(GuardedRoot, Root, StringComparison.Ordinal);
+
+    /// <summary>Whether the pieces describe their types, which those of versions up to 0.3 do not.</summary>
+    public bool IsDescribed() => Array.Exists(Pieces, piece => piece.Shapes is not null);
 
     public IEnumerable<StreamPiece> Of(PieceKind kind) => Pieces.Where(piece => piece.Kind == kind);
 
@@ -59,10 +71,10 @@ internal enum PieceKind
 /// <summary>A piece of a stream, described so that another build can be compared with it.</summary>
 /// <param name="Kind">What it is.</param>
 /// <param name="Title">What people call it.</param>
-/// <param name="Form">A hash of all that must be equal for another piece to go on with what this one stored.</param>
+/// <param name="Form">A hash of what the piece stores, or the layouts of its state; see <see cref="StoredTypes"/>.</param>
 /// <param name="Detail">A hash of what else decides its content: the functions before an operator, the row type of a sink.</param>
 /// <param name="Slot">The number that its data is stored under.</param>
-/// <param name="Name">The name of a view or of a pushed input; otherwise null.</param>
+/// <param name="Name">The name of a view, a pushed input or an operator; otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPiece")]
 internal sealed record StreamPiece(
     [property: Id(0)] PieceKind Kind,
@@ -72,6 +84,9 @@ internal sealed record StreamPiece(
     [property: Id(4)] int Slot,
     [property: Id(5)] string? Name = null)
 {
+    /// <summary>Begins the name of the operator that keeps a view's rows. Users' names have no spaces.</summary>
+    public const string ViewPrefix = "view ";
+
     /// <summary>Whether an upgrade may read this source again from its beginning, because it feeds only tables.</summary>
     [Id(6)]
     public bool MayReload { get; init; }
@@ -79,4 +94,20 @@ internal sealed record StreamPiece(
     /// <summary>For a join with a table, the numbers of the table's sources, separated by spaces.</summary>
     [Id(7)]
     public string? TableSources { get; init; }
+
+    /// <summary>The shapes of the types that the piece stores, as its build has them.</summary>
+    [Id(8)]
+    public string? Shapes { get; init; }
+
+    /// <summary>For an operator, a hash of its form without the types and <see cref="KeyCode"/>.</summary>
+    [Id(9)]
+    public string? Frame { get; init; }
+
+    /// <summary>For an operator, a hash of the key selector that may change if the operator has a name.</summary>
+    [Id(10)]
+    public string? KeyCode { get; init; }
+
+    /// <summary>For a pushed input, whether an upgrade has changed the event type, so that waiting events may no longer fit.</summary>
+    [Id(11)]
+    public bool IsRetyped { get; init; }
 }

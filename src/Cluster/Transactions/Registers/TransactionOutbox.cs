@@ -1,5 +1,6 @@
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
+using Cluster.Registers.Typing;
 
 namespace Cluster.Transactions.Registers;
 
@@ -24,8 +25,8 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
     {
         if (_messages.Exists(other => other.Key == key))
             throw new ArgumentException($"The transaction has already sent a message with the key '{key}'.", nameof(key));
-        var content = registers.Serializer.SerializeToArray(message);
-        var bytes = content.Length + _messages.Sum(other => other.Content.Length);
+        var content = TypedValue.Write(registers.Serializer, message);
+        var bytes = TypedValue.LengthOf(content) + _messages.Sum(other => TypedValue.LengthOf(other.Content));
         if (bytes > MaxBytes)
             throw new ArgumentException(
                 $"The messages of a transaction have at most {MaxBytes:N0} bytes together when they are serialized; "
@@ -38,13 +39,17 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
     /// <returns>Why the transaction can't commit: too many messages wait to be taken. Null if it can.</returns>
     public async Task<Exception?> EnterAsync(RegisterParticipant work, CancellationToken cancellationToken)
     {
+        // The limit counts no shapes, so many small messages may fit only without them.
+        var messages = _messages.Sum(message => message.Content.Length) <= MaxBytes
+            ? _messages
+            : _messages.ConvertAll(message => new OutgoingMessage(message.Key, message.Content[..TypedValue.LengthOf(message.Content)]));
         for (var tries = 0; tries < Tries; tries++)
         {
             var outbox = $"{DecisionRegisters.OutboxPrefix}{(uint)Interlocked.Increment(ref _next) % Outboxes}";
             var waiting = (await work.ReadAsync<OutgoingMessage[]>(outbox, cancellationToken).ConfigureAwait(false)).Value ?? [];
-            if (waiting.Sum(message => message.Content.Length) + _messages.Sum(message => message.Content.Length) > MaxBytes)
+            if (waiting.Concat(messages).Sum(message => message.Content.Length) > MaxBytes)
                 continue;
-            work.Write(outbox, registers.Bytes<OutgoingMessage[]>([.. waiting, .. _messages]), null);
+            work.Write(outbox, registers.Bytes<OutgoingMessage[]>([.. waiting, .. messages]), null);
             return null;
         }
 

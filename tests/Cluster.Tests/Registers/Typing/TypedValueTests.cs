@@ -1,6 +1,7 @@
 using System.Globalization;
 using Cluster.Registers;
 using Cluster.Registers.Typing;
+using Cluster.Shapes;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 
@@ -95,11 +96,11 @@ public sealed class TypedValueTests
     {
         var stored = TypedValue.Write(Serializer, Order);
 
-        AssertRefused<OrderWithFraction>(stored, "[Id(1)] was Int32 and is Double here");
-        AssertRefused<OrderWithUnsigned>(stored, "[Id(1)] was Int32 and is UInt32 here");
-        AssertRefused<OrderToElsewhere>(stored, "[Id(2)].[Id(1)] was Int32 and is Boolean here");
-        AssertRefused<OrderOfFractions>(stored, "[Id(3)]<0> was Int32 and is Double here");
-        AssertRefused<List<OrderWithFraction>>(TypedValue.Write<Order[]>(Serializer, [Order]), "<0>.[Id(1)] was Int32 and is Double here");
+        AssertRefused<OrderWithFraction>(stored, "Cents was Int32 and is Double here");
+        AssertRefused<OrderWithUnsigned>(stored, "Cents was Int32 and is UInt32 here");
+        AssertRefused<OrderToElsewhere>(stored, "To.Number was Int32 and is Boolean here");
+        AssertRefused<OrderOfFractions>(stored, "Amounts<0> was Int32 and is Double here");
+        AssertRefused<List<OrderWithFraction>>(TypedValue.Write<Order[]>(Serializer, [Order]), "<0>.Cents was Int32 and is Double here");
         AssertRefused<BranchWithFraction>(
             TypedValue.Write(Serializer, new Branch { Branches = [new Branch()] }), "was Int32 and is Double here");
         Assert.Throws<RegisterTypeException>(
@@ -117,7 +118,7 @@ public sealed class TypedValueTests
 
         // As it would have been stored when the radius, which is described last, was a fraction.
         stored[stored.AsSpan(..^12).LastIndexOf((byte)ValueKind.Int32)] = (byte)ValueKind.Double;
-        AssertRefused<Drawing>(stored, "[Id(0)] was Double and is Int32 here");
+        AssertRefused<Drawing>(stored, "Radius was Double and is Int32 here");
     }
 
     [Fact]

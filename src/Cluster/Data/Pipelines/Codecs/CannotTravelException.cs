@@ -6,4 +6,18 @@ internal sealed class CannotTravelException(Type type, string reason) : Exceptio
     public string Reason { get; } = reason;
 
     public Type Type { get; } = type;
+
+    /// <summary>Rejects a value of a derived type, since only the members of the declared type would be written.</summary>
+    public static void ThrowIfDerived<T>(T value)
+    {
+        if (!typeof(T).IsValueType && value!.GetType() != typeof(T) && !typeof(T).IsInterface && !typeof(T).IsArray)
+        {
+            throw Derived(typeof(T), value.GetType());
+        }
+    }
+
+    public static CannotTravelException Derived(Type declared, Type actual) => new(
+        actual,
+        $"it is declared as its base type {TypeNames.Of(declared)}, and would lose its own type when it is stored or sent. "
+        + $"Declare it as {TypeNames.Of(actual)}, or use one record with a nullable property for each case.");
 }

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Cluster.Shapes;
 
 namespace Cluster.Data.Pipelines;
 
@@ -12,22 +13,36 @@ internal sealed class CodecSet(bool forKeys)
 {
     private const ulong SignOfLong = 0x8000_0000_0000_0000;
     private readonly Dictionary<Type, object?> _codecs = [];
+    private readonly Dictionary<TypeShape, object> _laidOut = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Whether every <see cref="DateTime"/> is written as if its kind were unspecified.</summary>
     public bool IgnoresKinds { get; init; }
 
-    private bool FollowsEquals { get; init; }
+    public bool FollowsEquals { get; init; }
 
     /// <summary>
     /// A key codec that agrees with <c>Equals</c>: it ignores the kinds of times, which it reads as UTC, and rejects types with their own
     /// equality. Released operators cannot use it, because their stored keys and older silos include the kind.
     /// </summary>
-    public static Codec<T> ForEquality<T>() => new CodecSet(forKeys: true) { FollowsEquals = true }.Get<T>();
+    public static Codec<T> ForEquality<T>(TypeShape? layout = null) => new CodecSet(forKeys: true) { FollowsEquals = true }.Get<T>(layout);
+
+    /// <summary>The codec of a collection whose items have a given codec.</summary>
+    public static object CollectionOf(Type type, Type item, object codec) =>
+        new CodecSet(forKeys: false) { _codecs = { [item] = codec } }.Get(type);
 
     public Codec<T> Get<T>() => (Codec<T>)Get(typeof(T));
 
+    /// <summary>The codec that writes a type in the layout of an earlier build, if there is one.</summary>
+    public Codec<T> Get<T>(TypeShape? layout) => layout is null
+        ? Get<T>()
+        : (Codec<T>)(_laidOut.GetValueOrDefault(layout) ?? (_laidOut[layout] = new LayoutCodecs(this, layout).Get(typeof(T), 0)));
+
+    /// <summary>A codec whose first byte is never 0.</summary>
+    public Codec<T> GetMarked<T>(TypeShape? layout) =>
+        layout is null ? new MarkedCodec<T>(Get<T>()) : new LayoutCodecs(this, layout).Marked<T>(0);
+
     /// <summary>The codec of values that are a whole key by themselves.</summary>
-    public Codec<T> GetWhole<T>() => typeof(T) == typeof(string) ? (Codec<T>)(object)new WholeTextCodec() : Get<T>();
+    public Codec<T> GetWhole<T>(TypeShape? layout) => typeof(T) == typeof(string) ? (Codec<T>)(object)new WholeTextCodec() : Get<T>(layout);
 
     /// <exception cref="CannotTravelException">Values of the type cannot be sent.</exception>
     public object Get(Type type)

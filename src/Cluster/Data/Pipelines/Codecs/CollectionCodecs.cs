@@ -12,6 +12,7 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
             return;
         }
 
+        CannotTravelException.ThrowIfDerived(value);
         var all = value as IReadOnlyCollection<T> ?? value.ToArray();
         to.WriteCount(all.Count + 1);
         foreach (var item in all)
@@ -58,6 +59,7 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
             return;
         }
 
+        CannotTravelException.ThrowIfDerived(value);
         var all = value.ToList();
         to.WriteCount(all.Count + 1);
         to.Write(CodeOf(comparerOf(value)));

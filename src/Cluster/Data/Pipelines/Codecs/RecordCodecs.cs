@@ -60,6 +60,8 @@ internal sealed class RecordCodec<T>(Action<RowWriter, T> write, Func<RowReader,
             {
                 return;
             }
+
+            CannotTravelException.ThrowIfDerived(value);
         }
 
         write(to, value);

@@ -35,6 +35,9 @@ internal sealed class RowReader
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public byte ReadByte() => Position < _length ? _buffer[Position++] : throw Damaged();
 
+    /// <summary>Skips the next byte if it is 0.</summary>
+    public bool TrySkipZero() => Rest is [0, ..] && ReadByte() == 0;
+
     public ReadOnlySpan<byte> Read(int bytes) => Take(bytes);
 
     public ReadOnlySpan<byte> ReadRest() => Take(_length - Position);

@@ -23,6 +23,8 @@ internal sealed class RowWriter
         _buffer[Length++] = value;
     }
 
+    public void Overwrite(int position, byte value) => _buffer[position] = value;
+
     public void Write(ReadOnlySpan<byte> bytes)
     {
         Reserve(bytes.Length);

@@ -42,6 +42,9 @@ internal sealed record PlanNode(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoresKinds { get; init; }
 
+    /// <summary>The name that the state of a stream's operator follows from build to build, or null.</summary>
+    public string? StateName { get; init; }
+
     /// <summary>The operator without <see cref="PlanNames.Extended"/>.</summary>
     [JsonIgnore]
     public string Name => Operator.Replace(PlanNames.Extended, "", StringComparison.Ordinal);

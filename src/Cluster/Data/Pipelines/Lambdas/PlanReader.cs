@@ -35,7 +35,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
         var definition = _names.Operators[node.Name];
         var type = node.Types.Count == 0 ? definition : definition.MakeGenericType([.. node.Types.Select(ReadType)]);
         var parts = new NodeParts([.. node.Inputs.Select(Read)], [.. node.Functions.Select(ReadFunction)], node.Settings);
-        return (Node)Activator.CreateInstance(type, parts with { IgnoresKinds = node.IgnoresKinds })!;
+        return (Node)Activator.CreateInstance(type, parts with { IgnoresKinds = node.IgnoresKinds, StateName = node.StateName })!;
     }
 
     private Type ReadType(PlanType type)

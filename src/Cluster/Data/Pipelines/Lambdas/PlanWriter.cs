@@ -44,6 +44,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
             [.. node.Parts.Inputs.Select(WriteNode)])
         {
             IgnoresKinds = ignoresKinds,
+            StateName = node.Parts.StateName,
         };
     }
 

@@ -86,7 +86,8 @@ internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => Parts.IgnoresKinds ? key.Length / 2 : key.Length;
 
-    protected Codec<T> Keys(Flow flow) => Parts.IgnoresKinds ? new TimeKeys.Halves<T>(flow) : flow.Keys.GetWhole<T>();
+    protected Codec<T> Keys(Flow flow) =>
+        Parts.IgnoresKinds ? new TimeKeys.Halves<T>(flow) : flow.Keys.GetWhole<T>(Parts.LayoutOf(StoredType.Key));
 
     protected Draining Merged(Draining keys) => Parts.IgnoresKinds ? new TimeKeys.Merging(keys) : keys;
 

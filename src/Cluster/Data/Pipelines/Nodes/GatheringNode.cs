@@ -56,7 +56,8 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
         throw new InvalidOperationException("A flow connects a gathering node by its pairs.");
 
     /// <summary>The codec whose bytes decide the order and the equality of this node's keys.</summary>
-    protected Codec<TKey> Compared<TKey>(Flow flow) => (Parts.IgnoresKinds ? flow.KeysWithoutKinds : flow.Keys).Get<TKey>();
+    protected Codec<TKey> Compared<TKey>(Flow flow) =>
+        (Parts.IgnoresKinds ? flow.KeysWithoutKinds : flow.Keys).Get<TKey>(Parts.LayoutOf(StoredType.Key));
 }
 
 /// <summary>Receives the items that pairs are made of.</summary>

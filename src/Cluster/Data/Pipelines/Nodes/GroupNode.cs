@@ -33,8 +33,8 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^ItemAggregates<T>.TailBytes..]);
 
-    public override Draining Drain(Flow flow, Receiver<TResult> next) =>
-        new Grouped(flow, Hashes(flow), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
+    public override Draining Drain(Flow flow, Receiver<TResult> next) => new Grouped(
+        flow, Hashes(flow), flow.Keys.Get<TKey>(Parts.LayoutOf(StoredType.Key)), (Func<Group<TKey, T>, TResult>)Parts.Functions[1], next);
 
     private CallHashes Hashes(Flow flow) => new(Written ?? Parts.Functions[1], flow);
 
@@ -96,10 +96,10 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
         }
     }
 
-    private sealed class Grouped(Flow flow, CallHashes hashes, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next)
+    private sealed class Grouped(
+        Flow flow, CallHashes hashes, Codec<TKey> keys, Func<Group<TKey, T>, TResult> resultSelector, Receiver<TResult> next)
         : Draining
     {
-        private readonly Codec<TKey> _keys = flow.Keys.Get<TKey>();
         private readonly FoldedAggregates<T> _aggregates = new(flow, hashes);
         private readonly RowReader _reader = new();
         private readonly RowWriter _current = new();
@@ -112,14 +112,14 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             {
                 EndGroup();
                 _reader.Load(key[..length]);
-                _key = _keys.Read(_reader);
+                _key = keys.Read(_reader);
                 _current.Write(key[..length]);
             }
 
             if ((AggregateKind)key[^1] == AggregateKind.Key)
             {
                 _reader.Load(key[length..]);
-                _key = _keys.Read(_reader);
+                _key = keys.Read(_reader);
                 return;
             }
 

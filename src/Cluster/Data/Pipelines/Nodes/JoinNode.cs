@@ -18,18 +18,20 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
     public override void Feed(Flow flow, MapOutput output)
     {
         var keys = Compared<TKey>(flow);
-        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, output, keys, (Func<TLeft, TKey>)Parts.Functions[0], 0, keepsNull: false));
-        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, output, keys, (Func<TRight, TKey>)Parts.Functions[1], 1, keepsNull: IsOuter));
+        var (left, right) = ((Func<TLeft, TKey>)Parts.Functions[0], (Func<TRight, TKey>)Parts.Functions[1]);
+        flow.Connect(Input<TLeft>(0), new Side<TLeft>(flow, Parts, output, keys, left, 0, keepsNull: false));
+        flow.Connect(Input<TRight>(1), new Side<TRight>(flow, Parts, output, keys, right, 1, keepsNull: IsOuter));
     }
 
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
-    public override Draining Drain(Flow flow, Receiver<T> next) => new Matching(flow, Selector, IsOuter, next);
+    public override Draining Drain(Flow flow, Receiver<T> next) => new Matching(flow, Parts, Selector, IsOuter, next);
 
-    private sealed class Side<TItem>(Flow flow, MapOutput output, Codec<TKey> keys, Func<TItem, TKey> selector, byte side, bool keepsNull)
+    private sealed class Side<TItem>(
+        Flow flow, NodeParts parts, MapOutput output, Codec<TKey> keys, Func<TItem, TKey> selector, byte side, bool keepsNull)
         : Feeding<TItem>(output)
     {
-        private readonly Codec<TItem> _rows = flow.Rows.Get<TItem>();
+        private readonly Codec<TItem> _rows = flow.Rows.Get<TItem>(parts.LayoutOf(side == 0 ? StoredType.Left : StoredType.Right));
 
         public override void Take(TItem item)
         {
@@ -51,10 +53,10 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
         }
     }
 
-    private sealed class Matching(Flow flow, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next) : Draining
+    private sealed class Matching(Flow flow, NodeParts parts, Func<TLeft, TRight, T> selector, bool isOuter, Receiver<T> next) : Draining
     {
-        private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>();
-        private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>();
+        private readonly Codec<TLeft> _lefts = flow.Rows.Get<TLeft>(parts.LayoutOf(StoredType.Left));
+        private readonly Codec<TRight> _rights = flow.Rows.Get<TRight>(parts.LayoutOf(StoredType.Right));
         private readonly List<TLeft> _left = [];
         private readonly RowReader _row = new();
         private readonly RowWriter _key = new();

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cluster.Shapes;
 
 namespace Cluster.Data.Pipelines;
 
@@ -10,6 +11,15 @@ internal sealed record NodeParts(IReadOnlyList<Node> Inputs, IReadOnlyList<Deleg
 {
     /// <inheritdoc cref="PlanNode.IgnoresKinds"/>
     public bool IgnoresKinds { get; init; }
+
+    /// <inheritdoc cref="PlanNode.StateName"/>
+    public string? StateName { get; init; }
+
+    /// <summary>Set when a stream is loaded, if the operator's state has the layouts of an earlier build.</summary>
+    public Dictionary<string, TypeShape>? Layouts { get; set; }
+
+    /// <summary>The layout for a <see cref="StoredType.Role"/>, or null for that of the type itself.</summary>
+    public TypeShape? LayoutOf(string role) => Layouts?.GetValueOrDefault(role);
 }
 
 /// <summary>An operator of a pipeline with its inputs. It does nothing until a <see cref="Flow"/> connects it.</summary>

@@ -1,0 +1,36 @@
+using Cluster.Shapes;
+
+namespace Cluster.Data.Pipelines;
+
+/// <summary>A type whose values an operator of a stream stores.</summary>
+/// <param name="Role">What the values are to the operator. The text is stored, and appears in messages.</param>
+/// <param name="Type">The type.</param>
+internal sealed record StoredType(string Role, Type Type)
+{
+    public const string Key = "key";
+    public const string State = "state";
+    public const string Left = "event";
+    public const string Right = "joined row";
+    public const string Row = "row";
+    public const string Late = "late event";
+
+    /// <summary>Begins the role of a value whose bytes must sort as it does, so that no other layout can serve.</summary>
+    public const string Ranked = "compared value";
+
+    /// <summary>Whether a key is written by <see cref="CodecSet.ForEquality"/>.</summary>
+    public bool FollowsEquals { get; init; }
+
+    /// <summary>Text that follows the type directly in the operator's form.</summary>
+    public string? Suffix { get; init; }
+
+    /// <summary>The name of the shape. A layout keeps that of the first build.</summary>
+    public string Name { get; init; } = "";
+
+    public TypeShape Describe()
+    {
+        var parts = RowShapes.Of(Type, new CodecSet(forKeys: Role == Key) { FollowsEquals = FollowsEquals }).Parts;
+
+        // A key's state follows a byte that says whether there is one. A struct uses that byte as a class uses its own.
+        return new(Name, Role == State && !parts[0].MayBeNull ? [parts[0] with { MayBeNull = true, Key = 1 }, .. parts.Skip(1)] : parts);
+    }
+}

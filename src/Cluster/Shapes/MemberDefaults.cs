@@ -1,0 +1,92 @@
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
+using Cluster.Data.Pipelines;
+
+namespace Cluster.Shapes;
+
+/// <summary>Finds the value that a new member gets in values that were stored without it.</summary>
+internal static class MemberDefaults
+{
+    /// <summary>Gets the parameter's default, the property's initial value, or null if the member is declared nullable.</summary>
+    public static bool TryGet(Type? owner, MemberInfo? member, out object? value)
+    {
+        value = null;
+        if (owner is null || member is null || !TypeShapes.IsUsers(owner) || member.IsDefined(typeof(RequiredMemberAttribute)))
+        {
+            return false;
+        }
+
+        var type = RecordShape.TypeOf(member);
+        var constructors = ConstructorsOf(owner).Union(ConstructorsOf(member.DeclaringType!)).ToList();
+        var parameter = constructors.SelectMany(constructor => constructor.GetParameters()).FirstOrDefault(
+            parameter => parameter.ParameterType == type && member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
+        if (parameter is { HasDefaultValue: true })
+        {
+            // Reflection gives a number for a nullable enum, and null for the default of a struct.
+            value = parameter.DefaultValue is { } number && Nullable.GetUnderlyingType(type) is { IsEnum: true } named
+                ? Enum.ToObject(named, number)
+                : parameter.DefaultValue ?? ZeroOf(type);
+            return true;
+        }
+
+        var shortest = ConstructorsOf(owner).FirstOrDefault();
+        var arguments = new object?[shortest?.GetParameters().Length ?? 0];
+        if (parameter is null || arguments.Length == 0)
+        {
+            if (arguments.Length > 0 && constructors.Exists(constructor => ComputesFromArguments(constructor, member)))
+            {
+                return false;
+            }
+
+            try
+            {
+                var blank = shortest?.Invoke(arguments) ?? RuntimeHelpers.GetUninitializedObject(owner);
+                value = member is PropertyInfo initialized ? initialized.GetValue(blank) : ((FieldInfo)member).GetValue(blank);
+            }
+            catch (TargetInvocationException)
+            {
+                // The constructor checks its arguments, so its initializers cannot be seen.
+                return false;
+            }
+        }
+
+        var context = new NullabilityInfoContext();
+        var nullability = member is PropertyInfo property ? context.Create(property) : context.Create((FieldInfo)member);
+        return value is not null || nullability.ReadState == NullabilityState.Nullable;
+    }
+
+    /// <summary>A default that Orleans would not set, or null. Orleans runs only a parameterless constructor.</summary>
+    public static object? MissedByOrleans(Type? owner, MemberInfo? member) =>
+        owner is not null && (owner.IsValueType || owner.GetConstructor(Type.EmptyTypes) is null)
+        && TryGet(owner, member, out var value) && !Equals(value, ZeroOf(RecordShape.TypeOf(member!)))
+            ? value
+            : null;
+
+    private static object? ZeroOf(Type type) => Array.CreateInstance(type, 1).GetValue(0);
+
+    /// <summary>The shortest first, and without a record's copy constructor.</summary>
+    private static IEnumerable<ConstructorInfo> ConstructorsOf(Type type) =>
+        type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Where(constructor => constructor.IsPublic || constructor.GetParameters() is not [var only] || only.ParameterType != type)
+            .OrderBy(constructor => constructor.GetParameters().Length);
+
+    /// <summary>Finds an initializer such as <c>Gross { get; init; } = Net * 2</c>, which has no one value for all stored values.</summary>
+    private static bool ComputesFromArguments(ConstructorInfo constructor, MemberInfo member)
+    {
+        string[] names = [member.Name, $"set_{member.Name}", $"<{member.Name}>k__BackingField"];
+        var usesArgument = false;
+        foreach (var (code, operand) in MethodCode.Resolved(constructor))
+        {
+            if (usesArgument && operand is MemberInfo target && names.Contains(target.Name))
+            {
+                return true;
+            }
+
+            usesArgument = code != OpCodes.Stfld
+                && (usesArgument || (code != OpCodes.Ldarg_0 && code.Name!.StartsWith("ldarg", StringComparison.Ordinal)));
+        }
+
+        return false;
+    }
+}

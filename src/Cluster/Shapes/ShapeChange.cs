@@ -1,0 +1,179 @@
+namespace Cluster.Shapes;
+
+/// <summary>How values are stored. Each form adds its own limits or allowances to the rule of <see cref="ShapeChange"/>.</summary>
+internal enum StoredForm
+{
+    /// <summary>By the codecs of pipelines, which convert nothing. All stored values are judged at once, by their type.</summary>
+    Row,
+
+    /// <summary>By Orleans, which widens numbers. A member with an <c>[Id]</c> may be renamed.</summary>
+    Owned,
+
+    /// <summary>By Orleans, for programs that each have their own class. Members may also be added and removed freely.</summary>
+    Shared,
+}
+
+/// <summary>
+/// The rule for a value that was stored with one shape and is read with another. Enum members and properties are carried over by name,
+/// and a new property gets its default. Anything else is a <see cref="Difference"/>. For one thread at a time.
+/// </summary>
+internal sealed class ShapeChange
+{
+    private readonly Dictionary<(int, int), ShapeChange> _parts = [];
+    private readonly Dictionary<(int, int), Dictionary<int, int>> _matches = [];
+    private readonly HashSet<(int, int)> _compared = [];
+    private readonly StoredForm _form;
+
+    public ShapeChange(TypeShape stored, TypeShape own, StoredForm form, int storedPart = 0, int ownPart = 0)
+    {
+        (Stored, Own, _form) = (stored, own, form);
+        Difference = Compare(storedPart, ownPart, "");
+    }
+
+    public TypeShape Stored { get; }
+
+    public TypeShape Own { get; }
+
+    /// <summary>The first change that cannot be carried over, or null.</summary>
+    public string? Difference { get; }
+
+    /// <summary>The first change that must be carried over, or null if the stored bytes can be read as they are.</summary>
+    public string? Carried { get; private set; }
+
+    /// <summary>The change of one part.</summary>
+    public ShapeChange At(int stored, int own) =>
+        _parts.GetValueOrDefault((stored, own)) ?? (_parts[(stored, own)] = new(Stored, Own, _form, stored, own));
+
+    /// <summary>Maps the parts of a stored part to those that continue them. Removed ones are left out.</summary>
+    public Dictionary<int, int> Match(int stored, int own)
+    {
+        if (_matches.TryGetValue((stored, own), out var matches))
+        {
+            return matches;
+        }
+
+        var (olds, news) = (Stored.PartsOf(stored).ToList(), Own.PartsOf(own).ToList());
+        matches = _matches[(stored, own)] = [];
+        Pair((old, next) => old.Name == next.Name && old.Key == next.Key);
+        Pair((old, next) => old.Name is not null && old.Name == next.Name && !IsReplaced(old, next));
+        Pair((old, next) => old.Key == next.Key && (old.Name is null || next.Name is null || _form == StoredForm.Shared || HasId(old)));
+        return matches;
+
+        void Pair(Func<ShapePart, ShapePart, bool> continues)
+        {
+            foreach (var old in olds.Where(old => !matches.ContainsKey(old)))
+            {
+                if (news.Find(next => continues(Stored.Parts[old], Own.Parts[next]) && !matches.ContainsValue(next)) is > 0 and var found)
+                {
+                    matches.Add(old, found);
+                }
+            }
+        }
+
+        // A fresh [Id] is the documented way to change a member's type. IDs that were only renumbered stay in use.
+        bool IsReplaced(ShapePart old, ShapePart next) => _form == StoredForm.Shared && HasId(old) && HasId(next)
+            && !olds.Exists(other => Stored.Parts[other].Key == next.Key)
+            && (Stored.KindOf(old) != Own.KindOf(next) || !news.Exists(other => Own.Parts[other].Key == old.Key));
+    }
+
+    private static string Describe(ShapePart part) => part.Kind switch
+    {
+        _ when part.Values is not null => $"an enum of {SimpleTypes.NameOf(part.Kind)}",
+        ValueKind.Composite => "a class or struct",
+        ValueKind.Generic => "a collection or another generic type",
+        _ => SimpleTypes.NameOf(part.Kind),
+    };
+
+    private static string PathOf(string path, ShapePart parent, ShapePart part) => parent.Kind == ValueKind.Generic
+        ? $"{path}<{part.Key}>"
+        : $"{path}.{part.Name ?? MemberKey.Describe(part.Key)}".TrimStart('.');
+
+    private bool HasId(ShapePart member) => _form != StoredForm.Row && !MemberKey.IsParameter(member.Key);
+
+    private string? Compare(int stored, int own, string path)
+    {
+        var (couldBeNull, mayBeNull) = (Stored.Parts[stored].MayBeNull, Own.Parts[own].MayBeNull);
+        (stored, own) = (Stored.First(stored), Own.First(own));
+        var (old, next, isRow) = (Stored.Parts[stored], Own.Parts[own], _form == StoredForm.Row);
+        var what = path.Length == 0 ? "it" : $"member {path}";
+        if (!isRow && (old.Kind == ValueKind.Other || next.Kind == ValueKind.Other))
+        {
+            return null;
+        }
+
+        if (isRow ? Describe(old) != Describe(next) : !SimpleTypes.IsReadExactly(old.Kind, next.Kind))
+        {
+            return $"{what} was {Describe(old)} and is {Describe(next)} here";
+        }
+
+        if (old.Detail != next.Detail)
+        {
+            return old.Kind == ValueKind.Generic ? $"{what} was another generic type"
+                : $"{what} had {old.Detail} serialized classes above each other and has {next.Detail} here";
+        }
+
+        if (isRow
+            ? couldBeNull != mayBeNull || (path.Length == 0 && old.Key != next.Key)
+            : couldBeNull && !mayBeNull && path.Length > 0 && !SimpleTypes.IsSimple(old.Kind))
+        {
+            return $"{what} can be null in only one of the two builds";
+        }
+
+        if (old.Values is not null && next.Values is not null)
+        {
+            // Orleans' values are read one by one, so a lost member matters only to a value that has it.
+            var members = new EnumMap(old, next);
+            Carried ??= members.Change;
+            return isRow ? members.Loss : null;
+        }
+
+        // A row counts its added members in the byte that tells it from null.
+        if (isRow && !mayBeNull && Own.PartsOf(own).Count() > Stored.PartsOf(stored).Count())
+        {
+            return $"{what} is a struct and has the new member {Own.Parts[Added(stored, own).First()].Name}";
+        }
+
+        Carried ??= old.HasParameters is { } had && next.HasParameters == !had ? $"{what} changed between class and record" : null;
+        return !SimpleTypes.IsSimple(old.Kind) && _compared.Add((stored, own)) ? CompareParts(stored, own, path) : null;
+    }
+
+    private string? CompareParts(int stored, int own, string path)
+    {
+        foreach (var index in Stored.PartsOf(stored))
+        {
+            var old = Stored.Parts[index];
+            var place = PathOf(path, Stored.Parts[stored], old);
+            if (Match(stored, own).TryGetValue(index, out var next))
+            {
+                Carried ??= old.Key != Own.Parts[next].Key || old.IsAdded ? $"member {place} has moved" : null;
+                if (Compare(index, next, place) is { } difference)
+                {
+                    return difference;
+                }
+            }
+            else if (_form != StoredForm.Shared)
+            {
+                return $"member {place} was removed or renamed";
+            }
+        }
+
+        foreach (var added in Added(stored, own).Select(index => Own.Parts[index]))
+        {
+            var place = PathOf(path, Own.Parts[own], added);
+            var owner = Own.Parts[own].Type;
+            if (_form != StoredForm.Shared && added.Default is null && !MemberDefaults.TryGet(owner, added.Member, out _))
+            {
+                return $"member {place} is new and has no default";
+            }
+
+            Carried ??= _form == StoredForm.Row || MemberDefaults.MissedByOrleans(owner, added.Member) is not null
+                ? $"member {place} is new"
+                : null;
+        }
+
+        return null;
+    }
+
+    /// <summary>The parts that continue no stored one.</summary>
+    public IEnumerable<int> Added(int stored, int own) => Own.PartsOf(own).Except(Match(stored, own).Values);
+}

@@ -1,0 +1,136 @@
+using Cluster.Data.Pipelines;
+using Orleans.Serialization;
+
+namespace Cluster.Shapes;
+
+/// <summary>Rewrites a value that Orleans serialized for another build, as this build would have serialized it.</summary>
+/// <param name="serializer">The serializer.</param>
+/// <param name="named">The changes of the types that the value names, because they are not the declared ones.</param>
+/// <param name="missing">A derived type that the value names and this build lacks, or null.</param>
+internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeChange> named, string? missing)
+{
+    private readonly HashSet<WireField> _carried = [];
+
+    /// <exception cref="InvalidCastException">The value cannot be carried over.</exception>
+    public byte[] Carry(ReadOnlySpan<byte> value, ShapeChange change)
+    {
+        var root = WireField.Parse(serializer, value);
+        Carry(root, change, 0, 0);
+        return root.ToArray(serializer);
+    }
+
+    private static InvalidCastException Unsupported(ShapeChange change, int stored, int own) => new(
+        $"{change.At(stored, own).Carried}, which cannot be carried over inside {TypeShapes.NameOf(change.Own.Parts[own].Type!)}.");
+
+    private void Carry(WireField field, ShapeChange? change = null, int stored = 0, int own = 0)
+    {
+        // Orleans would read it as the declared base type. The root has been compared with its stored shape already.
+        if (field.HasUnknownType && missing is not null && _carried.Count > 0)
+        {
+            throw new InvalidCastException($"it contains a {missing}, and this build has no such type.");
+        }
+
+        if (field.IsNull || !_carried.Add(field.Content))
+        {
+            return;
+        }
+
+        if (field.Type is { } type && change?.Own.Parts[own].Values is null && named.TryGetValue(type, out var ofType))
+        {
+            (change, stored, own) = (ofType, 0, 0);
+        }
+
+        var content = field.Content;
+        if (change?.At(stored, own).Carried is not null)
+        {
+            (stored, own) = (change.Stored.First(stored), change.Own.First(own));
+            var (old, next) = (change.Stored.Parts[stored], change.Own.Parts[own]);
+            if (next.Values is not null)
+            {
+                var number = EnumMap.NumberOf(SimpleTypes.Read(old.Kind, serializer, content.ToArray(serializer))!);
+                field.Set(WireField.Of(serializer, next.Type!, Enum.ToObject(next.Type!, new EnumMap(old, next).Translate(number))));
+            }
+            else if (next.Kind == ValueKind.Composite)
+            {
+                CarryMembers(content, change, stored, own);
+            }
+            else
+            {
+                CarryItems(content, change, stored, own);
+            }
+        }
+
+        // An unchanged part may still hold a derived value whose type has changed.
+        foreach (var (_, inner) in content.Sections.SelectMany(section => section))
+        {
+            Carry(inner);
+        }
+    }
+
+    private void CarryMembers(WireField value, ShapeChange change, int stored, int own)
+    {
+        var next = change.Own.Parts[own];
+        var layers = (int)next.Detail;
+        var (before, after) = (value.Sections.Count / layers, next.HasParameters == true ? 2 : 1);
+        if (value.Sections.Count != layers * ((change.Stored.Parts[stored].HasParameters ?? next.HasParameters) == true ? 2 : 1))
+        {
+            throw Unsupported(change, stored, own);
+        }
+
+        var members = change.Stored.PartsOf(stored).ToDictionary(index => change.Stored.Parts[index].Key);
+        var fields = value.Sections.SelectMany((section, index) => section.Select(
+            member => (Key: MemberKey.Of(index / before, member.Id, isParameter: before == 2 && index % 2 == 0), member.Field))).ToList();
+        value.Sections = [.. Enumerable.Range(0, layers * after).Select(_ => new List<(uint, WireField)>())];
+        foreach (var (key, field) in fields)
+        {
+            if (!members.TryGetValue(key, out var old))
+            {
+                // Versions up to 0.3 left some members out of their shapes. In a later one, this is an ID that Orleans made of a name.
+                Put(key, change.Stored.Parts[stored].HasParameters is null ? field : throw Unsupported(change, stored, own));
+            }
+            else if (change.Match(stored, own).TryGetValue(old, out var continued))
+            {
+                Carry(field, change, old, continued);
+                Put(change.Own.Parts[continued].Key, field);
+            }
+        }
+
+        foreach (var added in change.Added(stored, own).Select(index => change.Own.Parts[index]))
+        {
+            if (MemberDefaults.MissedByOrleans(next.Type, added.Member) is { } initial
+                && (members.ContainsKey(added.Key) || !fields.Exists(member => member.Key == added.Key)))
+            {
+                var field = WireField.Of(serializer, RecordShape.TypeOf(added.Member!), initial);
+                _carried.Add(field);
+                Put(added.Key, field);
+            }
+        }
+
+        void Put(uint key, WireField field) =>
+            value.Sections[(MemberKey.LayerOf(key) * after) + (MemberKey.IsParameter(key) ? 0 : after - 1)]
+                .Add((MemberKey.IdOf(key), field));
+    }
+
+    /// <summary>Orleans writes the items after a count or a comparer, and takes the type arguments in turn.</summary>
+    private void CarryItems(WireField value, ShapeChange change, int stored, int own)
+    {
+        var type = change.Own.Parts[own].Type!;
+        var (isWrapped, firstId) = (type.IsArray ? "List" : type.Name.Split('`')[0]) switch
+        {
+            "KeyValuePair" => (false, 0),
+            "List" or "Queue" or "Tuple" or "ValueTuple" or "EnumerableCodec" or "ListInterfaceCodec" or "ReadOnlyListInterfaceCodec"
+                or "CollectionInterfaceCodec" or "ReadOnlyCollectionInterfaceCodec" => (false, 1),
+            "HashSet" or "Dictionary" => (false, 2),
+            "ImmutableArray" or "ImmutableList" or "ImmutableHashSet" => (true, 1),
+            "ImmutableDictionary" => (true, 2),
+            _ => throw Unsupported(change, stored, own),
+        };
+        var items = isWrapped ? value.Sections[0].Find(member => member.Id == 0).Field?.Content : value;
+        var arguments = change.Match(stored, own).OrderBy(argument => argument.Key).ToList();
+        foreach (var (index, item) in (items?.Sections ?? []).SelectMany(section => section).Where(item => item.Id >= firstId).Index())
+        {
+            var (old, next) = arguments[index % arguments.Count];
+            Carry(item.Field, change, old, next);
+        }
+    }
+}
