@@ -49,7 +49,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
     public async Task BearerToken_ThatIsNotValid_IsRefusedWithItsCause()
     {
         await RefusedAsync(await provider.TokenAsync("ada", audience: "billing"), "an audience other than");
-        await RefusedAsync(await provider.TokenAsync("ada", host: "127.0.0.1"), "an issuer other than");
+        await RefusedAsync(await provider.TokenAsync("ada", host: "127.0.0.1"), "requestedAccessTokenVersion");
         await RefusedAsync(await provider.TokenAsync("ada", hoursAgo: 2), "has expired");
         var (ada, vic) = ((await provider.TokenAsync("ada")).Split('.'), (await provider.TokenAsync("vic")).Split('.'));
         await RefusedAsync($"{ada[0]}.{ada[1]}.{vic[2]}", "has signed");
@@ -63,6 +63,35 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
             var problem = await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel);
             Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
         }
+    }
+
+    [Fact]
+    public async Task IdToken_AsABearerToken_IsRefused()
+    {
+        using var answer = await provider.Dashboard.GetAsync("/api/health", await provider.IdTokenAsync("ada"));
+
+        Assert.Equal(HttpStatusCode.Unauthorized, answer.StatusCode);
+        Assert.Contains("is an ID token", await answer.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
+    }
+
+    /// <summary>Only UserInfo has the name and groups of strict. It refuses the access token of nameless.</summary>
+    [Theory]
+    [InlineData("strict", ">strict</strong>")]
+    [InlineData("nameless", ">id-of-nameless</strong>")]
+    public async Task SignIn_WithAnIncompleteIdToken_AddsWhatUserInfoHas(string user, string shown) =>
+        Assert.Contains(shown, await provider.SignInAsync(user), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("paths", "has the values /staff")]
+    [InlineData("overage", "too many groups")]
+    public async Task User_WithoutARole_HasTheCauseInTheLogAndInTheApiResponse(string user, string cause)
+    {
+        using var answer = await provider.Dashboard.GetAsync("/api/health", await provider.TokenAsync(user));
+        Assert.Contains(cause, await answer.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
+
+        Assert.Contains("has no role", await provider.SignInAsync(user), StringComparison.Ordinal);
+        await Patience.UntilAsync(
+            () => Task.FromResult(provider.Dashboard.Log), log => log.Contains(cause, StringComparison.Ordinal), cause);
     }
 
     [LongestFact]

@@ -3,6 +3,7 @@ using System.Security.Claims;
 using System.Text.Encodings.Web;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
@@ -18,11 +19,16 @@ internal sealed class AccessHandler(
 {
     private const string Bearer = "Bearer ";
 
+    /// <summary>ASP.NET Core replaces an <c>X-Forwarded-</c> header that it has applied with an <c>X-Original-</c> header.</summary>
+    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Forwarded-", "X-Original-", "X-Real-IP"];
+
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
         if (users.IsOpen)
         {
-            return IsFromThisMachine() ? Granted(AccessUsers.OfThisMachine(Scheme.Name)) : AuthenticateResult.NoResult();
+            return IsFromThisMachine() && !IsForwarded()
+                ? Granted(AccessUsers.OfThisMachine(Scheme.Name))
+                : AuthenticateResult.NoResult();
         }
 
         if (Request.Headers.Authorization.ToString() is var header && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
@@ -55,7 +61,7 @@ internal sealed class AccessHandler(
         {
             await RefuseAsync(
                 StatusCodes.Status403Forbidden,
-                "Without a token this dashboard answers only requests from its own machine, addressed to localhost. "
+                "Without a token this dashboard answers only requests from its own machine, addressed to localhost and not forwarded. "
                 + "To use it from elsewhere, set Cluster:Dashboard:Token (environment: Cluster__Dashboard__Token) and restart it.");
         }
         else if (HttpMethods.IsGet(Request.Method) && Request.GetTypedHeaders().Accept.Any(type => type.MediaType == "text/html"))
@@ -79,13 +85,18 @@ internal sealed class AccessHandler(
             .LastOrDefault(needed => needed is not null);
         var name = Context.User.Identity?.Name;
         var remedy = AccessUsers.IsOfProvider(Context.User)
-            ? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
+            ? AccessUsers.WhyNoRole(Context.User) ?? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
             : $"Roles are set in {AccessOptions.Section}:Users:{name}:Roles.";
         var role = roles?.Replace(",", " or ", StringComparison.Ordinal) ?? AccessRoles.Viewer;
         return RefuseAsync(StatusCodes.Status403Forbidden, $"This takes the role {role}, which {name} does not have. {remedy}");
     }
 
     private Task RefuseAsync(int status, string detail) => Results.Problem(detail, statusCode: status).ExecuteAsync(Context);
+
+    /// <summary>A Unix socket has no IP address, so any address came from a header, and no original one was recorded.</summary>
+    private bool IsForwarded() =>
+        Context.Features.Get<IConnectionSocketFeature>() is { Socket.LocalEndPoint: not IPEndPoint }
+        || Request.Headers.Keys.Any(name => ProxyHeaders.Any(start => name.StartsWith(start, StringComparison.OrdinalIgnoreCase)));
 
     private bool IsFromThisMachine() =>
         Context.Connection.RemoteIpAddress is { } address

@@ -25,6 +25,8 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// </summary>
     private const string ProviderClaim = "cluster-provider";
 
+    private const string NoRoleClaim = "cluster-no-role";
+
     /// <summary>Whether requests of this machine need no token.</summary>
     public bool IsOpen => options.Value is { Token: null, Users.Count: 0, Oidc: null };
 
@@ -42,8 +44,17 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         var oidc = options.Value.Oidc!;
         var roles = AccessRoles.All.Where(role => oidc.ValuesFor(role).Any(value => claims.HasClaim(oidc.RoleClaim, value))).ToList();
         var name = claims.FindFirstValue(oidc.NameClaim) ?? claims.FindFirstValue("sub") ?? "unnamed";
-        return Principal(name, roles.Count == 0 ? [] : [AccessRoles.Viewer, .. roles], new Claim(ProviderClaim, Digest(oidc)), scheme);
+        var user = Principal(name, roles.Count == 0 ? [] : [AccessRoles.Viewer, .. roles], new Claim(ProviderClaim, Digest(oidc)), scheme);
+        if (roles.Count == 0)
+        {
+            user.Identities.Single().AddClaim(new Claim(NoRoleClaim, Oidc.ExplainNoRole(claims, oidc.RoleClaim)));
+        }
+
+        return user;
     }
+
+    /// <summary>Why the provider's claims gave a user no role, or null if they gave one.</summary>
+    public static string? WhyNoRole(ClaimsPrincipal user) => user.FindFirstValue(NoRoleClaim);
 
     public static ClaimsPrincipal OfThisMachine(string scheme) => Principal(Local, AccessRoles.All, null, scheme);
 

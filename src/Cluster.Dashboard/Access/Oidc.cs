@@ -1,4 +1,6 @@
+using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
+using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
@@ -17,6 +19,8 @@ internal static partial class Oidc
     /// <summary>The value of the sign-in page's parameter <c>failed</c> for a user without a role.</summary>
     public const string NoRole = "role";
 
+    private const string EntraVersion = "With Microsoft Entra, set requestedAccessTokenVersion to 2 in the API's app registration.";
+
     /// <summary>The provider is not asked again, so this is how long a role that it took away can last.</summary>
     private static readonly TimeSpan SignInLasts = TimeSpan.FromHours(8);
 
@@ -32,12 +36,14 @@ internal static partial class Oidc
                 (jwt.Authority, jwt.Audience, jwt.MapInboundClaims) = (settings.Authority, settings.Audience, false);
                 jwt.RequireHttpsMetadata = IsHttps(settings);
                 jwt.TokenValidationParameters.ClockSkew = ClockSkew;
+                jwt.Events = new JwtBearerEvents { OnTokenValidated = RefuseIdToken };
             });
         }
 
         if (!string.IsNullOrEmpty(settings.ClientId))
         {
             authentication.AddOpenIdConnect(SignIn, oidc => Configure(oidc, settings));
+            authentication.Services.AddTransient<OpenIdConnectHandler, UserInfoHandler>();
         }
     }
 
@@ -69,11 +75,43 @@ internal static partial class Oidc
     public static string Explain(Exception? failure) => failure switch
     {
         SecurityTokenExpiredException => "The bearer token has expired. Get a new one from the provider.",
-        SecurityTokenInvalidAudienceException => $"The bearer token has an audience other than {OidcOptions.Section}:Audience.",
-        SecurityTokenInvalidIssuerException => $"The bearer token has an issuer other than {OidcOptions.Section}:Authority.",
+        SecurityTokenInvalidAudienceException =>
+            $"The bearer token has an audience other than {OidcOptions.Section}:Audience. {EntraVersion}",
+        SecurityTokenInvalidIssuerException => $"The bearer token has an issuer other than {OidcOptions.Section}:Authority. {EntraVersion}",
+        SecurityTokenInvalidTypeException => "The bearer token is an ID token. Send the access token instead.",
         _ => $"The bearer token is not a user's, nor a JWT that {OidcOptions.Section}:Authority has signed, "
             + "or the dashboard cannot reach that provider. The dashboard's log has details.",
     };
+
+    /// <summary>Says what the provider sent in place of a value that grants a role.</summary>
+    public static string ExplainNoRole(ClaimsPrincipal claims, string roleClaim)
+    {
+        if (claims.FindAll(roleClaim).Select(claim => claim.Value).Distinct().ToList() is [_, ..] values)
+        {
+            return $"The claim '{roleClaim}' has the values {string.Join(", ", values)}. None of them is in {OidcOptions.Section}:Roles.";
+        }
+
+        return claims.FindFirstValue("_claim_names")?.Contains($"\"{roleClaim}\"", StringComparison.Ordinal) == true
+            || (roleClaim == "groups" && claims.FindFirst("hasgroups") is not null)
+            ? $"The provider left out the claim '{roleClaim}', as it does for a user with too many groups. "
+                + "Use app roles, or have it send only the groups that are assigned to this application."
+            : $"The provider sent no claim '{roleClaim}', only {string.Join(", ", claims.Claims.Select(claim => claim.Type).Distinct())}. "
+                + $"Add the claim at the provider, or change {OidcOptions.Section}:RoleClaim.";
+    }
+
+    /// <summary>
+    /// An ID token has the API's audience if the client and the API share a registration. Some providers copy the nonce to access tokens,
+    /// which then differ by their scopes.
+    /// </summary>
+    private static Task RefuseIdToken(ResultContext<JwtBearerOptions> token)
+    {
+        if (token.Principal!.FindFirst("nonce") is not null && !token.Principal.HasClaim(claim => claim.Type is "scope" or "scp"))
+        {
+            token.Fail(new SecurityTokenInvalidTypeException("The token has a nonce and no scope."));
+        }
+
+        return Task.CompletedTask;
+    }
 
     private static bool IsHttps(OidcOptions settings) =>
         settings.Authority?.StartsWith("https:", StringComparison.OrdinalIgnoreCase) == true;
@@ -83,6 +121,10 @@ internal static partial class Oidc
         (oidc.Authority, oidc.ClientId, oidc.ClientSecret) = (settings.Authority, settings.ClientId, settings.ClientSecret);
         (oidc.SignInScheme, oidc.MapInboundClaims, oidc.RequireHttpsMetadata) = (AccessScheme.Cookie, false, IsHttps(settings));
         oidc.TokenValidationParameters.ClockSkew = ClockSkew;
+        oidc.GetClaimsFromUserInfoEndpoint = true;
+        oidc.ClaimActions.Clear();
+        oidc.ClaimActions.MapJsonKey(settings.NameClaim, settings.NameClaim);
+        oidc.ClaimActions.MapJsonKey(settings.RoleClaim, settings.RoleClaim);
         oidc.Scope.Clear();
         foreach (var scope in $"openid {settings.Scopes}".Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
@@ -106,6 +148,8 @@ internal static partial class Oidc
             (ticket.Properties.IsPersistent, ticket.Properties.AllowRefresh) = (true, false);
             if (!ticket.Principal.IsInRole(AccessRoles.Viewer))
             {
+                var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(Oidc));
+                LogNoRole(logger, ticket.Principal.Identity!.Name, AccessUsers.WhyNoRole(ticket.Principal));
                 ticket.Response.Redirect($"{ticket.Request.PathBase}{Urls.SignIn}?failed={NoRole}");
                 ticket.HandleResponse();
             }
@@ -125,6 +169,9 @@ internal static partial class Oidc
         LogFailed(context.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(Oidc)), failure);
         context.Response.Redirect($"{context.Request.PathBase}{Urls.SignIn}?failed=provider");
     }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{User} has no role and cannot sign in. {Reason}")]
+    private static partial void LogNoRole(ILogger logger, string? user, string? reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "A sign-in by OpenID Connect failed.")]
     private static partial void LogFailed(ILogger logger, Exception? failure);

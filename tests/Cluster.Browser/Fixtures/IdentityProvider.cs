@@ -23,6 +23,10 @@ public sealed class IdentityProvider : IAsyncLifetime
         ["ada"] = ["staff", "data-team"],
         ["vic"] = ["staff"],
         ["eve"] = ["sales", "developer"],
+        ["paths"] = ["/staff"],
+        ["overage"] = [],
+        ["strict"] = ["staff", "data-team"],
+        ["nameless"] = ["staff"],
     };
 
     private readonly int _port = AnotherDashboard.FreePort();
@@ -44,6 +48,14 @@ public sealed class IdentityProvider : IAsyncLifetime
         builder.Services.AddOpenIddict().AddServer(server =>
         {
             server.EnableDegradedMode().SetAuthorizationEndpointUris("authorize").SetTokenEndpointUris("token").RegisterScopes("profile");
+            server.SetUserInfoEndpointUris("userinfo");
+            server.AddEventHandler<HandleUserInfoRequestContext>(on => on.UseInlineHandler(info =>
+            {
+                var name = info.Subject!["id-of-".Length..];
+                info.Claims["preferred_username"] = name;
+                info.Claims["groups"] = JsonSerializer.SerializeToElement(Groups[name]);
+                return Require(info, name != "nameless");
+            }));
             server.AllowAuthorizationCodeFlow().RequireProofKeyForCodeExchange().AllowClientCredentialsFlow();
             server.AddEphemeralEncryptionKey().AddEphemeralSigningKey().DisableAccessTokenEncryption();
             server.Configure(options => options.TimeProvider = _clock);
@@ -103,6 +115,31 @@ public sealed class IdentityProvider : IAsyncLifetime
         return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("access_token").GetString()!;
     }
 
+    /// <summary>Signs in as a browser does, and returns the page that the dashboard then shows.</summary>
+    public async Task<string> SignInAsync(string user)
+    {
+        using var browser = new HttpClient();
+        using var choice = await browser.GetAsync($"{Dashboard.Url}/sign-in/oidc");
+        return await browser.GetStringAsync($"{choice.RequestMessage!.RequestUri!.AbsoluteUri}&user={user}");
+    }
+
+    /// <summary>The ID token of a sign-in to a client whose ID is the API's audience.</summary>
+    public async Task<string> IdTokenAsync(string user)
+    {
+        var verifier = new string('v', 43);
+        var client = $"client_id={Audience}&redirect_uri={Uri.EscapeDataString($"{Dashboard.Url}/signin-oidc")}";
+        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
+        using var redirect = await http.GetAsync($"{Authority}/authorize?{client}&response_type=code&scope=openid&nonce=n&user={user}"
+            + $"&code_challenge={verifier}&code_challenge_method=plain");
+        using var form = new StringContent(
+            $"{redirect.Headers.Location!.Query[1..]}&{client}&grant_type=authorization_code&code_verifier={verifier}"
+            + $"&client_secret={Secret}",
+            null,
+            "application/x-www-form-urlencoded");
+        using var answer = await http.PostAsync($"{Authority}/token", form);
+        return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id_token").GetString()!;
+    }
+
     private static ValueTask Require(BaseValidatingContext request, bool isRight)
     {
         if (!isRight)
@@ -116,7 +153,10 @@ public sealed class IdentityProvider : IAsyncLifetime
     private static ClaimsPrincipal User(string name) => new ClaimsPrincipal(new ClaimsIdentity(
             [new("sub", $"id-of-{name}"), new("preferred_username", name), .. Groups[name].Select(group => new Claim("groups", group))],
             "test"))
-        .SetDestinations(_ => [OpenIddictConstants.Destinations.AccessToken, OpenIddictConstants.Destinations.IdentityToken]);
+        .SetClaim("_claim_names", name == "overage" ? """{"groups":"src1"}""" : null)
+        .SetDestinations(claim => (name, claim.Type) is ("strict", _) or ("nameless", "preferred_username")
+            ? [OpenIddictConstants.Destinations.AccessToken]
+            : [OpenIddictConstants.Destinations.AccessToken, OpenIddictConstants.Destinations.IdentityToken]);
 
     private void Set(string key, string value) => Dashboard.Variables[$"Cluster__Dashboard__Oidc__{key}"] = value;
 

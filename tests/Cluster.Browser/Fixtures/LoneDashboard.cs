@@ -27,6 +27,8 @@ public sealed class LoneDashboard : IAsyncLifetime
 
     public string Url => Http.BaseAddress!.ToString().TrimEnd('/');
 
+    public string Log => _dashboard!.Output;
+
     public ValueTask InitializeAsync() => StartAsync(Token);
 
     /// <summary>Starts it, or starts it again at the same address and with the same keys for cookies. With null it has no tokens.</summary>
