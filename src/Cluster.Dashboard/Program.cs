@@ -32,6 +32,7 @@ app.UseAuthentication();
 app.UseAuthorization();
 app.UseAntiforgery();
 app.UseMiddleware<OrleansPagesMiddleware>();
+app.UseMiddleware<UnknownFieldsMiddleware>();
 
 app.MapGroup("").AllowAnonymous().ExcludeFromDescription().MapDefaultEndpoints();
 app.MapStaticAssets().AllowAnonymous();

@@ -1,4 +1,4 @@
-namespace Cluster.Cli;
+namespace Cluster;
 
 /// <summary>Finds what a misspelt word was meant to be.</summary>
 internal static class Spelling
