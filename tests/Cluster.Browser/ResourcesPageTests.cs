@@ -191,7 +191,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task LogOfTheAppHost_WhichViewersRead_HasAspiresLinkWithoutItsToken()
+    public async Task LogOfTheAppHost_WhichDevelopersRead_HasAspiresLinkWithoutItsToken()
     {
         var log = await cluster.Http.GetStringAsync("api/resources/apphost/logs?tail=1000", TestContext.Current.CancellationToken);
 

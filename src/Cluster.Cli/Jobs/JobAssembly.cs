@@ -18,7 +18,7 @@ internal static class JobAssembly
         {
             return await data.UploadAsync(assembly, cancellationToken);
         }
-        catch (ClusterException e) when (e is not (ClusterUnreachableException or OutcomeUnknownException)
+        catch (ClusterException e) when (e is not (ClusterUnreachableException or OutcomeUnknownException or AccessDeniedException)
             && context.Location.AppHost is { } local)
         {
             return CopyTo(Path.Combine(local.DataFolder, "jobs"), assembly);

@@ -33,14 +33,14 @@ internal sealed class AccessUser
     /// <summary>The user's secret. It must be unique and at least 16 characters long.</summary>
     public string? Token { get; set; }
 
-    /// <summary>One or more <see cref="AccessRoles"/>, separated by commas. Every user with a token can view everything.</summary>
+    /// <summary>One or more <see cref="AccessRoles"/>, separated by commas. Every user with a token is a viewer.</summary>
     public string Roles { get; set; } = AccessRoles.Viewer;
 }
 
 /// <summary>The roles that a user can have.</summary>
 internal static class AccessRoles
 {
-    /// <summary>Can view everything, but cannot change anything.</summary>
+    /// <summary>Can view everything but the contents of files and tables, and cannot change anything.</summary>
     public const string Viewer = "viewer";
 
     /// <summary>
@@ -53,6 +53,9 @@ internal static class AccessRoles
     /// and may load code.
     /// </summary>
     public const string Developer = "developer";
+
+    /// <summary>Either role, in the form that an authorization check takes.</summary>
+    public const string OperatorOrDeveloper = $"{Operator},{Developer}";
 
     public static readonly string[] All = [Viewer, Operator, Developer];
 

@@ -13,6 +13,7 @@ internal static class AccessServiceCollectionExtensions
         services.AddOptions<AccessOptions>().BindConfiguration(AccessOptions.Section).ValidateOnStart();
         services.AddSingleton<IValidateOptions<AccessOptions>, AccessOptionsValidator>();
         services.AddSingleton<AccessUsers>();
+        services.AddScoped(UserView.OfPage);
         services.AddExceptionHandler<AccessDeniedHandler>();
         services.AddCascadingAuthenticationState();
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Authorization;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>Which role each call of the API and each page takes. To look at something takes none.</summary>
+/// <summary>Which role each call of the API and each page takes. Reading takes none, unless it returns data.</summary>
 internal static class ApiRoles
 {
     private static readonly HashSet<string> OfOperators =
@@ -14,6 +14,9 @@ internal static class ApiRoles
 
     private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga"];
 
+    /// <summary>Reads whose whole response can consist of the contents of files and tables.</summary>
+    private static readonly HashSet<string> Details = ["ReadLogs", "GetResult", "DescribeModel"];
+
     /// <summary>
     /// Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.
     /// </summary>
@@ -23,11 +26,12 @@ internal static class ApiRoles
         var name = endpoint.Metadata.OfType<IEndpointNameMetadata>().LastOrDefault()?.EndpointName ?? "";
 
         // A download gives the same data as a query.
-        if (name == "DownloadFile" || methods.Any(method => !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)))
+        if (name == "DownloadFile" || Details.Contains(name)
+            || methods.Any(method => !HttpMethods.IsGet(method) && !HttpMethods.IsHead(method)))
         {
             endpoint.Metadata.Add(new AuthorizeAttribute
             {
-                Roles = OfBoth.Contains(name) ? $"{AccessRoles.Operator},{AccessRoles.Developer}"
+                Roles = OfBoth.Contains(name) || Details.Contains(name) ? AccessRoles.OperatorOrDeveloper
                     : OfOperators.Contains(name) ? AccessRoles.Operator
                     : AccessRoles.Developer,
             });

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json;
+using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Streams;
 using Microsoft.AspNetCore.Http.HttpResults;
@@ -70,12 +71,13 @@ internal static class StreamEndpoints
         return TypedResults.Ok(await stream.GetStatusAsync(cancellationToken));
     }
 
-    private static async Task<Ok<IReadOnlyList<StreamStatus>>> ListAsync(ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Streams.ListAsync(cancellationToken));
+    private static async Task<Ok<IReadOnlyList<StreamStatus>>> ListAsync(
+        ClusterConnection cluster, UserView view, CancellationToken cancellationToken) =>
+        TypedResults.Ok<IReadOnlyList<StreamStatus>>([.. (await cluster.Client.Streams.ListAsync(cancellationToken)).Select(view.Of)]);
 
     private static async Task<Ok<StreamStatus>> GetAsync(
-        [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken) =>
-            TypedResults.Ok(await cluster.Client.Streams.Get(name).GetStatusAsync(cancellationToken));
+        [Description(NameIs)] string name, ClusterConnection cluster, UserView view, CancellationToken cancellationToken) =>
+            TypedResults.Ok(view.Of(await cluster.Client.Streams.Get(name).GetStatusAsync(cancellationToken)));
 
     private static async Task<Ok<StreamStatus>> StopAsync(
         [Description(NameIs)] string name, ClusterConnection cluster, CancellationToken cancellationToken)

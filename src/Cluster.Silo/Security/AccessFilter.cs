@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
+using Cluster.Data;
+using Cluster.Learning;
 using Cluster.Locks.Protocol;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
 using Cluster.Security;
+using Cluster.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -36,7 +39,46 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
         // A saga's step, for example, does not inherit the limits of the program that started the saga.
         WriteRules.Caller = null;
-        return isOfClient ? InvokeGuardedAsync(context, call) : context.Invoke();
+        return !isOfClient ? context.Invoke()
+            : call.ReadAreas is null ? InvokeGuardedAsync(context, call)
+            : InvokeReadAsync(context, call);
+    }
+
+    private async Task InvokeReadAsync(IIncomingGrainCallContext context, GuardedCall call)
+    {
+        // Clients up to 0.3.0 cannot send a ticket with these calls, and need the replies to get the results of their own jobs.
+        if (RequestContext.Get(Ticket.Key) is null || Identify() is not { } program || rules.Refuse(program, call, null) is not { } refusal)
+        {
+            await context.Invoke().ConfigureAwait(true);
+            return;
+        }
+
+        if (!call.IsRedacted)
+        {
+            throw new AccessDeniedException(refusal);
+        }
+
+        if (context.Request.GetArgument(0) is JobFilter filter && context.Request.GetArgument(1) is int limit)
+        {
+            context.Request.SetArgument(1, Redaction.MaxJobs);
+            await context.Invoke().ConfigureAwait(true);
+            context.Result = Redaction.Of((JobList)context.Result!, filter.Text, limit);
+            return;
+        }
+
+        await context.Invoke().ConfigureAwait(true);
+        if (context.Result is { } reply)
+        {
+            context.Result = reply switch
+            {
+                JobStatus job => Redaction.Of(job),
+                IReadOnlyList<JobStatus> jobs => jobs.Select(Redaction.Of).ToArray(),
+                StreamStatus stream => Redaction.Of(stream),
+                IReadOnlyList<TrainingStatus> trainings => trainings.Select(Redaction.Of).ToArray(),
+                ModelDescription model => Redaction.Of(model),
+                _ => throw new AccessDeniedException(refusal),
+            };
+        }
     }
 
     private async Task InvokeGuardedAsync(IIncomingGrainCallContext context, GuardedCall call)
@@ -129,7 +171,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     internal string? Identify(string? ticket)
     {
         var now = time.GetUtcNow();
-        if (ticket is null)
+        if (ticket is null or Ticket.OnRequest)
         {
             throw new TicketMissingException(
                 $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not say who it is: "

@@ -35,7 +35,8 @@ internal sealed class AccessRules
         }
 
         var subject = name is null ? call.Does : $"{call.Does} '{name}'";
-        var rule = call.Area is null ? "" : $" or the rule {call.Area}{(name is null ? "" : $":{name}")}";
+        var area = call.ReadAreas is { } areas ? string.Join(" or ", areas) : call.Area;
+        var rule = area is null ? "" : $" or the rule {area}{(name is null ? "" : $":{name}")}";
         return $"The program '{program}' may not {subject}. "
             + $"This takes the role {string.Join(" or ", call.Roles)}{rule}, and {SectionName}:{program} of the silos "
             + (grants.Length == 0 ? "is not set." : $"has only {string.Join(", ", grants.Select(grant => grant.Text))}.");
@@ -66,7 +67,7 @@ internal sealed class AccessRules
                 && GuardedCall.NamedAreas.Contains(_area, StringComparer.Ordinal);
 
         public bool Covers(GuardedCall call, string? name) => _names is null
-            ? Text == call.Area || call.Roles.Contains(Text, StringComparer.Ordinal)
+            ? Text == call.Area || call.Roles.Concat(call.ReadAreas ?? []).Contains(Text, StringComparer.Ordinal)
             : _area == call.Area && name is not null
                 && (_names.EndsWith('*') ? name.StartsWith(_names[..^1], StringComparison.Ordinal) : name == _names);
     }

@@ -46,6 +46,11 @@ internal sealed class WriteRules(AccessRules? rules)
     /// <exception cref="AccessDeniedException">No rule allows it.</exception>
     public void CheckDownload(string? program, string store, string key) => Check(program, GuardedCall.ReadFile, $"{store}/{key}");
 
+    /// <summary>Checks that a program may change every register whose name starts with a prefix.</summary>
+    /// <exception cref="AccessDeniedException">No rule allows it.</exception>
+    public void CheckRegisters(string? program, string prefix) =>
+        Check(program, new GuardedCall("change the registers", [GuardedCall.Developer], "registers"), prefix + "*");
+
     private void Check(string? program, GuardedCall call, string name)
     {
         if (program is not null && rules?.Refuse(program, call, name.EndsWith('/') ? name + "*" : name) is { } refusal)

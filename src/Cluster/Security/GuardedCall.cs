@@ -39,6 +39,12 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
     private static readonly string[] Developers = [Developer];
     private static readonly string[] Both = [Operator, Developer];
 
+    /// <summary>A program that may run any kind of work can read every store that way.</summary>
+    private static readonly GuardedCall ReadDetails =
+        new("read the details of jobs, streams and models", Both) { ReadAreas = ["jobs", "streams", "sql", "learning"] };
+
+    private static readonly GuardedCall ReadStatus = ReadDetails with { IsRedacted = true };
+
     private static readonly FrozenDictionary<(string Interface, string Method), GuardedCall> Calls =
         new Dictionary<(string, string), GuardedCall>
         {
@@ -96,9 +102,23 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
             [Of<IModelCatalogGrain>(nameof(IModelCatalogGrain.DeleteAsync))] = new("delete models", Developers, "learning"),
             [Of<IModelPieceGrain>(nameof(IModelPieceGrain.WriteAsync))] = new("publish models", Developers, "learning"),
             [Of<IModelPieceGrain>(nameof(IModelPieceGrain.DeleteAsync))] = new("delete models", Developers, "learning"),
+            [Of<IStreamAccessGrain>(nameof(IStreamAccessGrain.ReadViewAsync))] =
+                new("read views", Developers) { ReadAreas = ["sql", "streams"] },
+            [Of<IJobGrain>(nameof(IJobGrain.GetOptionsAsync))] = ReadDetails,
+            [Of<IStreamGrain>(nameof(IStreamGrain.LocateAsync))] = ReadDetails,
+            [Of<IJobGrain>(nameof(IJobGrain.GetStatusAsync))] = ReadStatus,
+            [Of<IJobIndexGrain>(nameof(IJobIndexGrain.ListAsync))] = ReadStatus,
+            [Of<IJobIndexGrain>(nameof(IJobIndexGrain.FindAsync))] = ReadStatus,
+            [Of<IStreamGrain>(nameof(IStreamGrain.GetStatusAsync))] = ReadStatus,
+            [Of<ITrainingListGrain>(nameof(ITrainingListGrain.ListAsync))] = ReadStatus,
+            [Of<IModelServerGrain>(nameof(IModelServerGrain.DescribeAsync))] = ReadStatus,
         }.ToFrozenDictionary();
 
-    public static bool IsGuarded(string interfaceName, string method) => Calls.ContainsKey((interfaceName, method));
+    /// <summary>For a call whose reply can contain the contents of files and tables, the areas whose rules allow it; else null.</summary>
+    public string[]? ReadAreas { get; private init; }
+
+    /// <summary>Whether a program without the right gets the reply without those contents, instead of an exception.</summary>
+    public bool IsRedacted { get; private init; }
 
     /// <summary>The call of this method; null when everybody may make it.</summary>
     public static GuardedCall? Find(string interfaceName, string method) => Calls.GetValueOrDefault((interfaceName, method));

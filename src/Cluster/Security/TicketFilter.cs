@@ -6,7 +6,7 @@ namespace Cluster.Security;
 
 /// <summary>
 /// Sends this program's ticket along with its calls, once a silo has asked for one. Clusters without rules never do, and their calls carry
-/// nothing.
+/// none.
 /// </summary>
 internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
     : IOutgoingGrainCallFilter
@@ -18,7 +18,7 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
 
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
-        if (!GuardedCall.IsGuarded(context.InterfaceName, context.MethodName))
+        if (GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
         {
             await context.Invoke().ConfigureAwait(false);
             return;
@@ -26,6 +26,11 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
 
         if (_ticket is null)
         {
+            if (call.ReadAreas is not null)
+            {
+                RequestContext.Set(Ticket.Key, Ticket.OnRequest);
+            }
+
             try
             {
                 await context.Invoke().ConfigureAwait(false);

@@ -15,6 +15,8 @@ internal static class Repository
 
     public static string Cli => Path.Combine(Root, "src", "Cluster.Cli", "bin", Flavour, "Cluster.Cli.dll");
 
+    public static string OwnSilo => Path.Combine(Root, "tests", "Cluster.Bank", "bin", Flavour, "Cluster.Bank.dll");
+
     public static string OwnJob => Path.Combine(Root, "samples", "OwnJob", "bin", Flavour, "OwnJob.dll");
 
     public static string LearningSample => Path.Combine(Root, "samples", "Learning", "bin", Flavour, "Learning.dll");

@@ -65,6 +65,11 @@ public sealed class RunningCluster : IAsyncLifetime
                 && all.All(resource => resource.Group != "silo" || resource.State == ResourceState.Running),
             "the dashboard and the silos to run");
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
+        if (Variables.TryGetValue("Cluster__Dashboard__Token", out var token))
+        {
+            Http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+        }
+
         await HealthyAsync(Silos);
     }
 
@@ -87,12 +92,14 @@ public sealed class RunningCluster : IAsyncLifetime
     }
 
     /// <summary>A program that is a client of the cluster.</summary>
-    public async Task<IHost> ConnectAsync()
+    public async Task<IHost> ConnectAsync(Dictionary<string, string?>? settings = null, Action<IServiceCollection>? change = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.ClearProviders();
         builder.Configuration.AddJsonFile(Path.Combine(Folder, "data", "client.json"), optional: false);
+        builder.Configuration.AddInMemoryCollection(settings);
         builder.Services.AddCluster(builder.Configuration);
+        change?.Invoke(builder.Services);
         var host = builder.Build();
         await host.StartAsync(TestContext.Current.CancellationToken);
         return host;

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -39,6 +40,7 @@ internal static class JobEndpoints
 
     private static async Task<Ok<IReadOnlyList<JobStatus>>> ListAsync(
         ClusterConnection cluster,
+        UserView view,
         [Description("At most how many, 1 to 1,000.")] int limit = 100,
         [Description("Only jobs with this text in their id, kind, inputs, output or error.")] string? search = null,
         [Description("Only jobs in this state; Planning and Running both mean those that have not ended.")] JobState? state = null,
@@ -53,9 +55,7 @@ internal static class JobEndpoints
         }
 
         var filter = new JobFilter { Text = search, State = state, Kind = kind, From = from, To = to };
-        return TypedResults.Ok(filter == new JobFilter()
-            ? await cluster.Client.Data.ListAsync(limit, cancellationToken)
-            : (await cluster.Client.Data.FindAsync(filter, limit, cancellationToken)).Jobs);
+        return TypedResults.Ok((await view.FindJobsAsync(cluster.Client.Data, filter, limit, cancellationToken)).Jobs);
     }
 
     private static Task<Accepted<JobAccepted>> StartWordCountAsync(
@@ -95,12 +95,12 @@ internal static class JobEndpoints
     }
 
     private static async Task<Ok<JobStatus>> GetAsync(
-        [Description("The job.")] string id, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await cluster.Client.Data.Get(id).GetStatusAsync(cancellationToken));
+        [Description("The job.")] string id, ClusterConnection cluster, UserView view, CancellationToken cancellationToken) =>
+        TypedResults.Ok(view.Of(await cluster.Client.Data.Get(id).GetStatusAsync(cancellationToken)));
 
     private static NdJson<JobStatus> Watch(
-        [Description("The job.")] string id, ClusterConnection cluster, CancellationToken cancellationToken) =>
-        new(cluster.Client.Data.Get(id).WatchAsync(cancellationToken));
+        [Description("The job.")] string id, ClusterConnection cluster, UserView view, CancellationToken cancellationToken) =>
+        new(cluster.Client.Data.Get(id).WatchAsync(cancellationToken).Select(job => view.Of(job)));
 
     private static async Task<Results<Ok<JobResult>, ProblemHttpResult>> GetResultAsync(
         [Description("The job.")] string id, ClusterConnection cluster, CancellationToken cancellationToken)

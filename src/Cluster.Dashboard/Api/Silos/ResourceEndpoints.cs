@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -26,8 +27,9 @@ internal static class ResourceEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
     }
 
-    private static async Task<Ok<IReadOnlyList<ResourceStatus>>> ListAsync(LocalEngine engine, CancellationToken cancellationToken) =>
-        TypedResults.Ok(await Control(engine).GetResourcesAsync(cancellationToken));
+    private static async Task<Ok<IReadOnlyList<ResourceStatus>>> ListAsync(
+        LocalEngine engine, UserView view, CancellationToken cancellationToken) =>
+        TypedResults.Ok<IReadOnlyList<ResourceStatus>>([.. (await Control(engine).GetResourcesAsync(cancellationToken)).Select(view.Of)]);
 
     private static NdJson<LogLine> Logs(
         [Description("The resource or group.")] string name,

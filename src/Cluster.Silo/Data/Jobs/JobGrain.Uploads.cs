@@ -3,13 +3,13 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>An output in a store: who may write it, and the uploads that lost silos leave open.</summary>
+/// <summary>A job's output: who may write it, and the uploads that lost silos leave open in a store.</summary>
 internal sealed partial class JobGrain
 {
     /// <exception cref="AccessDeniedException">The calling program may not write the output.</exception>
     private void CheckAccess(string? output)
     {
-        if (output is not null && StorePaths.IsStorePath(output))
+        if (output is not null)
         {
             outputs.CheckCaller(output);
         }

@@ -9,8 +9,6 @@ namespace Cluster.Learning.Serving;
 /// <summary>A model that was trained here: rows are objects with its columns by name.</summary>
 internal sealed class ServedTrainedModel : ServedModel
 {
-    private const int MostNamed = 20;
-
     private readonly StoredModel _model;
     private readonly ServedModel? _onnx;
     private readonly HashSet<string> _ignored;
@@ -178,9 +176,10 @@ internal sealed class ServedTrainedModel : ServedModel
             (warnings ??= []).Add($"{unknown} The prediction treats it as {_model.Features.Encoder.Unknown}.");
             return -1;
         }
-        var names = Description.Inputs[_model.Names.Numbers.Length + index].Categories;
+
+        // Every program may predict, so the message must not list the values of the training table.
         throw new LearningFailedException(
-            $"{unknown} Known are {string.Join(", ", names.Take(MostNamed))}{(names.Count > MostNamed ? " and more" : "")}. "
+            $"{unknown} Models.DescribeAsync and GET /api/models/NAME list the known values. "
             + "Train with a OneHotEncoder that has IgnoreUnknown set to predict others.");
     }
 

@@ -4,11 +4,26 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Checks before a stream starts that its caller may write its tables, and that its results fit them.</summary>
+/// <summary>Checks before a stream starts that its caller may write its outputs, and that its results fit its tables.</summary>
 internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, WriteRules rules)
 {
+    private static readonly Type[] FileSinks = [typeof(TextOutput), typeof(TextFileOutput), typeof(CsvOutput<>), typeof(JsonOutput<>)];
+
     public async Task RunAsync(IEnumerable<object> sources, IEnumerable<object> sinks, CancellationToken cancellationToken)
     {
+        foreach (var sink in sinks)
+        {
+            var type = sink.GetType();
+            if (Array.Exists(FileSinks, type.HasSameMetadataDefinitionAs))
+            {
+                rules.CheckLocal(WriteRules.Caller);
+            }
+            else if (type.HasSameMetadataDefinitionAs(typeof(RegisterOutput<>)))
+            {
+                rules.CheckRegisters(WriteRules.Caller, (string)type.GetProperty(nameof(RegisterOutput<>.Prefix))!.GetValue(sink)!);
+            }
+        }
+
         foreach (var sink in sinks.OfType<ITableOutput>())
         {
             var write = await writes.BeginAsync(sink.Table, WriteMode.Append, $"{Guid.NewGuid():N}", null, cancellationToken);
