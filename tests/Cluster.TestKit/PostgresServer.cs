@@ -61,6 +61,21 @@ internal sealed class PostgresServer : IAsyncDisposable
         return server;
     }
 
+    /// <summary>Pauses a session of this server while an action runs.</summary>
+    public async Task PauseSessionAsync(string pid, Func<Task> meanwhile)
+    {
+        Assert.Contains($"PPid:\t{_server.Id}", await File.ReadAllLinesAsync($"/proc/{pid}/status"));
+        await RunAsync("kill", "-STOP", pid);
+        try
+        {
+            await meanwhile();
+        }
+        finally
+        {
+            await RunAsync("kill", "-CONT", pid);
+        }
+    }
+
     /// <summary>kill -9 of the server; its sessions end as soon as they notice.</summary>
     public async Task KillAsync()
     {
@@ -108,7 +123,11 @@ internal sealed class PostgresServer : IAsyncDisposable
         _folder.Dispose();
     }
 
+    /// <summary>A wrong folder in the variable fails the tests, so that a run for one version never tests another.</summary>
     private static string? FindBinaries() =>
+        Environment.GetEnvironmentVariable("CLUSTER_POSTGRES") is { Length: > 0 } chosen ? chosen : FindInstalled();
+
+    private static string? FindInstalled() =>
         (Directory.Exists("/usr/lib/postgresql")
             ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(version => Path.Combine(version, "bin"))
             : [])

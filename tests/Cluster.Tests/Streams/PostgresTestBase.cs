@@ -13,7 +13,7 @@ public sealed class PostgresForStreams : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Server = await PostgresServer.TryStartAsync("max_prepared_transactions=2", "wal_level=logical", "max_replication_slots=64");
+        Server = await PostgresServer.TryStartAsync("max_prepared_transactions=2", "wal_level=logical", "max_replication_slots=128");
         Configuration = Server is null
             ? null
             : new ConfigurationBuilder()
@@ -43,6 +43,13 @@ public abstract class PostgresTestBase : IClassFixture<PostgresForStreams>
         var connection = new NpgsqlConnection(Configuration.GetConnectionString("shop"));
         await connection.OpenAsync();
         return connection;
+    }
+
+    protected async Task RequireVersionAsync(int major)
+    {
+        await using var connection = await OpenAsync();
+        Assert.SkipWhen(
+            connection.PostgreSqlVersion.Major < major, $"This test needs PostgreSQL {major}. Set CLUSTER_POSTGRES to its bin folder.");
     }
 
     protected async Task ExecuteAsync(string sql)
