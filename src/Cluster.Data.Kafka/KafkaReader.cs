@@ -26,6 +26,8 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     private bool _isAtEnd;
     private Task _probe = Task.CompletedTask;
     private long _probed;
+    private long _confirmedAt;
+    private volatile ProbedEnd? _end;
 
     /// <summary>The last connection error, until the partition's broker answers again.</summary>
     private volatile string? _failure;
@@ -35,6 +37,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         (_partition, _next, _brokers, _group) = (first.TopicPartition, first.Offset, brokers, KafkaClients.GroupOf(settings));
         (_time, _probed) = (time, time.GetTimestamp());
+        _confirmedAt = _probed;
         _consumer = clients.Consumer(settings, cause => _failure = cause);
         _consumer.Assign(first);
     }
@@ -52,6 +55,13 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     public void PassBad() => (_next, Bad) = (_next + 1, null);
 
     public string PlaceOf(int index) => $"{Title}, offset {_offsets[index]}";
+
+    public TimeSpan CheckStaleness()
+    {
+        _confirmedAt = _end is { } end && end.Offset <= _next ? end.AskedAt : _confirmedAt;
+        ProbeIfDue();
+        return _time.GetElapsedTime(_confirmedAt);
+    }
 
     public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
@@ -81,7 +91,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         _consumer.Dispose();
     }
 
-    private string? FindReasonToWait()
+    private void ProbeIfDue()
     {
         // A consumer reports neither that a broker has fallen silent nor that it is back.
         if (_probe.IsCompleted && _time.GetElapsedTime(_probed) >= ProbePeriod)
@@ -89,7 +99,11 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
             _probed = _time.GetTimestamp();
             _probe = Task.Factory.StartNew(Probe, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         }
+    }
 
+    private string? FindReasonToWait()
+    {
+        ProbeIfDue();
         return _failure is { } cause ? KafkaClients.Failure(_brokers, Title, cause)
             : _isAtEnd && _consumer.GetWatermarkOffsets(_partition).High.Value > _next
                 ? $"{Title} has messages from offset {_next} on that Kafka has not delivered yet, perhaps due to an open transaction."
@@ -100,7 +114,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         try
         {
-            _consumer.QueryWatermarkOffsets(_partition, ProbeTimeout);
+            _end = new ProbedEnd(_consumer.QueryWatermarkOffsets(_partition, ProbeTimeout).High.Value, _probed);
             _failure = null;
         }
         catch (KafkaException e)
@@ -144,4 +158,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
             Bad = new(Encoding.UTF8.GetString(value), $"{Title}, offset {offset}", error);
         }
     }
+
+    /// <summary>The end of the partition, and a timestamp from before the broker was asked for it.</summary>
+    private sealed record ProbedEnd(long Offset, long AskedAt);
 }

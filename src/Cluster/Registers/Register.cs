@@ -174,7 +174,7 @@ public sealed class Register<T>
     }
 
     /// <summary>A version also rises when a lease is renewed, and, to a step of 0, when replicas remove absent registers.</summary>
-    private static bool IsChange(RegisterReply before, RegisterReply after) => before.Value is null
+    internal static bool IsChange(RegisterReply before, RegisterReply after) => before.Value is null
         ? after.Value is not null || after.Version.Step > 0
         : !LeaseMark.IsRenewal(before.Value, after.Value);
 

@@ -54,6 +54,12 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>What people call the part, if its name does not tell.</summary>
     string? Title => null;
 
+    /// <summary>
+    /// Returns how long ago the source was last known to have no events beyond <see cref="Position"/>. That is zero if each read asks
+    /// the source. Called after a read that reached the end, if the part can become idle. The reader may then ask its source again.
+    /// </summary>
+    TimeSpan CheckStaleness() => TimeSpan.Zero;
+
     /// <summary>Moves <see cref="Position"/> past <see cref="Bad"/>.</summary>
     void PassBad() => throw new InvalidOperationException("This reader has no bad events.");
 

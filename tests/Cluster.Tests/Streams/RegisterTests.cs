@@ -5,6 +5,7 @@ using Cluster.Tests.Registers;
 using Cluster.Tests.Streams.Inputs;
 using Cluster.Tests.Streams.Outputs;
 using Cluster.Tests.Transactions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Streams;
 
@@ -32,7 +33,8 @@ public sealed class RegisterTests(RegisterCluster cluster)
     {
         var (registers, ended) = (cluster.Client.Registers, TestContext.Current.CancellationToken);
         await registers.Get<string>("mistyped").WriteAsync("many", cancellationToken: ended);
-        await using var run = new SourceRun<ChangedRegister<int>>(() => new RegisterSource<int>(new(["mistyped"]), cluster.Client));
+        await using var run = new SourceRun<ChangedRegister<int>>(
+            () => new RegisterSource<int>(new(["mistyped"]), cluster.Client, TimeProvider.System));
 
         await Eventually.GivesAsync(async () => (await run.ReadAsync()).Count == 0 ? run.Bad : null, bad => bad?.Event == "many");
         run.Readers.Single().PassBad();
@@ -68,12 +70,30 @@ public sealed class RegisterTests(RegisterCluster cluster)
     }
 
     [Fact]
+    public async Task Silence_OfAWatch_CountsOnlyAfterARead()
+    {
+        var (time, minute) = (new FakeTimeProvider(), TimeSpan.FromMinutes(1));
+        await using var run = new SourceRun<ChangedRegister<int>>(() => new RegisterSource<int>(new(["quiet"]), cluster.Client, time));
+        await Eventually.GivesAsync(run.ReadAsync, events => events.Count > 0);
+        var reader = run.Readers.Single();
+
+        time.Advance(minute);
+        await run.ReadAsync();
+        Assert.Equal(minute, reader.CheckStaleness());
+        time.Advance(minute);
+        Assert.Contains("quiet cannot be read", run.Waiting, StringComparison.Ordinal);
+
+        await Eventually.GivesAsync(run.ReadAsync, _ => reader.CheckStaleness() == TimeSpan.Zero);
+        Assert.Null(run.Waiting);
+    }
+
+    [Fact]
     public async Task Changes_GoOnBehindTheLastOne()
     {
         var limit = cluster.Client.Registers.Get<int>("limits/a");
         await limit.WriteAsync(1, cancellationToken: TestContext.Current.CancellationToken);
         await using var run = new SourceRun<ChangedRegister<int>>(
-            () => new RegisterSource<int>(new RegisterChanges<int>([limit.Name]), cluster.Client));
+            () => new RegisterSource<int>(new RegisterChanges<int>([limit.Name]), cluster.Client, TimeProvider.System));
         Assert.Equal([new(limit.Name, 1, true)], await Eventually.GivesAsync(run.ReadAsync, events => events.Count > 0));
 
         await run.RestartAsync();

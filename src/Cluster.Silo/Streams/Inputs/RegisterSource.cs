@@ -5,20 +5,29 @@ using Cluster.Streams;
 namespace Cluster.Silo.Streams.Inputs;
 
 /// <summary>The values that registers get, in the order of their versions. Each register is a part.</summary>
-internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClient cluster) : IStreamSource<ChangedRegister<T>>
+internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClient cluster, TimeProvider time)
+    : IStreamSource<ChangedRegister<T>>
 {
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) => ValueTask.FromResult(changes.Names);
 
     public ValueTask<IStreamReader<ChangedRegister<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
-        ValueTask.FromResult<IStreamReader<ChangedRegister<T>>>(new Reader(cluster.Registers, part, position));
+        ValueTask.FromResult<IStreamReader<ChangedRegister<T>>>(new Reader(cluster.Registers, part, position, time));
 
     /// <summary>Asks for the next value ahead, so that reading never waits for one.</summary>
-    private sealed class Reader(ClusterRegisters registers, string name, string? position) : IStreamReader<ChangedRegister<T>>
+    private sealed class Reader(ClusterRegisters registers, string name, string? position, TimeProvider time)
+        : IStreamReader<ChangedRegister<T>>
     {
+        private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+        private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(5);
         private readonly CancellationTokenSource _closed = new();
         private readonly List<RegisterVersion> _given = [];
         private IAsyncEnumerator<RegisterReply>? _values;
         private Task<bool>? _next;
+        private RegisterReply? _last;
+        private Task<RegisterReply?>? _probe;
+        private long _probedAt;
+        private long _confirmedAt = time.GetTimestamp();
+        private long? _unansweredSince;
 
         public string Position { get; private set; } = position ?? "";
 
@@ -28,6 +37,23 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
         public bool IsLoading { get; private set; } = true;
 
         public DeadLetter? Bad { get; private set; }
+
+        public string? Waiting => _unansweredSince is { } since && time.GetElapsedTime(since) > LongWait
+            ? $"The register {name} cannot be read. Check the cluster's health."
+            : null;
+
+        /// <summary>A watch is as silent without a quorum as without a change, so only a read shows that nothing has changed.</summary>
+        public TimeSpan CheckStaleness()
+        {
+            if (_probe is null && time.GetElapsedTime(_probedAt) >= ProbeInterval)
+            {
+                _probedAt = time.GetTimestamp();
+                _unansweredSince ??= _probedAt;
+                _probe = registers.TrySendAsync(registers.ReadOp(name, registers.Get<T>(name).Durability, null), _closed.Token);
+            }
+
+            return time.GetElapsedTime(_confirmedAt);
+        }
 
         public string PlaceOf(int index) => Place(_given[index]);
 
@@ -42,6 +68,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                 _next ??= _values.MoveNextAsync().AsTask();
                 if (!_next.IsCompleted)
                 {
+                    await ReceiveProbeAsync();
                     return false;
                 }
 
@@ -56,7 +83,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                     throw;
                 }
 
-                var reply = _values.Current;
+                var reply = _last = _values.Current;
 
                 // A register that was lost meanwhile has a lower version.
                 var isNew = !IsLoading || Position.Length == 0 || reply.Version != RegisterVersion.Parse(Position);
@@ -89,8 +116,23 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
         {
             await _closed.CancelAsync();
             await (_next ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await (_probe ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await (_values?.DisposeAsync() ?? default);
             _closed.Dispose();
+        }
+
+        private async Task ReceiveProbeAsync()
+        {
+            if (_probe is not { IsCompleted: true } probe)
+            {
+                return;
+            }
+
+            _probe = null;
+            if (await probe is { } found && _last is not null && (found.Version <= _last.Version || !Register<T>.IsChange(_last, found)))
+            {
+                (_confirmedAt, _unansweredSince) = (_probedAt, null);
+            }
         }
 
         private string Place(RegisterVersion version) => $"register {name}, version {version}";

@@ -144,7 +144,7 @@ internal sealed partial class SqlPartInput(
         _count = batch.Total + unreadable + (held is null ? PassBad() : 0);
         _end = held is not null && _count == 0
             ? throw new HeldException(held)
-            : new ReadEnd(reader.Position, hasMore, reader.Waiting, reader.HasEnded, null);
+            : EndOf(reader, hasMore, passed: null);
         if (held is not null)
         {
             await DisposeAsync();

@@ -13,6 +13,10 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
     [Id(3)]
     public Dictionary<int, long>? Shared { get; init; }
 
+    /// <summary>By the silo's clock, when all its idle parts were last known to have no unread event. Null if none is awaited.</summary>
+    [Id(4)]
+    public long? ConfirmedAt { get; init; }
+
     /// <summary>The watermark after the silos have reported.</summary>
     public static long Next(long watermark, IReadOnlyCollection<SiloClock> clocks)
     {
@@ -40,17 +44,4 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
 internal sealed record Watermarks([property: Id(0)] long All, [property: Id(1)] Dictionary<int, long>? Slots)
 {
     public long Of(int slot) => Math.Max(All, Slots?.GetValueOrDefault(slot) ?? 0);
-
-    /// <summary>The watermarks after the silos have reported.</summary>
-    public Watermarks Next(IReadOnlyList<EpochReport> reports)
-    {
-        if (reports.Any(report => report.Clocks is null))
-        {
-            return this with { All = SiloClock.Next(All, [.. reports.Select(report => report.Clock)]) };
-        }
-
-        var slots = reports[0].Clocks!.Keys.ToDictionary(
-            slot => slot, slot => SiloClock.Next(Of(slot), [.. reports.Select(report => report.Clocks![slot])]));
-        return new(slots.Values.DefaultIfEmpty(All).Min(), slots);
-    }
 }

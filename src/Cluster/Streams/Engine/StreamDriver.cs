@@ -66,6 +66,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private int[] _owners = [];
     private Task _left = Task.CompletedTask;
     private Watermarks _watermarks = record.Watermarks;
+    private WatermarkGate _watermarkGate = new();
     private int _epochs;
 
     /// <summary>The stream as it is now. Epochs in which nothing happened are not stored.</summary>
@@ -118,6 +119,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         _owners =
             [.. Enumerable.Range(0, KeyGroups.Count).Select(group => shares.Index().First(share => share.Item.Contains(group)).Index)];
         _watermarks = Record.Watermarks;
+        _watermarkGate = new();
         _epochs = 0;
         _assigned.Clear();
         _left = silos.LeftAsync(active);
@@ -195,7 +197,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         Reports = reports;
         var next = Record.With(epoch, watermarks, _owners, reports);
         next = ++_epochs == EpochsOfSuccess ? next with { Failures = 0, Error = null } : next;
-        _watermarks = watermarks.Next(reports);
+        _watermarks = _watermarkGate.Next(watermarks, reports);
         if (!rules.CommitsFirst)
         {
             await silos.PublishAsync(next, letters: false).ConfigureAwait(false);

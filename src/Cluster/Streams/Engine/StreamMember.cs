@@ -196,6 +196,7 @@ internal sealed class StreamMember(
             part = current.Parts[index];
             limit = (int)Math.Min(limit, current.Worker.ReadLimit);
             attempt.IsReading = true;
+            part.ReadBeganAt = clock();
         }
 
         var taken = 0;
@@ -379,7 +380,7 @@ internal sealed class StreamMember(
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
             {
-                made = await StoreAsync(ended, end, reading).ConfigureAwait(false);
+                made = await StoreAsync(ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)

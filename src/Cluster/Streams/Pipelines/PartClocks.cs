@@ -18,6 +18,8 @@ internal sealed class PartClocks
 
     // Null when the clock had an event in the last read, or the part was not at its end.
     private readonly long?[] _silentSince;
+
+    // When the part was last known to have no unread event. Null when it has some.
     private long? _atEnd;
     private bool _hasEnded;
 
@@ -29,6 +31,7 @@ internal sealed class PartClocks
         (_timelines, _source, _isShared) = (code.Timelines, part.Source, isShared);
         Own = _timelines.ClocksOf((Node)code.Sources[part.Source]);
         Times = [.. Enumerable.Repeat(None, _timelines.Count)];
+        NeedsConfirmation = Own.Any(IsAwaited);
         _silentSince = new long?[Times.Length];
         foreach (var (index, clock) in Own.Index())
         {
@@ -44,6 +47,9 @@ internal sealed class PartClocks
     /// <summary>For each clock of the pipeline, the latest time of an event less the lateness.</summary>
     public long[] Times { get; }
 
+    /// <summary>Whether the watermark depends on how recently the source confirmed that it has no unread event.</summary>
+    public bool NeedsConfirmation { get; }
+
     /// <summary>Moves a clock forward, and returns its time.</summary>
     public long Advance(int clock, long time)
     {
@@ -52,12 +58,12 @@ internal sealed class PartClocks
     }
 
     /// <summary>Notes a read. Silence lasts only as long as reads show it: a source that waits or fails is not silent.</summary>
-    public void NoteRead(long now, bool isAtEnd, bool hasEnded = false)
+    public void NoteRead(long now, long? atEnd, bool hasEnded = false)
     {
-        (_atEnd, _hasEnded) = (isAtEnd ? now : null, hasEnded);
+        (_atEnd, _hasEnded) = (atEnd, hasEnded);
         foreach (var clock in Own)
         {
-            _silentSince[clock] = isAtEnd ? _silentSince[clock] ?? now : null;
+            _silentSince[clock] = atEnd is not null ? _silentSince[clock] ?? now : null;
         }
     }
 
@@ -82,6 +88,11 @@ internal sealed class PartClocks
             others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
         }
 
+        if (IsAwaited(clock) && IsIdle(clock))
+        {
+            others = others with { ConfirmedAt = Math.Min(others.ConfirmedAt ?? long.MaxValue, _atEnd!.Value) };
+        }
+
         if (time == None)
         {
             // Its first event may be of any time.
@@ -93,6 +104,9 @@ internal sealed class PartClocks
             ? others with { Idle = Math.Max(others.Idle ?? 0, time + (overdue ?? 0)) }
             : others with { Active = Math.Min(others.Active ?? long.MaxValue, time) };
     }
+
+    /// <summary>Shared parts are kept by silos, and no epoch ends while one of those is unreachable.</summary>
+    private bool IsAwaited(int clock) => !_isShared && _timelines.SettingsOf(clock).Patience() != Idleness.Never.Ticks;
 
     private long? SilenceOf(int clock) => _atEnd - _silentSince[clock];
 

@@ -29,6 +29,9 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
     public long? BehindSince { get; private set; }
 
+    /// <summary>When the last read began, by the silo's clock. A slow read says nothing about the time that it took.</summary>
+    public long ReadBeganAt { get; set; }
+
     /// <summary>The unreadable event that the part waits at, or null.</summary>
     public HeldEvent? Held => (_failure as HeldException)?.Held;
 
@@ -51,7 +54,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     public void Fail(Exception failure, long now)
     {
         (_failure, _waiting, BehindSince) = (failure, null, BehindSince ?? now);
-        Clocks.NoteRead(now, isAtEnd: false);
+        Clocks.NoteRead(now, atEnd: null);
     }
 
     /// <summary>
@@ -75,15 +78,19 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     protected void NoteRead(ReadEnd read, int count, long now)
     {
         var isAtEnd = read is { HasMore: false, Waiting: null };
-        Clocks.NoteRead(now, isAtEnd, read.HasEnded);
+        Clocks.NoteRead(now, isAtEnd ? ReadBeganAt - read.Staleness.Ticks : null, read.HasEnded);
         BehindSince = isAtEnd || (count > 0 && !read.HasMore) ? null : BehindSince ?? now;
         _waiting = read.Waiting is { } reason && count == 0 ? (reason, _waiting?.Since ?? now) : null;
         _failure = count > 0 || isAtEnd || (read.Waiting is not null && now - _waiting?.Since > NotableWait) ? null : _failure;
         Position = Clocks.At(read.Position);
     }
 
+    protected ReadEnd EndOf<T>(IStreamReader<T> reader, bool hasMore, DeadLetter? passed) => new(
+        reader.Position, hasMore, reader.Waiting, reader.HasEnded, passed,
+        !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero);
+
     /// <summary>What a reader said after a read. <paramref name="Bad"/> is an event that it has passed.</summary>
-    protected sealed record ReadEnd(string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad);
+    protected sealed record ReadEnd(string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness);
 }
 
 /// <inheritdoc cref="PartInput"/>
@@ -136,7 +143,7 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
                 _reader.PassBad();
             }
 
-            _end = new ReadEnd(_reader.Position, hasMore || bad is not null, _reader.Waiting, _reader.HasEnded, _isAtBad ? null : bad);
+            _end = EndOf(_reader, hasMore || bad is not null, _isAtBad ? null : bad);
         }
         catch
         {

@@ -201,6 +201,10 @@ internal sealed record EpochReport
     [Id(22)]
     public long? SilentClock { get; init; }
 
+    /// <summary>By the silo's clock, when it had the epoch's markers of all silos. 0 from earlier releases.</summary>
+    [Id(30)]
+    public long EndedAt { get; init; }
+
     /// <summary>The sources of tables that the silo has not yet read to their ends.</summary>
     [Id(20)]
     public int[]? Loading { get; init; }

@@ -1,5 +1,6 @@
 using Cluster.Data.Kafka;
 using Cluster.Streams;
+using Microsoft.Extensions.Time.Testing;
 using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Tests.Streams.Inputs;
@@ -49,6 +50,28 @@ public sealed class KafkaSourceTests : IDisposable
         _kafka.Delay(TimeSpan.Zero);
         _kafka.Start();
         await ReadUntilAsync(reader, hasMore => !hasMore && reader.Waiting is null);
+    }
+
+    [LongFact]
+    public async Task Silence_OfAPartition_CountsOnlyWhileItsBrokerAnswers()
+    {
+        var (time, minute) = (new FakeTimeProvider(), TimeSpan.FromMinutes(1));
+        await using var reader = await new KafkaSource<Purchase>(new("kafka", "sales"), _kafka.Clients(), time).OpenAsync("0", null, Ended);
+        await ReadUntilAsync(reader, hasMore => !hasMore);
+        _kafka.Delay(TimeSpan.FromMinutes(10));
+
+        time.Advance(minute);
+        Assert.False(await reader.ReadAsync(_events, 100, Ended));
+        Assert.Equal(minute, reader.CheckStaleness());
+
+        _kafka.Stop();
+        _kafka.Delay(TimeSpan.Zero);
+        _kafka.Start();
+        await ReadUntilAsync(reader, _ =>
+        {
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            return reader.CheckStaleness() < minute;
+        });
     }
 
     [LongFact]

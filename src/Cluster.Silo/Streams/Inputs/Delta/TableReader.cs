@@ -39,6 +39,7 @@ internal sealed class TableReader<T>(
     private StreamReader? _page;
     private long _pageEnd;
     private long? _restingSince;
+    private long _polledAt;
 
     public string Position => JsonSerializer.Serialize(_at);
 
@@ -49,6 +50,8 @@ internal sealed class TableReader<T>(
     public DeadLetter? Bad { get; private set; }
 
     public void PassBad() => (_at, Bad) = (_at with { Row = _at.Row + 1 }, null);
+
+    public TimeSpan CheckStaleness() => time.GetElapsedTime(_polledAt);
 
     public string PlaceOf(int index) =>
         $"{Title}, version {_readFrom.Version}, row {_readFrom.Row + index + 1} from file {_readFrom.File + 1}";
@@ -102,6 +105,7 @@ internal sealed class TableReader<T>(
         try
         {
             Waiting = null;
+            _polledAt = time.GetTimestamp();
             while ((_files ??= await FindFilesAsync(cancellationToken)) is { } files)
             {
                 if (_at.File < files.Length)
