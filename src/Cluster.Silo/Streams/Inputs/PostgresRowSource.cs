@@ -28,9 +28,9 @@ internal sealed class PostgresRowSource<T>(
 
     public async ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
-        var (table, key) = await FindTableAsync(cancellationToken);
+        var (table, key, rowType) = await FindTableAsync(cancellationToken);
         var first = position is null ? RowPosition.Start : RowPosition.Parse(position);
-        return new PostgresRowReader<T>(ConnectAsync, table, key, new(_shape, table), first, logger, time ?? TimeProvider.System);
+        return new PostgresRowReader<T>(ConnectAsync, table, key, new(_shape, table, rowType), first, logger, time ?? TimeProvider.System);
     }
 
     private async Task<NpgsqlConnection> ConnectAsync(CancellationToken cancellationToken)
@@ -40,7 +40,7 @@ internal sealed class PostgresRowSource<T>(
         return connection;
     }
 
-    private async Task<(PostgresTable Table, PostgresColumn Key)> FindTableAsync(CancellationToken cancellationToken)
+    private async Task<(PostgresTable Table, PostgresColumn Key, PostgresType RowType)> FindTableAsync(CancellationToken cancellationToken)
     {
         await using var connection = await ConnectAsync(cancellationToken);
         var table = await PostgresTable.FindAsync(connection, rows.Table, cancellationToken)
@@ -54,6 +54,6 @@ internal sealed class PostgresRowSource<T>(
         }
 
         await TableState.FindAsync(connection, table, key, cancellationToken);
-        return (table, key);
+        return (table, key, await PostgresType.FindAsync(connection, table, cancellationToken));
     }
 }

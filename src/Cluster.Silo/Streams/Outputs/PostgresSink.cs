@@ -21,9 +21,14 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     private const string Savepoint = "items";
 
     private readonly string _connection = PostgresTable.ConnectionString(configuration, table.Database);
-    private readonly IReadOnlyList<MemberInfo> _members = fields is null ? Columns.Of(typeof(T)) : [];
+    private readonly IReadOnlyList<MemberInfo> _members = fields is null ? RecordShape.Of(typeof(T)).Members : [];
     private readonly PostgresEpochs _epochs = new(output);
+    private readonly PostgresText _text = new();
     private PostgresStatements? _statements;
+    private Func<object, string?>[] _writers = [];
+
+    /// <summary>Whether the text of a value depends on enum labels or on fields, which can change between two epochs.</summary>
+    private bool _hasUserTypes;
 
     /// <summary>Checks the table, its columns and its unique index, without writing a row.</summary>
     public async Task CheckAsync(CancellationToken cancellationToken)
@@ -59,7 +64,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         }
 
         await using var connection = await ConnectAsync(cancellationToken);
-        _statements ??= await PlanAsync(connection, cancellationToken);
+        _statements = _statements is null || _hasUserTypes ? await PlanAsync(connection, cancellationToken) : _statements;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         try
         {
@@ -164,9 +169,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     {
         var found = await PostgresTable.FindAsync(connection, table.Table, cancellationToken) ?? throw new ResultException(
             $"The database {connection.Database} has no table {table.Table}. "
-            + (fields is null
-                ? $"Create it, for example so: {PostgresText.CreateTable(table.Table, _members)}"
-                : $"Create it, with columns for {string.Join(", ", fields.Select(one => $"{one.Name} {one.Type}"))}."));
+            + await SuggestTableAsync(connection, cancellationToken));
         var columns = (fields?.Select(one => one.Name) ?? _members.Select(member => member.Name)).Select(found.Column).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
         if (keys.Except(columns).FirstOrDefault() is { } missing)
@@ -174,15 +177,23 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
             throw new ResultException($"The items for {table.Table} have no property for its key {missing.Name}.");
         }
 
+        var rowType = await PostgresType.FindAsync(connection, found, cancellationToken);
+        var types = columns.Take(_members.Count).Select(column => rowType.Field(column.Name).Type).ToList();
+        _writers = [.. _members.Zip(types, _text.WriterOf)];
+        _hasUserTypes = types.Exists(type => (type.Element ?? type).Category is 'E' or 'C');
         await PostgresEpochs.PrepareAsync(connection, cancellationToken);
         return new(found, columns, keys);
     }
 
+    private async Task<string> SuggestTableAsync(NpgsqlConnection connection, CancellationToken cancellationToken) => fields is null
+        ? "Create it, for example so: "
+            + await PostgresTableSuggestion.WriteAsync(connection, table.Table, _members, table.Keys ?? [], cancellationToken)
+        : $"Create it, with columns for {string.Join(", ", fields.Select(one => $"{one.Name} {one.Type}"))}."
+            + (table.Keys is { Count: > 0 } keys ? $" It needs a unique index on ({string.Join(", ", keys)})." : "");
+
     private IEnumerable<Row> RowsOf(IReadOnlyList<T> items, int[] keys) => items.Select((item, index) =>
     {
-        var values = item as string?[] ?? _members
-            .Select(member => member is PropertyInfo property ? property.GetValue(item) : ((FieldInfo)member).GetValue(item))
-            .Select(PostgresText.Of).ToArray();
+        var values = item as string?[] ?? Array.ConvertAll(_writers, write => write(item!));
         return new Row(index, values, keys.Length == 0 ? null : string.Concat(keys.Select(key => $"{values[key]?.Length}:{values[key]}")));
     });
 

@@ -1,16 +1,31 @@
+using System.Collections;
 using System.Globalization;
+using System.Numerics;
 using System.Reflection;
+using System.Text.Json;
 using Cluster.Data.Pipelines;
-using Cluster.Silo.Files.Records;
+using Cluster.Silo.Files;
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Streams.Pipelines;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Values as PostgreSQL reads them from text, whatever the column's type.</summary>
-internal static class PostgresText
+/// <summary>Writes values as the text that PostgreSQL reads for a type.</summary>
+internal sealed class PostgresText
 {
-    public static string? Of(object? value) => value switch
+    private readonly JsonSerializerOptions _json = EventJson.Create();
+
+    /// <summary>Returns a function from a record to the text of one of its properties, or to null for NULL.</summary>
+    /// <exception cref="ResultException">The type cannot hold the property's values.</exception>
+    public Func<object, string?> WriterOf(MemberInfo member, PostgresType type)
     {
-        null => null,
+        var write = WriterOf(member.Name, RecordShape.TypeOf(member), type);
+        Func<object, object?> get = member is PropertyInfo property ? property.GetValue : ((FieldInfo)member).GetValue;
+        return item => get(item) is { } value ? write(value) : null;
+    }
+
+    private static string? Of(object value) => value switch
+    {
         string text => text,
         DateTime moment => moment.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
         DateTimeOffset moment => moment.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
@@ -21,43 +36,55 @@ internal static class PostgresText
         _ => value.ToString(),
     };
 
-    /// <summary>A table that takes the items, for people to create.</summary>
-    public static string CreateTable(string table, IEnumerable<MemberInfo> members) =>
-        $"CREATE TABLE {table} ({string.Join(", ", members.Select(ColumnDefinition))});";
-
-    private static string ColumnDefinition(MemberInfo member) =>
-        $"{Name(member.Name)} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}";
-
-    private static bool IsRequired(MemberInfo member) =>
-        RecordShape.TypeOf(member) is var type
-            && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
-
-    /// <summary>ProductId becomes product_id.</summary>
-    private static string Name(string property) =>
-        string.Concat(
-            property.Select((letter, i) => i > 0 && char.IsUpper(letter) && !char.IsUpper(property[i - 1]) ? $"_{letter}" : $"{letter}"))
-            .ToLowerInvariant();
-
-    private static string TypeOf(Type type)
+    /// <summary>A <c>timestamp</c> inside an array or a composite value would drop the offset.</summary>
+    private static string? OfTimestamp(object value) => Of(value switch
     {
-        type = Nullable.GetUnderlyingType(type) ?? type;
-        return Type.GetTypeCode(type) switch
+        DateTimeOffset moment => moment.UtcDateTime,
+        DateTime { Kind: DateTimeKind.Local } moment => moment.ToUniversalTime(),
+        _ => value,
+    });
+
+    private static string? Quote(string? text) => text is null
+        ? null
+        : $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
+
+    private Func<object, string?> WriterOf(string property, Type source, PostgresType type)
+    {
+        source = Nullable.GetUnderlyingType(source) ?? source;
+        if (source.IsEnum)
         {
-            _ when type.IsEnum => "text",
-            TypeCode.Boolean => "boolean",
-            TypeCode.Byte or TypeCode.SByte or TypeCode.Int16 => "smallint",
-            TypeCode.UInt16 or TypeCode.Int32 => "integer",
-            TypeCode.UInt32 or TypeCode.Int64 => "bigint",
-            TypeCode.UInt64 or TypeCode.Decimal => "numeric",
-            TypeCode.Single => "real",
-            TypeCode.Double => "double precision",
-            TypeCode.DateTime => "timestamptz",
-            _ when type == typeof(DateTimeOffset) => "timestamptz",
-            _ when type == typeof(DateOnly) => "date",
-            _ when type == typeof(TimeOnly) => "time",
-            _ when type == typeof(TimeSpan) => "interval",
-            _ when type == typeof(Guid) => "uuid",
-            _ => "text",
+            var labels = Enum.GetNames(source).ToDictionary(name => name, name => PostgresType.FindLabel(name, type.Labels));
+            return value => labels.GetValueOrDefault($"{value}") ?? Of(value);
+        }
+
+        if (CsvLine.IsValue(source) || source == typeof(BigInteger))
+        {
+            return type.Name == "timestamp without time zone" ? OfTimestamp : Of;
+        }
+
+        return type switch
+        {
+            { IsJson: true } => value => JsonSerializer.Serialize(value, source, _json),
+            { Name: "bytea" } when source == typeof(byte[]) => value => $"\\x{Convert.ToHexString((byte[])value)}",
+            { Element: { } element } when PostgresType.ElementOf(source) is { } item => ArrayWriterOf(property, item, element),
+            { Category: 'C' } when !source.IsAssignableTo(typeof(IEnumerable)) => CompositeWriterOf(source, type),
+            _ => throw new ResultException($"The property {property} does not fit the PostgreSQL type {type.Name}. "
+                + "Use an array for a list, a composite type for a record, bytea for bytes, or jsonb."),
         };
+    }
+
+    private Func<object, string?> ArrayWriterOf(string property, Type source, PostgresType element)
+    {
+        var write = WriterOf(property, source, element);
+        return list =>
+            $"{{{string.Join(',', ((IEnumerable)list).Cast<object?>().Select(one => one is null ? "NULL" : Quote(write(one))))}}}";
+    }
+
+    private Func<object, string?> CompositeWriterOf(Type source, PostgresType type)
+    {
+        var members = RecordShape.Of(source).Members.ToDictionary(member => type.Field(member.Name).Name);
+        var writers = Array.ConvertAll(
+            type.Fields, field => members.TryGetValue(field.Name, out var member) ? WriterOf(member, field.Type) : null);
+        return value => $"({string.Join(',', writers.Select(write => Quote(write?.Invoke(value))))})";
     }
 }

@@ -43,6 +43,35 @@ public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams serv
         Assert.Empty(await QueryAsync(Owned));
     }
 
+    [LongFact]
+    public async Task Replication_ThatPausesWhileItsTableIsIdle_LosesNoRow()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "The test pauses a process that it finds in /proc.");
+        var idle = Idleness.After(TimeSpan.FromSeconds(1));
+        var orders = silos.Streams.From(await TableAsync("orders")).WithTime(change => change.Time, TimeSpan.Zero, idle);
+        var shops = silos.Streams.From(await TableAsync("shops")).WithTime(change => change.Time, TimeSpan.Zero, idle);
+        var stream = await orders.Select(change => change.After!)
+            .LeftJoinAsOf(shops.AsTable(shop => shop.Shop), order => order.Shop, (order, _) => order.Shop)
+            .ToView("paused").StartAsync("paused", Ended);
+        await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.Events == 2);
+        await ExecuteAsync("INSERT INTO orders VALUES ('b', 2); INSERT INTO shops VALUES ('b', 2)");
+        await silos.ShowsAsync("paused", "a", "b");
+        var sessions = await QueryAsync(
+            "SELECT active_pid::text FROM pg_replication_slots JOIN pg_publication_tables ON pubname = slot_name AND tablename = 'orders'");
+
+        await Server.PauseSessionAsync(sessions[0], async () =>
+        {
+            await ExecuteAsync("INSERT INTO orders VALUES ('c', 3)");
+            await ExecuteAsync("INSERT INTO shops VALUES ('c', 3)");
+            await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.Problem is not null);
+        });
+
+        Assert.Equal(0, (await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.Events == 6)).Late);
+        await silos.ShowsAsync<string>("paused", [.. await QueryAsync("SELECT shop FROM orders")]);
+        await stream.StopAsync(Ended);
+        await stream.ForgetAsync(Ended);
+    }
+
     [LongestFact]
     public async Task Upgrade_DropsTheSlotOfAnOldSource_AndForgetNamesOneThatItCannotDrop()
     {

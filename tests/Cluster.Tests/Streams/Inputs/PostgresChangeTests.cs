@@ -7,7 +7,7 @@ using NpgsqlTypes;
 namespace Cluster.Tests.Streams.Inputs;
 
 /// <summary>Logical replication from a real server. In statements, <c>#</c> is the test's table.</summary>
-public sealed class PostgresChangeTests(PostgresForStreams server) : PostgresTestBase(server)
+public sealed partial class PostgresChangeTests(PostgresForStreams server) : PostgresTestBase(server)
 {
     private const string Full = "ALTER TABLE # REPLICA IDENTITY FULL;";
     private const string Plain = $"CREATE TABLE # (id int PRIMARY KEY, name text, n int); {Full} INSERT INTO # VALUES (1, 'a', 1);";

@@ -142,6 +142,46 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
         Assert.Equal("(b,2)", await RowsAsync());
     }
 
+    [Theory]
+    [InlineData("UserId")]
+    [InlineData("user_id", "Order")]
+    public async Task MissingTable_CreatedAsTheErrorSays_TakesTheItems(params string[] keys)
+    {
+        var sink = Sink<Basket>(Output(), keys);
+        var remedy = (await Assert.ThrowsAsync<ResultException>(sink.LastPublishedAsync)).Message;
+        await ExecuteAsync(remedy[remedy.IndexOf("CREATE TABLE", StringComparison.Ordinal)..]);
+
+        await sink.PublishAsync(1, [new(1, "a", [], new("k", 1))]);
+        await sink.PublishAsync(2, [new(1, "a", ["x", "y"], new("k", 2))]);
+
+        Assert.Equal(["y2"], await QueryAsync("SELECT tags[2] || (last ->> 'N') FROM t"));
+    }
+
+    [Theory]
+    [InlineData("tags text, last jsonb", "Tags")]
+    [InlineData("tags text[], last text", "Last")]
+    public async Task NestedProperty_ForAPlainColumn_IsAFaultOfTheTable(string columns, string property)
+    {
+        await ExecuteAsync($"CREATE TABLE t (user_id int, \"order\" text, {columns})");
+
+        var error = await Assert.ThrowsAsync<ResultException>(Sink<Basket>(Output()).LastPublishedAsync);
+
+        Assert.Contains(property, error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Elements_GetLabelsThatWereAddedLater_AndUtcTimes()
+    {
+        await ExecuteAsync("CREATE TYPE weekday AS ENUM ('monday'); CREATE TABLE t (days weekday[], times timestamp[])");
+        var sink = Sink<Schedule>(Output());
+        await sink.PublishAsync(1, [new([DayOfWeek.Monday], [])]);
+        await ExecuteAsync("ALTER TYPE weekday ADD VALUE 'friday'");
+
+        await sink.PublishAsync(2, [new([DayOfWeek.Friday], [new(2024, 1, 2, 12, 0, 0, TimeSpan.FromHours(2))])]);
+
+        Assert.Equal(["monday", "friday 2024-01-02 10:00:00"], await QueryAsync("SELECT concat_ws(' ', days[1], times[1]) FROM t"));
+    }
+
     private static StreamOutput Output(int format = 1) => new("s", 0, Guid.NewGuid(), format);
 
     private PostgresSink<T> Sink<T>(StreamOutput output, params string[] keys) => new(new("shop", "t", keys), output, Configuration);
@@ -149,6 +189,10 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     private async Task<string> RowsAsync() => string.Join(' ', (await QueryAsync("SELECT t::text FROM t")).Order(StringComparer.Ordinal));
 
     private sealed record Row(string? K, int N);
+
+    private sealed record Basket(int UserId, string? Order, string[] Tags, Row Last);
+
+    private sealed record Schedule(DayOfWeek[] Days, DateTimeOffset[] Times);
 
     private sealed record Timed(DateTimeOffset At, int N);
 }

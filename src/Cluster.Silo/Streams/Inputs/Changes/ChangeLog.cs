@@ -105,7 +105,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
         {
             await Task.Delay(WatchInterval, time, _closed.Token);
         }
-        while (time.GetElapsedTime(_lastRead) < WatchInterval || !await slot.IsShuttingDownAsync(_closed.Token));
+        while (time.GetElapsedTime(_lastRead) < WatchInterval || await slot.CheckWhileBlockedAsync(_closed.Token));
 
         await _reading.WaitAsync(_closed.Token);
         await _closed.CancelAsync();

@@ -13,6 +13,9 @@ internal sealed record ChangeBatch<T>(
 {
     /// <summary>Where else an epoch may end, in order.</summary>
     public Queue<ChangeCut> Cuts { get; init; } = [];
+
+    /// <summary>A timestamp at which the source had no changes beyond this batch. Set if the source has caught up.</summary>
+    public long ConfirmedAt { get; init; }
 }
 
 /// <summary>The place after the first <paramref name="Count"/> changes of a batch. Few cuts are used, so positions are lazy.</summary>
@@ -53,6 +56,8 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
     public bool NeedsSkip => _last.NeedsSkip;
 
     public void PassBad() => (Position, _last) = (_last.Position, _last with { Bad = null });
+
+    public TimeSpan CheckStaleness() => time.GetElapsedTime(_last.ConfirmedAt);
 
     public void Commit(string position) => feed.Commit(position);
 

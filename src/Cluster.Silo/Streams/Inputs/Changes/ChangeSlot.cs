@@ -14,11 +14,16 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
     private const string Settings = "-c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c jit=off -c row_security=off "
         + "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c synchronous_commit=local";
 
-    private const string FindState = """
+    /// <summary>A server refuses a connection with a setting that it does not know. These came with versions 14 and 17.</summary>
+    private const string DisableTimeouts = "SELECT string_agg('-c ' || name || '=' || set_config(name, '0', false), ' ') FROM pg_settings "
+        + "WHERE name IN ('idle_session_timeout', 'transaction_timeout')";
+
+    private const string FindState = $"""
         SELECT pg_current_wal_flush_lsn(),
           (SELECT confirmed_flush_lsn FROM pg_replication_slots
            WHERE slot_name = $1 AND database = current_database() AND wal_status <> 'lost'),
-          (SELECT concat_ws('.', p.oid, p.xmin, r.oid) FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
+          (SELECT concat_ws('.', p.oid, {ChangePublication.Version}, r.oid)
+           FROM pg_publication p JOIN pg_publication_rel r ON prpubid = p.oid
            WHERE pubname = $1 AND prrelid = $2::regclass AND pubinsert AND pubupdate AND pubdelete AND pubtruncate AND NOT pubviaroot
              AND to_jsonb(r) ->> 'prqual' IS NULL AND to_jsonb(r) ->> 'prattrs' IS NULL)
         """;
@@ -28,7 +33,11 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
+    private string? _timeoutSettings;
+
     public string Name => name;
+
+    public ChangePublication Publication => new(name);
 
     private string Temporary => $"{name}_s";
 
@@ -51,6 +60,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             throw new ClusterException("Reading changes needs PostgreSQL 13 or later, and the primary server rather than a standby.");
         }
 
+        _timeoutSettings = await connection.FindAsync(DisableTimeouts, [], cancellationToken) as string;
         if (await connection.FindAsync("SHOW wal_level", [], cancellationToken) is not "logical")
         {
             throw new ClusterException("PostgreSQL does not log changed rows. Run ALTER SYSTEM SET wal_level = logical, and restart it.");
@@ -70,23 +80,19 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 
     public async Task<SlotState> FindAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
     {
+        var askedAt = time.GetTimestamp();
         var row = (await connection.QueryAsync(FindState, [name, table.Quoted], cancellationToken))[0];
-        return new((ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string);
+        return new(
+            (ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string, askedAt);
     }
 
     /// <summary>Creates the publication and the slot, unless they are in order. Waits for the transactions that are writing.</summary>
     public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
     {
         var state = await FindAsync(connection, table, cancellationToken);
-        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {table.Quoted}";
-        try
+        if (state.Publication is null)
         {
-            await (state.Publication is null ? connection.ExecuteAsync(publish, [], cancellationToken) : Task.CompletedTask);
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
-        {
-            throw new ClusterException($"The database user may not publish {table.Quoted}: {e.MessageText}. As a superuser, run: "
-                + $"{publish}; ALTER PUBLICATION {name} OWNER TO \"{connection.UserName}\"");
+            await Publication.CreateAsync(connection, table, cancellationToken);
         }
 
         if (state.Confirmed is null)
@@ -108,21 +114,22 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         return (ulong)made.ConsistentPoint;
     }
 
-    /// <summary>Gives the publication a new version, which no disk image from before the snapshot has.</summary>
-    public Task StampAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
-        connection.ExecuteAsync($"ALTER PUBLICATION {name} SET (publish_via_partition_root = false)", [], cancellationToken);
-
-    public async Task<bool> IsShuttingDownAsync(CancellationToken cancellationToken)
+    /// <summary>
+    /// Keeps the table writable while the stream does not read. Returns false if the server is shutting down. The next read reports any
+    /// other failure.
+    /// </summary>
+    public async Task<bool> CheckWhileBlockedAsync(CancellationToken cancellationToken)
     {
         try
         {
             await using var connection = NewConnection();
             await connection.OpenAsync(cancellationToken);
-            return false;
+            await Publication.KeepTableWritableAsync(connection, cancellationToken);
+            return true;
         }
         catch (Exception e) when (e is NpgsqlException or SocketException or TimeoutException)
         {
-            return e is PostgresException { SqlState: PostgresErrorCodes.CannotConnectNow };
+            return e is not PostgresException { SqlState: PostgresErrorCodes.CannotConnectNow };
         }
     }
 
@@ -135,7 +142,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
         await using var connection = NewConnection();
         await connection.OpenAsync(cancellationToken);
         await DropSlotAsync(connection, cancellationToken);
-        await connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {name}", [], cancellationToken);
+        await Publication.DropAsync(connection, cancellationToken);
     }
 
     private async Task<Npgsql.Replication.PgOutput.PgOutputReplicationSlot> CreateSlotAsync(
@@ -178,8 +185,9 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             Pooling = false,
             Multiplexing = false,
             MaxAutoPrepare = preparedStatements,
+            Timezone = "UTC",
         };
-        builder.Options = $"{builder.Options} {Settings}";
+        builder.Options = $"{builder.Options} {Settings} {_timeoutSettings}";
         return builder.ConnectionString;
     }
 }
@@ -188,4 +196,5 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 /// <param name="End">The end of the server's log.</param>
 /// <param name="Confirmed">The earliest address that the slot can start at; null if it is missing, unfinished or invalidated.</param>
 /// <param name="Publication">See <see cref="CatalogMark.Publication"/>.</param>
-internal sealed record SlotState(ulong End, ulong? Confirmed, string? Publication);
+/// <param name="AskedAt">A timestamp from before that moment.</param>
+internal sealed record SlotState(ulong End, ulong? Confirmed, string? Publication, long AskedAt);

@@ -53,5 +53,5 @@ internal readonly record struct LoggedCommit(ulong Lsn, DateTime? Time);
 /// <param name="Columns">A hash of the transactions that last altered those columns.</param>
 /// <param name="Files">A hash of the file numbers, which change when the table is rewritten.</param>
 /// <param name="Partitions">Each partition, with the transaction that attached it.</param>
-/// <param name="Labels">A hash of each label of the columns' enums.</param>
+/// <param name="Labels">A hash of each enum label and each composite type that the columns use.</param>
 internal sealed record CatalogMark(string Shape, string? Publication, string Columns, string Files, string[] Partitions, int[] Labels);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Cluster.Data.Pipelines;
+using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Streams;
 using Npgsql;
 using NpgsqlTypes;
@@ -14,7 +15,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
     : IChangeFeed<T>
 {
     private const string Restored = "The server's log differs from what the stream has read, as after a restore of the database.";
-    private const string Retyped = "The row type has changed, and some rows did not fit the old one, or do not fit the new one.";
+    private const string Retyped = "The row type or the rules for reading it have changed, and some rows did not fit, or no longer do.";
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A snapshot that has given no row starts over.</summary>
@@ -39,7 +40,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         while (true)
         {
             await CheckAsync(connection, cancellationToken);
-            _rows = new TextRows<T>(shape, _table);
+            _rows = await RowsAsync(connection, cancellationToken);
             _gap ??= _at.RejectedBy is { } form && form != _rows.Form ? Retyped : null;
             var batches = _gap is not null ? AsyncEnumerable.Empty<ChangeBatch<T>>()
                 : _at.IsCopied ? FollowAsync(connection, ulong.MaxValue, cancellationToken)
@@ -76,7 +77,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         var point = await slot.BeginSnapshotAsync(snapshot, cancellationToken);
         if (_at.Key is null)
         {
-            await slot.StampAsync(connection, cancellationToken);
+            await slot.Publication.StampAsync(connection, cancellationToken);
             _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
             RowChange<T>[] clear = _at.MustClear ? [new(ChangeKind.Clear, default, default, _at.Time)] : [];
             _at = _at with { Lsn = point, Last = new(point, null), MustClear = false, Mark = _table.MarkWith(_slot) };
@@ -95,7 +96,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             yield break;
         }
 
-        await foreach (var rows in new TextRows<T>(shape, _table).CopyAsync(snapshot, _at.Key, cancellationToken))
+        await foreach (var rows in (await RowsAsync(connection, cancellationToken)).CopyAsync(snapshot, _at.Key, cancellationToken))
         {
             if (!await CheckAsync(connection, cancellationToken))
             {
@@ -119,12 +120,14 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         await using var log = new ChangeLog(slot, _table, _at, time);
 
         // The source has caught up when it has read what the log held at the start, and later what it held a second or two ago.
-        var (goal, nextGoal, goalSet, isBehind) = (_slot.End, _slot.End, time.GetTimestamp(), true);
+        var (goal, nextGoal, goalSet, isBehind) = (_slot, _slot, time.GetTimestamp(), true);
+        var confirmedAt = 0L;
         while (_at.Lsn < until && _gap is null)
         {
             var changes = (await log.ReadAsync(cancellationToken)).FindAll(change => change.Lsn < until);
             var isDue = time.GetElapsedTime(goalSet) >= CheckInterval;
-            if (changes.Count == 0 && !isDue && !isBehind)
+            var canConfirm = confirmedAt < nextGoal.AskedAt && log.Reached >= nextGoal.End;
+            if (changes.Count == 0 && !isDue && !isBehind && !canConfirm)
             {
                 continue;
             }
@@ -150,13 +153,14 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             var batches = await ApplyAsync(connection, changes, _at.Key, cancellationToken);
             var reached = Math.Min(log.Reached, until);
             _at = _gap is null && reached > _at.Lsn ? _at with { Lsn = reached, Steps = 0 } : _at;
-            isBehind = !_at.IsCopied || !log.HasReplayed || _at.Lsn < goal || _gap is not null;
+            isBehind = !_at.IsCopied || !log.HasReplayed || _at.Lsn < goal.End || _gap is not null;
+            confirmedAt = Math.Max(confirmedAt, Array.Find([_slot, nextGoal, goal], seen => seen.End <= _at.Lsn)?.AskedAt ?? 0);
             if (isDue && !isBehind)
             {
-                (goal, nextGoal, goalSet) = (nextGoal, _slot.End, time.GetTimestamp());
+                (goal, nextGoal, goalSet) = (nextGoal, _slot, time.GetTimestamp());
             }
 
-            batches[^1] = batches[^1] with { Position = _at.Write(), Waiting = isBehind ? Behind : null };
+            batches[^1] = batches[^1] with { Position = _at.Write(), Waiting = isBehind ? Behind : null, ConfirmedAt = confirmedAt };
             foreach (var batch in batches)
             {
                 yield return batch;
@@ -225,6 +229,9 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             text is not null && rows.TryGetValue(text, out var found) ? (found.Error is null, found.Row, found.Error) : default;
     }
 
+    private async Task<TextRows<T>> RowsAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        new(shape, _table, new RowMaker<T>(shape, _table.Table, await PostgresType.FindAsync(connection, _table.Table, cancellationToken)));
+
     private string? GapAt(LoggedChange change) => change switch
     {
         { Relations: null } => null,
@@ -237,7 +244,19 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
     /// <summary>Looks the table and the slot up again. False at a gap.</summary>
     private async Task<bool> CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        _table = await ReplicatedTable.FindAsync(connection, name, shape, cancellationToken);
+        try
+        {
+            _table = await ReplicatedTable.FindAsync(connection, name, shape, cancellationToken);
+        }
+        catch (ClusterException)
+        {
+            // The application must be able to write to a table that the stream refuses.
+            await slot.Publication.KeepTableWritableAsync(connection, cancellationToken);
+            throw;
+        }
+
+        await slot.Publication.KeepTableWritableAsync(connection, cancellationToken);
+        await _table.RequireOldRowsAsync(connection, _at.Mark, cancellationToken);
         _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
         if (_at.Mark is null && _table.Unlogged is { } unlogged)
         {

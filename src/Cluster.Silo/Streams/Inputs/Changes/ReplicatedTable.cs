@@ -14,11 +14,15 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// <param name="Unlogged">A message about an unlogged relation, or null.</param>
 internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] Columns, ReplicatedRelation[] Relations, string? Unlogged)
 {
-    private const string FindColumns = """
-        SELECT attname, concat_ws('.', attnum, atttypid), a.xmin, attgenerated <> '',
+    /// <summary>Types with a number below 16384 are built in, and never change.</summary>
+    private const string FindColumns = $"""
+        SELECT attname, concat_ws('.', attnum, atttypid), a.xmin, attgenerated::text,
           (SELECT array_position(conkey, attnum) FROM pg_constraint WHERE conrelid = attrelid AND contype = 'p') AS key,
           coalesce(' COLLATE ' || nullif(attcollation, 0)::regcollation, ''),
-          ARRAY(SELECT hashtext(oid || ' ' || enumlabel) FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype, typelem) ORDER BY oid),
+          ARRAY(WITH RECURSIVE used (id) AS (SELECT a.atttypid WHERE a.atttypid >= 16384 UNION {PostgresType.Parts})
+            SELECT hashtext(oid || ' ' || enumlabel) FROM pg_enum WHERE enumtypid = ANY (ARRAY(TABLE used))
+            UNION ALL SELECT hashtext(string_agg(concat_ws(' ', f.attrelid, f.attname, f.atttypid), ' ' ORDER BY f.attnum))
+            FROM pg_type c JOIN pg_attribute f ON f.attrelid = c.typrelid WHERE c.oid = ANY (ARRAY(TABLE used)) GROUP BY c.oid ORDER BY 1),
           EXISTS (SELECT FROM pg_enum WHERE enumtypid IN (atttypid, typbasetype)), has_column_privilege(attrelid, attnum, 'SELECT')
         FROM pg_attribute a JOIN pg_type t ON t.oid = atttypid WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY key, attnum
         """;
@@ -38,11 +42,14 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             WHEN relkind NOT IN ('r', 'p') THEN '%s is a view or a foreign table. Read the table that stores the rows.'
             WHEN depth > 0 AND NOT relispartition THEN '%s inherits from it. Use partitions, or read the child tables.'
             WHEN depth = 0 AND row_security_active(id) THEN 'Replication ignores the row security of %s. Use a role with BYPASSRLS.'
-            WHEN relkind = 'r' AND relreplident <> 'f' THEN 'Old rows are not logged. Run ALTER TABLE %s REPLICA IDENTITY FULL.'
           END, id::regclass),
-          CASE WHEN relpersistence <> 'p' THEN format('%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.', id::regclass) END
+          CASE WHEN relpersistence <> 'p' THEN format('%1$s is unlogged. Run ALTER TABLE %1$s SET LOGGED.', id::regclass) END,
+          CASE WHEN relkind = 'r' AND relreplident <> 'f' THEN format('ALTER TABLE %s REPLICA IDENTITY FULL', id::regclass) END
         FROM tree JOIN pg_class ON oid = id ORDER BY depth, id
         """;
+
+    /// <summary>A publication of the partition itself may leave out columns. With a full identity, updates would then fail.</summary>
+    private const string FindOwnPublication = "SELECT 1 FROM pg_publication_rel WHERE prrelid = $1::oid";
 
     public HashSet<uint> Leaves { get; } = [.. Relations.Where(relation => relation.IsLeaf).Select(relation => relation.Id)];
 
@@ -57,15 +64,17 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
                 $"The database {connection.Database} has no table {name}. Create it, or name it with its schema.");
         var wanted = shape.Members.Select(member => table.Column(member.Name).Name).ToHashSet();
         var relations = await connection.QueryAsync(FindRelations, [table.Quoted], cancellationToken);
-        var columns = (await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken))
-            .FindAll(row => row[4] is not null || wanted.Contains($"{row[0]}"));
+        var all = await connection.QueryAsync(FindColumns, [table.Quoted], cancellationToken);
+        var columns = all.FindAll(row => row[4] is not null || wanted.Contains($"{row[0]}"));
 
         // ORDER BY always finds a type's operators, but a comparison would silently treat a citext key as text.
         var hidden = columns.Where(row => row[4] is not null && row[7] is false).Select(row => table.Column($"{row[0]}").Type)
             .FirstOrDefault(type => type.Contains('.', StringComparison.Ordinal));
         var problem = relations.Select(row => row[5]).OfType<string>().FirstOrDefault()
             ?? (columns.TrueForAll(row => row[4] is null) ? "It has no primary key. Add one."
-            : columns.Find(row => row[3] is true) is { } made ? $"The generated column {made[0]} is not logged. Compute it in the stream."
+            : all.Find(row => row[3] is "v") is { } computed
+                ? $"With the virtual column {computed[0]}, PostgreSQL would reject each UPDATE and DELETE. Recreate the column as STORED."
+            : columns.Find(row => row[3] is "s") is { } made ? $"The generated column {made[0]} is not logged. Compute it in the stream."
             : columns.Exists(row => row[8] is false) ? $"Run GRANT SELECT ON {table.Quoted} TO \"{connection.UserName}\"."
             : hidden is not null ? $"Add the schema of the key's type {hidden} to Search Path in the connection string."
             : null);
@@ -79,10 +88,39 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
                         (int[])row[6]!, row[7] is true)),
                 ],
                 [
-                    .. relations.Select(row =>
-                        new ReplicatedRelation((uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true)),
+                    .. relations.Select(row => new ReplicatedRelation(
+                        (uint)row[0]!, $"{row[1]}", (uint)row[2]!, row[3] is true, row[4] is true, row[7] as string)),
                 ],
                 relations.Select(row => row[6]).OfType<string>().FirstOrDefault());
+    }
+
+    /// <summary>
+    /// Checks that old rows are logged. A partition does not inherit that setting, so one that is newer than the mark gets it here.
+    /// </summary>
+    /// <exception cref="ClusterException">A relation lacks <c>REPLICA IDENTITY FULL</c>.</exception>
+    public async Task RequireOldRowsAsync(NpgsqlConnection connection, CatalogMark? mark, CancellationToken cancellationToken)
+    {
+        foreach (var relation in Relations.Where(relation => relation.SetIdentity is not null))
+        {
+            var remedy = $"The changes of {Table.Quoted} cannot be read. Old rows are not logged. Run {relation.SetIdentity}.";
+            if (mark is null || relation == Relations[0] || mark.Partitions.Contains(relation.Link)
+                || await connection.FindAsync(FindOwnPublication, [(long)relation.Id], cancellationToken) is not null)
+            {
+                throw new ClusterException(remedy);
+            }
+
+            try
+            {
+                // The application's statements queue behind this one while it waits for its lock.
+                await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+                await connection.ExecuteAsync($"SET LOCAL lock_timeout = '50ms'; {relation.SetIdentity}", [], cancellationToken);
+                await transaction.CommitAsync(cancellationToken);
+            }
+            catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.LockNotAvailable)
+            {
+                throw new ClusterException($"{remedy} The stream keeps trying that itself: {e.MessageText}.", e);
+            }
+        }
     }
 
     public CatalogMark MarkWith(SlotState slot) => new(
@@ -108,7 +146,7 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
             : before.Publication != now.Publication
                 ? "The stream's publication was altered or dropped, or reset by a restore of the database."
             : before.Columns != now.Columns && before.Files != now.Files ? "A column was altered, and the table was rewritten."
-            : before.Labels.Except(now.Labels).Any() ? "A value of an enum was renamed."
+            : before.Labels.Except(now.Labels).Any() ? "A value of an enum was renamed, or a composite type was altered."
             : before.Partitions.Except(now.Partitions).Any() ? "A partition was detached or dropped."
             : hasGainedRows ? "A new partition was attached or rewritten, and has rows."
             : null;
@@ -122,5 +160,8 @@ internal sealed record ReplicatedTable(PostgresTable Table, ReplicatedColumn[] C
 internal sealed record ReplicatedColumn(
     PostgresColumn Column, string Id, uint Writer, bool IsKey, string Collation, int[] Labels, bool IsEnum);
 
-/// <summary>A table or a partition. A leaf stores rows. <c>Link</c> changes when a partition is attached again.</summary>
-internal sealed record ReplicatedRelation(uint Id, string Link, uint File, bool IsLeaf, bool WasAttached);
+/// <summary>
+/// A table or a partition. A leaf stores rows. <c>Link</c> changes when a partition is attached again. <c>SetIdentity</c> is the statement
+/// that makes it log old rows, or null if it needs none.
+/// </summary>
+internal sealed record ReplicatedRelation(uint Id, string Link, uint File, bool IsLeaf, bool WasAttached, string? SetIdentity);

@@ -1,7 +1,10 @@
+using System.Collections;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Streams.Inputs.Postgres;
+using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Npgsql;
@@ -12,14 +15,15 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 /// Rows as the log has them: the text of each of <see cref="ReplicatedTable.Columns"/>. The server parses them and compares their keys,
 /// since only it knows every type and collation.
 /// </summary>
-internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table)
+internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowMaker<T> maker)
 {
-    private readonly RowMaker<T> _maker = new(shape, table.Table);
+    private readonly RowMaker<T> _maker = maker;
     private readonly ReplicatedColumn[] _keys = Array.FindAll(table.Columns, read => read.IsKey);
 
-    /// <summary>A hash of the properties' types, which decide whether a row fits.</summary>
-    public string Form { get; } = ReplicatedTable.Hash(shape.Members.OrderBy(member => member.Name, StringComparer.Ordinal)
-        .Select(RecordShape.TypeOf).SelectMany(NamesOf));
+    /// <summary>A hash of what decides whether a row fits. With basic readers alone, it is the hash that release 0.3.0 stored.</summary>
+    public string Form { get; } = ReplicatedTable.Hash(shape.Members.Zip(maker.Readers)
+        .OrderBy(pair => pair.First.Name, StringComparer.Ordinal).Select(pair => pair.Second)
+        .SelectMany(reader => reader.IsBasic ? NamesOf(reader.Target) : NestedNamesOf(reader.Target, []).Prepend("nested")));
 
     public string[] KeyOf(string?[] row) => Array.ConvertAll(row[.._keys.Length], value => value!);
 
@@ -96,6 +100,20 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table)
 
     private static string[] NamesOf(Type type) =>
         (Nullable.GetUnderlyingType(type) ?? type) is { IsEnum: true } named ? [$"{type}", .. Enum.GetNames(named)] : [$"{type}"];
+
+    private static IEnumerable<string> NestedNamesOf(Type type, HashSet<Type> seen)
+    {
+        if (!seen.Add(type) || (CellValue.IsPlain(type) && !type.IsArray))
+        {
+            return NamesOf(type);
+        }
+
+        Type[] elements = type.IsArray ? [type.GetElementType()!] : type.GenericTypeArguments;
+        var members = type.IsAssignableTo(typeof(IEnumerable)) ? [] : type.GetMembers().Where(one => one is PropertyInfo or FieldInfo);
+        return NamesOf(type).Concat(elements.SelectMany(element => NestedNamesOf(element, seen)))
+            .Concat(members.OrderBy(member => member.Name, StringComparer.Ordinal)
+                .SelectMany(member => NestedNamesOf(RecordShape.TypeOf(member), seen).Prepend(member.Name)));
+    }
 
     private static string List(ReplicatedColumn[] columns, Func<ReplicatedColumn, int, string> write) =>
         string.Join(", ", columns.Select(write));

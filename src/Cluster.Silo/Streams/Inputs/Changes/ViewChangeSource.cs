@@ -67,7 +67,7 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
 
             // A large view is read less often, so that its own stream keeps most of the time.
             var pause = Pause + (2 * services.Time.GetElapsedTime(began));
-            yield return new(changes, JsonSerializer.Serialize(at));
+            yield return new(changes, JsonSerializer.Serialize(at)) { ConfirmedAt = began };
             if (feed.Committed != trimmed)
             {
                 await journal.TrimAsync(ViewPosition.Parse(trimmed = feed.Committed).Documents);

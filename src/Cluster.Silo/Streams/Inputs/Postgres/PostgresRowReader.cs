@@ -14,8 +14,9 @@ internal sealed class PostgresRowReader<T>(
     ILogger logger,
     TimeProvider time) : IStreamReader<T>
 {
-    /// <summary>The planner overrates the catalog query, and would compile it each time.</summary>
-    private const string Settings = "SET LOCAL lock_timeout = '1s'; SET LOCAL jit = off";
+    /// <summary>The planner overrates the catalog query, and would compile it each time. Values may be read as text.</summary>
+    private const string Settings = "SET LOCAL lock_timeout = '1s'; SET LOCAL jit = off; SET LOCAL TIME ZONE 'UTC'; "
+        + "SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3";
 
     /// <summary>In a busy table the newest rows always wait for a moment. That is not reported while rows keep coming.</summary>
     private static readonly TimeSpan Flowing = TimeSpan.FromMilliseconds(500);

@@ -1,0 +1,74 @@
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Npgsql;
+
+namespace Cluster.Silo.Streams.Inputs.Changes;
+
+/// <summary>
+/// The publication of one source. From version 18 on, PostgreSQL rejects each UPDATE and DELETE of a published table with
+/// <c>REPLICA IDENTITY FULL</c> if one of its generated columns is not published. A virtual column cannot be published.
+/// </summary>
+internal sealed class ChangePublication(string name)
+{
+    /// <summary>
+    /// The version of the publication <c>p</c>: the transaction that last altered it. A repair does not count, since it hides no change.
+    /// It leaves its own transaction and the version before it in the publication's comment.
+    /// </summary>
+    public const string Version =
+        "coalesce(substring(obj_description(p.oid, 'pg_publication') FROM '^version ' || p.xmin || ' continues ([0-9]+)$'), p.xmin::text)";
+
+    private const string PublishStored = "(publish_generated_columns = stored)";
+
+    private const string FindHazards = $"""
+        SELECT {Version}, pubgencols <> 's', EXISTS (SELECT FROM pg_publication_rel JOIN pg_attribute ON attrelid = prrelid
+          WHERE prpubid = p.oid AND attgenerated = 'v' AND NOT attisdropped)
+        FROM pg_publication p WHERE pubname = $1
+        """;
+
+    /// <exception cref="ClusterException">The user may not create it.</exception>
+    public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
+    {
+        var publish = $"DROP PUBLICATION IF EXISTS {name}; CREATE PUBLICATION {name} FOR TABLE {table.Quoted}"
+            + (ChecksGeneratedColumns(connection) ? $" WITH {PublishStored}" : "");
+        try
+        {
+            await connection.ExecuteAsync(publish, [], cancellationToken);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            throw new ClusterException($"The database user may not publish {table.Quoted}: {e.MessageText}. As a superuser, run: "
+                + $"{publish}; ALTER PUBLICATION {name} OWNER TO \"{connection.UserName}\"");
+        }
+    }
+
+    /// <summary>Repairs a publication of an earlier release or server version, and drops one whose table has a virtual column.</summary>
+    public async Task KeepTableWritableAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        switch (ChecksGeneratedColumns(connection) ? await connection.QueryAsync(FindHazards, [name], cancellationToken) : [])
+        {
+            case [[_, _, true]]:
+                await DropAsync(connection, cancellationToken);
+                break;
+            case [[string version, true, _]]:
+                await RepairAsync(connection, version, cancellationToken);
+                break;
+        }
+    }
+
+    /// <summary>Gives the publication a new version, which no disk image from before the snapshot has.</summary>
+    public Task StampAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        connection.ExecuteAsync($"ALTER PUBLICATION {name} SET (publish_via_partition_root = false)", [], cancellationToken);
+
+    public Task DropAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
+        connection.ExecuteAsync($"DROP PUBLICATION IF EXISTS {name}", [], cancellationToken);
+
+    private static bool ChecksGeneratedColumns(NpgsqlConnection connection) => connection.PostgreSqlVersion.Major >= 18;
+
+    private async Task RepairAsync(NpgsqlConnection connection, string version, CancellationToken cancellationToken)
+    {
+        await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+        await connection.ExecuteAsync($"ALTER PUBLICATION {name} SET {PublishStored}", [], cancellationToken);
+        var repaired = await connection.FindAsync("SELECT xmin::text FROM pg_publication WHERE pubname = $1", [name], cancellationToken);
+        await connection.ExecuteAsync($"COMMENT ON PUBLICATION {name} IS 'version {repaired} continues {version}'", [], cancellationToken);
+        await transaction.CommitAsync(cancellationToken);
+    }
+}

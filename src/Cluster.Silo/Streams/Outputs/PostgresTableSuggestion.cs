@@ -1,0 +1,69 @@
+using System.Numerics;
+using System.Reflection;
+using Cluster.Data.Pipelines;
+using Cluster.Formats;
+using Cluster.Silo.Files.Records;
+using Cluster.Silo.Streams.Inputs.Postgres;
+using Npgsql;
+
+namespace Cluster.Silo.Streams.Outputs;
+
+/// <summary>Writes the statement that creates a missing output table, for people to run.</summary>
+internal static class PostgresTableSuggestion
+{
+    public static async Task<string> WriteAsync(
+        NpgsqlConnection connection, string table, IReadOnlyList<MemberInfo> members, IReadOnlyList<string> keys,
+        CancellationToken cancellationToken)
+    {
+        // The server knows which names are reserved, such as order and user.
+        string[] names = [.. members.Select(member => Name(member.Name))];
+        var quoted = await connection.QueryAsync("SELECT quote_ident(name) FROM unnest($1) name", [names], cancellationToken);
+        var parts = members
+            .Select((member, i) => $"{quoted[i][0]} {TypeOf(RecordShape.TypeOf(member))}{(IsRequired(member) ? " NOT NULL" : "")}")
+            .ToList();
+        var indexes = keys.Select(key => ColumnNames.Find(key, names, out _)).ToList();
+        if (indexes.Count > 0 && !indexes.Contains(-1))
+        {
+            var kind = indexes.TrueForAll(i => IsRequired(members[i])) ? "PRIMARY KEY" : "UNIQUE";
+            parts.Add($"{kind} ({string.Join(", ", indexes.Select(i => quoted[i][0]))})");
+        }
+
+        return $"CREATE TABLE {table} ({string.Join(", ", parts)});";
+    }
+
+    private static bool IsRequired(MemberInfo member) =>
+        RecordShape.TypeOf(member) is var type
+            && (type.IsValueType ? Nullable.GetUnderlyingType(type) is null : !CsvColumns.MayLack(member));
+
+    /// <summary>ProductId becomes product_id.</summary>
+    private static string Name(string property) =>
+        string.Concat(
+            property.Select((letter, i) => i > 0 && char.IsUpper(letter) && !char.IsUpper(property[i - 1]) ? $"_{letter}" : $"{letter}"))
+            .ToLowerInvariant();
+
+    private static string TypeOf(Type type)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        return Type.GetTypeCode(type) switch
+        {
+            _ when type.IsEnum => "text",
+            TypeCode.Boolean => "boolean",
+            TypeCode.Byte or TypeCode.SByte or TypeCode.Int16 => "smallint",
+            TypeCode.UInt16 or TypeCode.Int32 => "integer",
+            TypeCode.UInt32 or TypeCode.Int64 => "bigint",
+            TypeCode.UInt64 or TypeCode.Decimal => "numeric",
+            TypeCode.Single => "real",
+            TypeCode.Double => "double precision",
+            TypeCode.DateTime => "timestamptz",
+            _ when type == typeof(DateTimeOffset) => "timestamptz",
+            _ when type == typeof(DateOnly) => "date",
+            _ when type == typeof(TimeOnly) => "time",
+            _ when type == typeof(TimeSpan) => "interval",
+            _ when type == typeof(Guid) => "uuid",
+            _ when type == typeof(BigInteger) => "numeric",
+            _ when type == typeof(byte[]) => "bytea",
+            _ when PostgresType.ElementOf(type) is { } element && CsvLine.IsValue(element) => $"{TypeOf(element)}[]",
+            _ => CsvLine.IsValue(type) ? "text" : "jsonb",
+        };
+    }
+}
