@@ -49,6 +49,7 @@ public static class ClusterSqlSiloBuilderExtensions
         services.AddSingleton<TableStatements>();
         services.AddSingleton<StatementRunner>();
         services.AddSingleton<TableListing>();
+        services.AddSingleton<ViewColumns>();
         return builder.AddGrainService<SqlPartHost>();
     }
 }

@@ -26,7 +26,7 @@ public enum SqlTableKind
 /// <summary>A table or a view.</summary>
 /// <param name="Name">The name, which queries match without regard to case.</param>
 /// <param name="Kind">Whether it is a table or a view.</param>
-/// <param name="Columns">The columns in order. For a view, they are the columns that it had when it was created.</param>
+/// <param name="Columns">The columns in order. A view's follow its tables at once, and its files within a minute.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlTableInfo")]
 public sealed record SqlTableInfo(
     [property: Id(0)] string Name, [property: Id(1)] SqlTableKind Kind, [property: Id(2)] IReadOnlyList<SqlTableColumn> Columns)
@@ -47,7 +47,7 @@ public sealed record SqlTableInfo(
     [Id(6)]
     public string? Query { get; init; }
 
-    /// <summary>Gets why the table cannot be read, or null if it can. An unreadable table is listed without columns.</summary>
+    /// <summary>Gets why the table or view cannot be read, or null if it can. An unreadable one is listed without columns.</summary>
     [Id(7)]
     public string? Error { get; init; }
 }

@@ -7,7 +7,7 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Lists the catalog, for <see cref="ClusterTables"/> and for SHOW TABLES.</summary>
-internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, IStreamStatements? streams = null)
+internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, ViewColumns views, IStreamStatements? streams = null)
 {
     private const int Readers = 16;
 
@@ -18,6 +18,7 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, ISt
         await Parallel.ForAsync(
             0, listed.Length, new ParallelOptions { MaxDegreeOfParallelism = Readers, CancellationToken = cancellationToken },
             async (index, stop) => listed[index] = await DescribeAsync(entries[index], stop).ConfigureAwait(false)).ConfigureAwait(false);
+        await views.DescribeAsync(entries, listed, cancellationToken).ConfigureAwait(false);
         return listed;
     }
 
@@ -53,8 +54,7 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, ISt
     {
         if (entry.Location is null)
         {
-            var columns = (entry.ViewColumns ?? []).Select(column => new SqlTableColumn(column.Key, column.Value, IsNullable: true));
-            return new SqlTableInfo(entry.Name, SqlTableKind.View, columns.ToArray()) { Query = entry.ViewSql };
+            return new SqlTableInfo(entry.Name, SqlTableKind.View, []) { Query = entry.ViewSql };
         }
 
         var info = new SqlTableInfo(entry.Name, SqlTableKind.Table, []) { Location = entry.Location };
