@@ -38,6 +38,26 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
         }
     }
 
+    /// <summary>The first token of a statement after its WITH clause, if it has one; the default if there is no such token.</summary>
+    public static SqlToken Verb(string text)
+    {
+        var (depth, previous) = (0, default(SqlToken));
+        foreach (var token in Read(text))
+        {
+            if (previous.Text is null
+                ? !token.Is("WITH")
+                : depth == 0 && previous.Is(")") && !(token.Is(",") || token.Is("AS") || token.Is("USING")))
+            {
+                return token;
+            }
+
+            depth += token.Is("(") ? 1 : token.Is(")") ? -1 : 0;
+            previous = token;
+        }
+
+        return default;
+    }
+
     /// <summary>Whether this is the given keyword or symbol.</summary>
     public bool Is(string text) => text.Equals(Text, StringComparison.OrdinalIgnoreCase);
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -108,7 +109,9 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
     {
         var definitions = columns.Select(column => $"{Database.Identifier(column.Name)} {column.Type}");
         Database.Run(database, $"CREATE TEMP TABLE {table} ({string.Join(", ", definitions)})");
-        command.CommandText = $"INSERT INTO {table}\n{values}";
+
+        // DuckDB converts each value by itself only if VALUES directly follows the table's name.
+        command.CommandText = values.Insert(SqlToken.Verb(values).Start, $"INSERT INTO {table}\n");
         try
         {
             command.ExecuteNonQuery();

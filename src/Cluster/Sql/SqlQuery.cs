@@ -29,10 +29,10 @@ public sealed class SqlQuery
     public string Text => _text.ToString();
 
     /// <summary>
-    /// Gets whether the text begins with a keyword such as <c>CREATE</c> or <c>INSERT</c>, and so needs
+    /// Gets whether the text begins with a keyword such as <c>CREATE</c> or <c>INSERT</c>, also after a <c>WITH</c> clause, and so needs
     /// <see cref="ClusterSql.ExecuteAsync"/>.
     /// </summary>
-    public bool Writes => SqlToken.Read(Text).Take(1).Any(first => Array.Exists(WritingKeywords, first.Is));
+    public bool Writes => Array.Exists(WritingKeywords, SqlToken.Verb(Text).Is);
 
     /// <summary>Gets the parameter values, keyed by their names in <see cref="Text"/>.</summary>
     public IReadOnlyDictionary<string, object?> Parameters => _parameters;

@@ -23,13 +23,16 @@ internal static class StatementParser
             return new StreamStatement(verb);
         }
 
-        Statement statement = reader.Take("CREATE") ? Create(reader)
-            : reader.Take("INSERT") ? Insert(reader)
+        var start = SqlToken.Verb(question.Text).Start;
+        var with = reader.Until(() => reader.Next.Start >= start);
+        Statement statement = reader.Take("INSERT") ? Insert(reader, with)
+            : with.Length > 0 ? throw reader.Error(Unsupported(reader, "INSERT after WITH"))
+            : reader.Take("CREATE") ? Create(reader)
             : reader.Take("DROP") ? Drop(reader)
             : reader.Take("COPY") ? CopyParser.Parse(reader)
             : reader.Take("OPTIMIZE") ? new OptimizeTable(reader.TableName())
             : reader.Take("VACUUM") ? new VacuumTable(reader.TableName(), reader.Take("RETAIN") ? Retention(reader) : null)
-            : throw Unsupported(reader);
+            : throw reader.Error(Unsupported(reader, "CREATE, INSERT, DROP, COPY, OPTIMIZE or VACUUM"));
         reader.ExpectEnd();
         return statement;
     }
@@ -45,12 +48,12 @@ internal static class StatementParser
 
     private static SqlQuestion Rest(StatementReader reader) => reader.Query(reader.Until(() => false));
 
-    private static SqlFailedException Unsupported(StatementReader reader) => reader.Error(reader.Next.Text.ToUpperInvariant() switch
+    private static string Unsupported(StatementReader reader, string known) => reader.Next.Text.ToUpperInvariant() switch
     {
         ("UPDATE" or "DELETE" or "MERGE" or "ALTER" or "TRUNCATE") and var keyword =>
             $"{keyword} is not supported. Write the table again instead: CREATE OR REPLACE TABLE t AS SELECT ... FROM t.",
-        _ => "Expected CREATE, INSERT, DROP, COPY, OPTIMIZE or VACUUM. Run a query with Sql.QueryAsync.",
-    });
+        _ => $"Expected {known}. Run a query with Sql.QueryAsync.",
+    };
 
     private static bool IsView(StatementReader reader, string verb) =>
         !reader.Take("TABLE") && (reader.Take("VIEW") ? true : throw (reader.IsAtEnd
@@ -133,7 +136,7 @@ internal static class StatementParser
             reader.Error($"{word.ToUpperInvariant()} is not supported. A column has a name, a type and optionally NOT NULL.");
     }
 
-    private static InsertRows Insert(StatementReader reader)
+    private static InsertRows Insert(StatementReader reader, string with)
     {
         if (reader.Sees("OVERWRITE") || reader.Sees("OR"))
         {
@@ -149,7 +152,11 @@ internal static class StatementParser
         var matching = byName ? ColumnMatching.ByName
             : reader.Sees("VALUES") || reader.Sees("(", "VALUES") ? ColumnMatching.Values
             : ColumnMatching.ByPosition;
-        var query = reader.Query(reader.Until(() => reader.Sees("RETURNING") || reader.Sees("ON", "CONFLICT")));
+        var rows = reader.Until(() => reader.Sees("RETURNING") || reader.Sees("ON", "CONFLICT"));
+
+        // A query can have only one WITH clause of its own.
+        var isNested = SqlToken.Read(rows).FirstOrDefault(token => !token.Is("(")).Is("WITH");
+        var query = reader.Query(with.Length == 0 || rows.Length == 0 ? rows : isNested ? $"{with}\nFROM (\n{rows}\n)" : $"{with}\n{rows}");
         return reader.IsAtEnd
             ? new InsertRows(name, query, new QueryOutput { Names = names, Matching = matching })
             : throw reader.Error("RETURNING and ON CONFLICT are not supported. INSERT only appends rows.");
