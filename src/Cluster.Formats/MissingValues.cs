@@ -16,6 +16,8 @@ internal static class MissingValues
     private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> NotFinite =
         Lookup("NaN", "inf", "-inf", "Infinity", "-Infinity");
 
+    public static IEnumerable<string> All => Markers.Set;
+
     /// <summary>Whether a field is empty or marks a missing value, in upper or lower case.</summary>
     public static bool Contains(ReadOnlySpan<char> field) => field.IsEmpty || (!char.IsAsciiDigit(field[^1]) && Markers.Contains(field));
 

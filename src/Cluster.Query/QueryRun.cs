@@ -26,7 +26,8 @@ internal static class QueryRun
                 {
                     return FileGrants.Run(request, () => Answer(request, folder, stored, tables)) with { Warnings = tables.Warnings };
                 }
-                catch (DuckDBException failure) when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure))
+                catch (DuckDBException failure)
+                    when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure) || tables.EditsLessAfter(failure))
                 {
                     // The next attempt answers, or names the row.
                 }
@@ -75,9 +76,26 @@ internal static class QueryRun
         }
 
         FolderTables.RefuseDeltaTables(database, request.IsTree ? [] : finder.UnlistedParquetPaths());
-        var files = query.Tables.Where(name => CatalogTables.Find(name) is null);
-        text = tables.Create(database, text, uses, ViewTables.Create(database, request.Views, files), parameters);
-        StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
+        var files = ViewTables.Create(database, request.Views, query.Tables.Where(name => CatalogTables.Find(name) is null));
+        var written = text;
+        string? typed;
+        do
+        {
+            tables.BeginAttempt();
+            text = tables.Create(database, written, uses, files, parameters);
+            StoreFiles.Fetch(finder.PathsLeftToDuckDb(tables).SelectMany(path => StoreFiles.List(path) ?? []));
+            typed = new TargetTypes(database, tables, written, parameters).Choose(request, query, uses);
+        }
+        while (tables.InspectsMoreForTypes());
+
+        if (typed is not null)
+        {
+            tables.NoteEdit();
+            query = Statement.Check(database, typed);
+            uses = TableUses.Of(database, query, typed);
+            text = tables.Create(database, typed, uses, files, parameters);
+        }
+
         if (request.AnalyseFrom < long.MaxValue)
         {
             CatalogTables.Create(database, query.Tables, columns: null);
@@ -91,6 +109,9 @@ internal static class QueryRun
         if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
             database, text, query with { Tree = uses.WithAliases(tree) }, parameters, tables.Groups, request.AnalyseFrom) is { } analysis)
         {
+            // Only the slices of the divided table carry their types. A part infers those of any other table by itself.
+            var obstacle = tables.HasTypes && uses.Sources.Count > 1 ? "it reads one of several tables by the types of its targets" : null;
+            analysis = analysis with { HasTargetTypes = tables.HasTypes, Obstacle = analysis.Obstacle ?? obstacle };
             return new WorkerFrame(WorkerFrameKind.Analysis, analysis.ToBytes());
         }
 

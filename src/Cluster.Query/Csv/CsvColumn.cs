@@ -17,12 +17,17 @@ internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<C
         ? null
         : Places.Select(place => place.Key.Refusal(place.Value, Name)).FirstOrDefault(reason => reason is not null);
 
+    /// <summary>How the column is read for its target; null to read it as <see cref="Type"/>.</summary>
+    public TypedColumn? Typed { get; private init; }
+
     /// <summary>Finds the columns of the first file in all files, by name.</summary>
     /// <param name="files">The files.</param>
     /// <param name="namesOf">The names of a file's columns.</param>
+    /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="warnings">Gets the warnings, each with its column.</param>
     /// <exception cref="QueryException">A file lacks a column.</exception>
-    public static List<CsvColumn> Of(List<CsvFile> files, Func<CsvFile, string[]> namesOf, List<(string? Column, string Text)> warnings)
+    public static List<CsvColumn> Of(
+        List<CsvFile> files, Func<CsvFile, string[]> namesOf, Dictionary<string, TypedColumn> types, List<(string?, string)> warnings)
     {
         const string Remedy = "To read all columns of all files: FROM read_csv('folder/*.csv', union_by_name = true).";
         var (names, first) = (namesOf(files[0]), files[0].Saved.Path);
@@ -41,9 +46,13 @@ internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<C
                 ((string?)name, $"Column '{name}' of {file.Saved.Path} is left out: {first} lacks it. {Remedy}")));
         }
 
-        var columns = names.Zip(places, (name, at) => new CsvColumn(name, Widest(at.Select(place => place.Key.Type(place.Value))), at))
-            .ToList();
-        warnings.AddRange(columns.Where(column => column.Type == ColumnReading.Text)
+        var columns = names.Zip(places, (name, at) =>
+        {
+            var typed = types.GetValueOrDefault(name);
+            var type = typed is { IsNumber: false } ? ColumnReading.Text : Widest(at.Select(place => place.Key.Type(place.Value)));
+            return new CsvColumn(name, type, at) { Typed = typed };
+        }).ToList();
+        warnings.AddRange(columns.Where(column => column is { Type: ColumnReading.Text, Typed: not { IsNumber: false } })
             .Select(column => ((string?)column.Name, Text: column.Warning()))
             .Where(warning => warning.Text.Length > 0));
         return columns;

@@ -27,8 +27,9 @@ internal static class CsvCopy
         var paths = files.ConvertAll(file => file.Saved.Path);
         var partitions = TableReading.Partitions(database, paths).Columns;
         var own = columns.FindAll(column => !partitions.Any(key => key.Name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)));
-        var readings = own.ConvertAll(column =>
-            column.Refusal is { } refusal ? ColumnReading.Refused(column.Type, refusal) : ColumnReading.Plain(column.Type));
+        var readings = own.ConvertAll(column => column.Refusal is { } refusal ? ColumnReading.Refused(column.Type, refusal)
+            : column.Typed is { } typed ? new ColumnReading(column.Type, ColumnReading.Text, typed.Of)
+            : ColumnReading.Plain(column.Type));
         List<ResultColumn> written =
             [new(FileNumber, "BIGINT"), .. own.Zip(readings, (column, how) => new ResultColumn(column.Name, how.ReadAs)), .. partitions];
 
@@ -42,12 +43,12 @@ internal static class CsvCopy
                 var values = HivePartitions.Of(file.Saved.Path);
                 var end = string.Concat(partitions.Select(key =>
                     $",{Quoted(values.FirstOrDefault(value => value.Name == key.Name).Value ?? "")}"));
-                WriteRows(database, file, own, readings, writer, $"{number + 1}", end, room);
+                WriteRows(database, file, own, writer, $"{number + 1}", end, room);
             }
         }
 
         // DuckDB finds times of day, and yes and no, among the columns of text.
-        var open = own.Where(column => column.Places.All(place => place.Key.IsLeftToDuckDb(place.Value)))
+        var open = own.Where(column => column.Typed is null && column.Places.All(place => place.Key.IsLeftToDuckDb(place.Value)))
             .Select(column => column.Name).ToHashSet();
         var guessing = $"FROM read_csv({Database.Quoted(copy)}, {Dialect}, sample_size = -1, auto_type_candidates = ['BOOLEAN', 'TIME'], "
             + $"types = {TableReading.Struct(written.Where(column => !open.Contains(column.Name)))})";
@@ -65,12 +66,13 @@ internal static class CsvCopy
     }
 
     private static void WriteRows(
-        DuckDBConnection database, CsvFile file, List<CsvColumn> columns, List<ColumnReading> readings, StreamWriter writer,
-        string start, string end, long room)
+        DuckDBConnection database, CsvFile file, List<CsvColumn> columns, StreamWriter writer, string start, string end, long room)
     {
         var path = file.Saved.Path;
         var places = columns.ConvertAll(column => column.Places[file]);
-        var forms = places.Select((place, column) => readings[column].ReadAs == ColumnReading.Text ? null : file.Form(place)).ToArray();
+        var forms = columns
+            .Zip(places, (column, place) => column is { Refusal: null, Type: not ColumnReading.Text } ? file.Form(place) : null)
+            .ToArray();
         if (file.Sniffed is { IsOtherDialect: true } other)
         {
             other.ReadRows(database, path, isWhole: true, Write);

@@ -17,11 +17,14 @@ internal static partial class CsvTable
     /// <summary>How the files are read; null if none has a row, or the rules find no table in one.</summary>
     /// <param name="database">The query's.</param>
     /// <param name="paths">The files.</param>
+    /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="isWhole">Whether all rows are inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
     /// <param name="mostBytes">How much converted copies may take there.</param>
     /// <exception cref="TableException">The files are no table.</exception>
-    public static TableReading? Read(DuckDBConnection database, IReadOnlyList<string> paths, bool isWhole, string folder, long mostBytes)
+    public static TableReading? Read(
+        DuckDBConnection database, IReadOnlyList<string> paths, Dictionary<string, TypedColumn> types, bool isWhole, string folder,
+        long mostBytes)
     {
         var (files, warnings) = (new List<CsvFile>(), new List<(string?, string)>());
         foreach (var path in paths)
@@ -50,19 +53,31 @@ internal static partial class CsvTable
 
         CsvFile.Decide(files);
         var isSampled = files.Exists(file => file.IsSampled);
-        if (files.TrueForAll(file => file.Sniffed is not null) && InPlace(database, files, isWhole, isSampled) is { } inPlace)
+        if (files.TrueForAll(file => file.Sniffed is not null) && InPlace(database, files, types, isWhole, isSampled) is { } inPlace)
         {
             return inPlace with { IsSampled = isSampled, Warnings = [.. warnings, .. inPlace.Warnings] };
         }
 
         if (isSampled)
         {
-            return Read(database, paths, isWhole: true, folder, mostBytes);
+            return Read(database, paths, types, isWhole: true, folder, mostBytes);
         }
 
-        var columns = CsvColumn.Of(files, file => file.OwnNames(), warnings);
-        return CsvCopy.Write(database, files, columns, folder, mostBytes) with { Warnings = warnings };
+        var columns = CsvColumn.Of(files, file => file.OwnNames(), types, warnings);
+        return CsvCopy.Write(database, files, columns, folder, mostBytes) with
+        {
+            Warnings = warnings,
+            TextWarnings = [.. Padded(columns, "They are removed; quotes around the value would keep them.")],
+        };
     }
+
+    /// <summary>A warning for each text column that has spaces around a value.</summary>
+    private static IEnumerable<(string Column, string Text)> Padded(List<CsvColumn> columns, string outcome) =>
+        from column in columns
+        where column.Type == ColumnReading.Text
+        from place in column.Places.Where(one => one.Key.Saved.PaddedLines.ContainsKey(one.Value)).Take(1)
+        select (column.Name, $"Column '{column.Name}' has spaces around its value in line "
+            + $"{place.Key.Saved.PaddedLines[place.Value]} of {place.Key.Saved.Path}. {outcome}");
 
     private static bool TryInspect(string path, bool isWhole, out SavedCsv? saved)
     {
@@ -87,7 +102,8 @@ internal static partial class CsvTable
     /// <summary>DuckDB refuses some rows that the rules allow, such as those of a file whose line ends or date formats change.</summary>
     private static bool Parses(DuckDBConnection database, TableReading reading, IEnumerable<CsvColumn> columns)
     {
-        var counts = columns.Where(column => column.Refusal is null).Select(column => $", count({Database.Identifier(column.Name)})");
+        var counts = columns.Where(column => column is { Refusal: null, Typed: null })
+            .Select(column => $", count({Database.Identifier(column.Name)})");
         try
         {
             Database.Run(database, $"SELECT count(*){string.Concat(counts)} FROM ({reading.Query(false)})");
@@ -100,10 +116,11 @@ internal static partial class CsvTable
     }
 
     /// <summary>Returns null if a value must be converted.</summary>
-    private static TableReading? InPlace(DuckDBConnection database, List<CsvFile> files, bool isWhole, bool isSampled)
+    private static TableReading? InPlace(
+        DuckDBConnection database, List<CsvFile> files, Dictionary<string, TypedColumn> types, bool isWhole, bool isSampled)
     {
         var warnings = new List<(string?, string)>();
-        var columns = CsvColumn.Of(files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], warnings);
+        var columns = CsvColumn.Of(files, file => [.. file.Sniffed!.Columns.Select(column => column.Name)], types, warnings);
         var (partitions, hive) = TableReading.Partitions(database, [.. files.SelectMany(file => file.Paths)]);
         var groups = new List<FileGroup>();
         foreach (var file in files)
@@ -126,20 +143,15 @@ internal static partial class CsvTable
 
                 read[index] = read[index] with { Type = reading.ReadAs };
                 var value = reading.Value(Database.Identifier(read[index].Name));
-                values.Add((column.Name, reading.Type == column.Type ? value : $"({value})::{column.Type}"));
+                values.Add((column.Name, column.Typed?.Of($"({value})::VARCHAR")
+                    ?? (reading.Type == column.Type ? value : $"({value})::{column.Type}")));
             }
 
             var options = $"{sniffed.Options}, auto_detect = false, columns = {TableReading.Struct(read)}, {hive}";
             groups.Add(new FileGroup(file.Paths, "read_csv", options, TableReading.Select(values, partitions)) { Csv = sniffed.Lines });
         }
 
-        foreach (var column in columns.Where(column => column.Type == ColumnReading.Text))
-        {
-            warnings.AddRange(column.Places.Where(place => place.Key.Saved.PaddedLines.ContainsKey(place.Value)).Take(1).Select(place =>
-                ((string?)column.Name, $"Column '{column.Name}' has spaces around its value in line "
-                    + $"{place.Key.Saved.PaddedLines[place.Value]} of {place.Key.Saved.Path}. They are kept; trim() removes them.")));
-        }
-
+        warnings.AddRange(Padded(columns, "They are kept; trim() removes them.").Select(one => ((string?)one.Column, one.Text)));
         var table = new TableReading([.. groups.GroupBy(group => (group.Options, group.Select)).Select(same => same.First() with
         {
             Files = [.. same.SelectMany(group => group.Files)],
@@ -156,6 +168,11 @@ internal static partial class CsvTable
         if (column.Refusal is { } refusal)
         {
             return isSampled ? ColumnReading.Unsettled(column.Type, table) : ColumnReading.Refused(column.Type, refusal);
+        }
+
+        if (column.Typed is { IsNumber: false })
+        {
+            return ColumnReading.Plain(ColumnReading.Text);
         }
 
         if (type is null || column.Type == ColumnReading.Text)
@@ -179,6 +196,7 @@ internal static partial class CsvTable
         var survey = file.Saved.Surveys[index];
         var asText = survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';' || survey.HasFixedWidth;
         return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null
+            : column.Typed is not null ? ColumnReading.NumberText(table)
             : format is not null && form.Kind == ValueKind.Text ? ColumnReading.Formatted(type, table, format)
             : file.IsSampled ? ColumnReading.Checked(type == "BIGINT" ? column.Type : type, table, asText)
             : ColumnReading.Plain(type);

@@ -31,7 +31,10 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
 
         var lines = new CsvLines((char)file.Dialect.Separator, '"', '"', null, file.TitleLines, file.Dialect.HasHeader, file.HasQuotes);
         var sniffed = file.IsUntidy ? null : Sniff(database, file.Path, $", {OptionsOf(lines)}");
-        return sniffed is not null && sniffed.HasColumnsOf(file) ? sniffed with { Lines = lines } : null;
+
+        // DuckDB counts a column after a separator that ends each line. Without a header, that may be a column of missing values.
+        var count = file.Dialect.HasHeader ? file.Surveys.Length : int.MaxValue;
+        return sniffed?.HasColumnsOf(file) == true ? sniffed with { Lines = lines, Columns = [.. sniffed.Columns.Take(count)] } : null;
     }
 
     /// <summary>

@@ -62,7 +62,7 @@ internal static class CatalogTables
         return new FileGroup(
             [.. files.Select(file => SqlText.WithoutWildcards(file.Path))],
             "read_parquet",
-            $"hive_partitioning = false, schema = MAP {{{string.Join(", ", schema)}}}",
+            $"hive_partitioning = false, {ParquetTable.WithNaN}, schema = MAP {{{string.Join(", ", schema)}}}",
             string.Join(", ", select));
     }
 }

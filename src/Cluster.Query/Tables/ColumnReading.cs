@@ -39,6 +39,10 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
         _ => Plain(type),
     };
 
+    /// <summary>Reads numbers as text, with all their digits.</summary>
+    public static ColumnReading NumberText(string file) => new(Text, Text, value =>
+        $"CASE WHEN {value} IS NOT NULL AND TRY_CAST({value} AS DOUBLE) IS NULL THEN {Error(file)} ELSE {value} END");
+
     /// <summary>Reads timestamps, and converts those with an offset to UTC.</summary>
     public static ColumnReading InUtc(string file) => new(Timestamp, Text, value =>
         $"CASE WHEN {HasOffset(value)} THEN coalesce(TRY_CAST({value} AS TIMESTAMPTZ)::TIMESTAMP, {Error(file)}) "

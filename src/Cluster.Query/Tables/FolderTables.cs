@@ -138,4 +138,7 @@ internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, 
 {
     /// <summary>Tells this table from all others.</summary>
     public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Environment.CurrentDirectory, .. Files]);
+
+    /// <summary>The columns of text files that are not read by their inferred types.</summary>
+    public Dictionary<string, TypedColumn> Types { get; init; } = [];
 }

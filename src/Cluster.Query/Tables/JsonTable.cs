@@ -17,9 +17,11 @@ internal static partial class JsonTable
     private const string Everything = "sample_size = -1, maximum_sample_files = -1";
 
     /// <summary>How the files are read. With <paramref name="isWhole"/> all their records are inspected.</summary>
-    public static TableReading Read(DuckDBConnection database, IReadOnlyList<string> files, string function, bool isWhole)
+    public static TableReading Read(
+        DuckDBConnection database, IReadOnlyList<string> files, string function, Dictionary<string, TypedColumn> typed, bool isWhole)
     {
-        var columns = Columns(database, files, function, isWhole, out var mixed);
+        var columns = Columns(database, files, function, isWhole, out var mixed)
+            .ConvertAll(column => column with { Type = typed.GetValueOrDefault(column.Name)?.ReadAs ?? column.Type });
         var (partitions, hive) = TableReading.Partitions(database, files);
         var format = function == "read_ndjson" || (files is [var only] && HasLines(only)) ? "newline_delimited" : "auto";
         var types = columns.Select(column => new SqlType(column.Type)).ToList();
@@ -39,8 +41,18 @@ internal static partial class JsonTable
                 isSampled || mixed.Contains(leaf.Item.Name)));
         var select = TableReading.Select(
             columns.Zip(types, (column, type) =>
-                (column.Name, type.Convert(Database.Identifier(column.Name), (leaf, value) => Of(leaf).Value(value)))),
+            {
+                var value = type.Convert(Database.Identifier(column.Name), (leaf, read) => Of(leaf).Value(read));
+                return (column.Name, typed.GetValueOrDefault(column.Name)?.Of(value) ?? value);
+            }),
             partitions);
+        if (typed.Count > 0)
+        {
+            var read = columns.Zip(types, (column, type) => column with { Type = type.With(leaf => Of(leaf).ReadAs) });
+            return JsonText.Reading(
+                new FileGroup(files, "read_json_objects", $"format = '{format}', {hive}", select), [.. read], mixed, partitions);
+        }
+
         var example = columns.Zip(types, (column, type) => $"{JsonSerializer.Serialize(column.Name)}: {type.Example(Example)}");
         return new TableReading([new FileGroup(files, "read_json", $"{Options(leaf => Of(leaf).ReadAs)}, {hive}", select)])
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
@@ -8,6 +9,9 @@ namespace Cluster.Query;
 /// <summary>Makes one table of Parquet files. DuckDB would cast all files to the types of the first, and round their numbers.</summary>
 internal static partial class ParquetTable
 {
+    /// <summary>Most writers leave NaN out of a column's bounds, as Parquet specifies. Without this, DuckDB filters by them.</summary>
+    public const string WithNaN = "can_have_nan = true";
+
     private const int MostDigits = 38;
 
     public static TableReading Read(DuckDBConnection database, IReadOnlyList<string> files)
@@ -20,7 +24,11 @@ internal static partial class ParquetTable
         var layouts = schemas.GroupBy(file => (file.Schema, IsMisleading: misleading.Contains(file.File)), file => file.File).ToList();
         if (layouts.Count <= 1 && misleading.Count == 0)
         {
-            return new TableReading([new FileGroup(files, "read_parquet", "")]) { IsDefault = true };
+            return new TableReading([new FileGroup(files, "read_parquet", WithNaN)])
+            {
+                IsDefault = true,
+                MayHideNaN = MayHideNaN(database, files),
+            };
         }
 
         var firsts = layouts.ConvertAll(layout => $"FROM read_parquet({Database.Quoted(layout.First())}, hive_partitioning = false)");
@@ -32,7 +40,7 @@ internal static partial class ParquetTable
                 .ToList();
         var (partitions, options) = TableReading.Partitions(database, files);
         return new TableReading([.. layouts.Zip(own, (layout, types) =>
-            new FileGroup([.. layout], "read_parquet", options, Select(types, layout.Key.IsMisleading)))]);
+            new FileGroup([.. layout], "read_parquet", $"{options}, {WithNaN}", Select(types, layout.Key.IsMisleading)))]);
 
         string Select(Dictionary<string, string> types, bool isMisleading) => TableReading.Select(
             columns.Select(column => (column.Name, Value(column, types.GetValueOrDefault(column.Name), isMisleading))), partitions);
@@ -45,8 +53,31 @@ internal static partial class ParquetTable
         var columns = ResultColumns.Of(database, $"FROM read_parquet({Database.Quoted(files[0])}, hive_partitioning = false)", []);
         var select = TableReading.Select(columns.Select(column => (column.Name, Value(column, column.Type, false))), partitions);
         var hasRowNumbers = !columns.Concat(partitions).Any(column => SqlText.IsSameName(column.Name, "file_row_number"));
-        return new TableReading([new FileGroup(files, "read_parquet", options, select) { HasRowNumbers = hasRowNumbers }]);
+        return new TableReading([new(files, "read_parquet", $"{options}, {WithNaN}", select) { HasRowNumbers = hasRowNumbers }]);
     }
+
+    /// <summary>The edit that adds <see cref="WithNaN"/> to a table that DuckDB reads by itself; none for other formats.</summary>
+    public static IEnumerable<(int Place, Func<string, string> Edit)> ExpectNaN(string text, JsonObject table, TableUses uses)
+    {
+        if (TableUses.Text(table["function"], "function_name") is { } function)
+        {
+            var isSet = QueryTree.Options(table).Any(option => SqlText.IsSameName(option.Name, "can_have_nan"));
+            return FolderTables.PlainReader(function) == "read_parquet" && !isSet ? [TableUses.AddOption(text, table, WithNaN)] : [];
+        }
+
+        var (place, name) = uses.Tables.First(use => use.Place == TableUses.PlaceOf(table));
+        var stem = FolderTables.IsGlob(name) ? name : Path.GetFileName(name).TrimStart('.').Split('.')[0];
+        var alias = TableUses.Text(table, "alias") == "" ? $" AS {Database.Identifier(stem)}" : "";
+        return FolderTables.FunctionFor(name) == "read_parquet"
+            ? [(place, _ => $"read_parquet({Database.Quoted(name)}, {WithNaN}){alias}")]
+            : [];
+    }
+
+    /// <summary>DuckDB itself writes no bounds for a column with NaN.</summary>
+    private static bool MayHideNaN(DuckDBConnection database, IReadOnlyList<string> files) => Database.Rows(database, $"""
+        SELECT EXISTS (FROM parquet_schema({Database.Quoted(files[0])}) WHERE type IN ('FLOAT', 'DOUBLE'))
+            AND EXISTS (FROM parquet_file_metadata({Database.List(files)}) WHERE NOT starts_with(concat(created_by), 'DuckDB'))
+        """, row => row.GetBoolean(0))[0];
 
     /// <summary>
     /// Finds the files whose minimum and maximum would make a filter skip rows. Parquet.Net 6.1 writes those of timestamps in milliseconds,

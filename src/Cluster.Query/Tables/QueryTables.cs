@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -17,12 +18,80 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     private readonly Dictionary<string, Source> _sources = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<string, IReadOnlyList<FileGroup>> _groups = new(StringComparer.Ordinal);
     private readonly List<string> _warnings = [];
+    private readonly List<string> _typeWarnings = [];
+    private readonly HashSet<string> _texts = [];
+    private readonly Dictionary<int, Source> _places = [];
+    private readonly Dictionary<string, Dictionary<string, TypedColumn>> _types = new(StringComparer.Ordinal);
+
+    /// <summary>The readings by inferred types in this attempt. Some have a converted copy, which must not be made twice.</summary>
+    private readonly Dictionary<string, TableReading?> _inferred = new(StringComparer.Ordinal);
     private UsedColumns? _columns;
+    private bool _isEdited;
 
     /// <summary>How the tables are read that are not left to DuckDB; no groups for one that cannot be divided among silos.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
 
-    public IReadOnlyList<string> Warnings => [.. _warnings.Distinct()];
+    public IReadOnlyList<string> Warnings => [.. _warnings.Union(_typeWarnings).Union(_sources.Values
+        .SelectMany(source => source.Reading.TextWarnings).Where(one => _texts.Contains(one.Column)).Select(one => one.Text))];
+
+    /// <summary>Whether some columns are read by the types of their targets.</summary>
+    public bool HasTypes => _types.Count > 0;
+
+    /// <summary>False once the query has failed to bind with other types or options than it was written with.</summary>
+    public bool MayEdit { get; private set; } = true;
+
+    public void BeginAttempt()
+    {
+        _types.Clear();
+        _typeWarnings.Clear();
+        _inferred.Clear();
+    }
+
+    public Source? SourceOf(JsonObject table) => TableUses.PlaceOf(table) is { } place ? _places.GetValueOrDefault(place) : null;
+
+    public void Warn(string warning) => _typeWarnings.Add(warning);
+
+    /// <summary>Notes the names of columns whose target is text.</summary>
+    public void NoteText(IEnumerable<string> columns) => _texts.UnionWith(columns);
+
+    /// <summary>Sets the types for the next <see cref="Create"/>.</summary>
+    public void Retype(Source source, Dictionary<string, TypedColumn> types)
+    {
+        if (types.Count > 0)
+        {
+            _types[source.Files.Key] = types;
+        }
+    }
+
+    /// <summary>Returns how files are read, with other types than the inferred ones for some columns.</summary>
+    public TableReading? Read(DuckDBConnection database, FoundFiles files, Dictionary<string, TypedColumn>? types)
+    {
+        if (!_inferred.TryGetValue(files.Key, out var inferred))
+        {
+            var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
+            inferred = _inferred[files.Key] = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
+        }
+
+        return types is null ? inferred : TableReadings.Of(
+            database, files with { Types = types }, inferred!.IsSampled ? Inspection.Sample : Inspection.Whole, folder, request.SpillBytes);
+    }
+
+    /// <summary>
+    /// Returns whether the attempt must begin again, with all records of a JSON table inspected. Its typed reading checks no later ones.
+    /// </summary>
+    public bool InspectsMoreForTypes() => _sources.Values
+        .Where(source => source is { Files.Function: not "read_csv", Reading.IsSampled: true } && _types.ContainsKey(source.Files.Key))
+        .Any(source => _inspectWhole.Add(source.Files.Key));
+
+    /// <summary>Returns whether the query should run again as it was written, so that an error quotes the user's text.</summary>
+    public bool EditsLessAfter(DuckDBException failure)
+    {
+        var retries = MayEdit && _isEdited && failure.Message.Split(':')[0] is "Binder Error" or "Catalog Error" or "Parser Error";
+        MayEdit &= !retries;
+        return retries;
+    }
+
+    public void NoteEdit() => _isEdited = true;
 
     /// <summary>Creates the views and macros, and returns the text that reads them.</summary>
     /// <param name="database">The query's.</param>
@@ -40,14 +109,26 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         _sources.Clear();
         _groups.Clear();
         _warnings.Clear();
-        var edits = new List<(TableUse, string)>();
+        _places.Clear();
+        var edits = new List<(TableUse Table, string Token)>();
+        var withNaN = new HashSet<int>();
         var named = uses.Tables.Where(table => table.Paths is null).ToLookup(table => table.Name);
         foreach (var name in tables.Union(uses.Tables.Where(table => table.IsQualified).Select(table => table.Name)))
         {
             // Names of views ignore case, and names of files do not.
             var view = _sources.ContainsKey(name) ? string.Create(CultureInfo.InvariantCulture, $"{name} {_sources.Count}") : name;
-            if (FolderTables.Named(database, name) is { } files && Add(database, uses, files, name, view, function: null))
+            if (FolderTables.Named(database, name) is not { } files)
             {
+                continue;
+            }
+
+            if (!Add(database, uses, files, name, view, function: null))
+            {
+                withNaN.UnionWith(named[name].Where(_ => MayHideNaN(files)).Select(table => table.Place));
+            }
+            else
+            {
+                named[name].ToList().ForEach(table => _places[table.Place] = _sources[view]);
                 edits.AddRange(named[name].Where(table => view != name || table.IsQualified || table.Alias is not null).Select(table =>
                     (table, Database.Quoted(view) + (table.Alias is null ? "" : $" AS {Database.Identifier(table.Alias)}"))));
             }
@@ -60,16 +141,33 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             var key = string.Create(CultureInfo.InvariantCulture, $"{call.Name}@{call.Place}");
             var paths = call.Paths!.SelectMany(path => path.Constant is { } constant ? [constant] : Values(parameters, path.Parameter))
                 .ToList();
-            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths) is { } files
-                && Add(database, uses, files, key, macro, call.Name))
+            if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths) is not { } files)
             {
+                continue;
+            }
+
+            if (Add(database, uses, files, key, macro, call.Name))
+            {
+                _places[call.Place] = _sources[macro];
                 edits.Add((call, macro));
+            }
+            else if (MayHideNaN(files))
+            {
+                withNaN.Add(call.Place);
             }
         }
 
-        text = TableUses.Replace(text, edits);
+        // The files of a call with options or a computed path were not inspected, so any of them may have NaN.
+        var options = uses.Sources
+            .Where(table => MayEdit && TableUses.PlaceOf(table) is { } place
+                && (withNaN.Contains(place) || !uses.Tables.Any(use => use.Place == place)))
+            .SelectMany(table => ParquetTable.ExpectNaN(text, table, uses)).ToList();
+        _isEdited |= options.Count > 0;
+        text = TableUses.Replace(text, [.. options, .. edits.Select(edit => (edit.Table.Place, (Func<string, string>)(_ => edit.Token)))]);
         var withFileName = _sources.Where(source => source.Value.HasFileName).Select(source => source.Key).ToHashSet();
         return withFileName.Count > 0 && uses.HasStar ? TableUses.HideFileName(database, text, withFileName) : text;
+
+        bool MayHideNaN(FoundFiles files) => _inferred[files.Key] is { MayHideNaN: true };
     }
 
     /// <inheritdoc cref="UsedColumns.WidensAfter"/>
@@ -83,6 +181,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         foreach (var (name, source) in _sources)
         {
             if (source is { HasFileName: false, Reading: { IsCopy: false, Groups: [{ Files: [var file], Function: not "read_parquet" }] } }
+                && !_types.ContainsKey(source.Files.Key)
                 && copies.Find(database, file, source.Reading.Query(false), () => Rows(source, hasStar: true)) is { } copy)
             {
                 Define(database, name, source, ParquetRows.Reading(database, [copy]));
@@ -108,7 +207,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     }
 
     /// <summary>An error with the names that the user wrote, and with the warnings, which may explain it.</summary>
-    public string Explain(string error) => string.Join("\nWarning: ", Warnings.Prepend(_sources
+    public string Explain(string error) => string.Join("\nWarning: ", _warnings.Distinct().Prepend(_sources
         .Where(source => source.Value.Function is not null)
         .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
 
@@ -137,8 +236,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
         }
 
-        var depth = _inspectWhole.Contains(files.Key) ? Inspection.Whole : request.IsTree ? Inspection.Sample : Inspection.Known;
-        var reading = TableReadings.Of(database, files, depth, folder, request.SpillBytes);
+        var reading = Read(database, files, _types.GetValueOrDefault(files.Key));
         if (reading is null || (reading.IsDefault && files.AreAsNamed))
         {
             return false;
@@ -162,5 +260,5 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         ? all.Query(folder, source.HasFileName)
         : source.Reading.Query(source.HasFileName);
 
-    private sealed record Source(FoundFiles Files, TableReading Reading, string? Function, bool HasFileName);
+    internal sealed record Source(FoundFiles Files, TableReading Reading, string? Function, bool HasFileName);
 }

@@ -21,6 +21,12 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>Whether silos can each read some of the groups' rows.</summary>
     public bool IsDivisible { get; init; } = true;
 
+    /// <summary>Whether DuckDB's reader without options may trust bounds that leave NaN out.</summary>
+    public bool MayHideNaN { get; init; }
+
+    /// <summary>Makes the rows that a group selects from out of its call. Such a reading is not divisible.</summary>
+    public Func<string, string> From { get; init; } = call => call;
+
     /// <summary>The expression for the name of a row's file.</summary>
     public string FileName { get; init; } = TableUses.FileName;
 
@@ -29,6 +35,9 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
 
     /// <summary>Each with the column that it concerns, or null.</summary>
     public IReadOnlyList<(string? Column, string Text)> Warnings { get; init; } = [];
+
+    /// <summary>Warnings that apply only if the column's target is text.</summary>
+    public IReadOnlyList<(string Column, string Text)> TextWarnings { get; init; } = [];
 
     /// <summary>
     /// The columns that folders such as <c>year=2024</c> give, and the options that fix their types for any subset of the files.
@@ -61,7 +70,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
         var union = string.Join(" UNION ALL ", Groups.Select(group =>
             $"SELECT {first}{group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "
-            + $"FROM {group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})"
+            + "FROM " + From($"{group.Function}({Database.List(group.Files)}{(group.Options.Length == 0 ? "" : ", ")}{group.Options})")
             + (group.Where is null ? "" : $" WHERE {group.Where}")));
         return Groups.Count > 1 ? $"SELECT * EXCLUDE (\"cluster row\") FROM ({union})" : union;
     }

@@ -35,10 +35,11 @@ internal static class TableReadings
     public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long mostBytes)
     {
         var versions = table.Files.Select(FileVersion.Of).ToArray();
+        var key = string.Concat(table.Types.Select(type => $"\0{type}").Prepend(table.Key));
         var isWhole = depth == Inspection.Whole || (depth == Inspection.Known && IsKnown(true));
         if (IsKnown(isWhole))
         {
-            return Known[(table.Key, isWhole)].Reading;
+            return Known[(key, isWhole)].Reading;
         }
 
         var isSettled = Array.TrueForAll(versions, version => version is { IsSettled: true });
@@ -50,12 +51,12 @@ internal static class TableReadings
                 Known.Clear();
             }
 
-            Known[(table.Key, isWhole)] = (versions, reading);
+            Known[(key, isWhole)] = (versions, reading);
         }
 
         return reading;
 
-        bool IsKnown(bool whole) => Known.TryGetValue((table.Key, whole), out var known) && known.Versions.SequenceEqual(versions);
+        bool IsKnown(bool whole) => Known.TryGetValue((key, whole), out var known) && known.Versions.SequenceEqual(versions);
     }
 
     private static TableReading? Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long mostBytes)
@@ -73,8 +74,8 @@ internal static class TableReadings
         try
         {
             var reading = files.Count == 0 ? null
-                : table.Function == "read_csv" ? CsvTable.Read(database, files, isWhole, folder, mostBytes)
-                : JsonTable.Read(database, files, table.Function, isWhole);
+                : table.Function == "read_csv" ? CsvTable.Read(database, files, table.Types, isWhole, folder, mostBytes)
+                : JsonTable.Read(database, files, table.Function, table.Types, isWhole);
             return reading ?? (table.AreAsNamed ? null : new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true });
         }
         catch (TableException e)

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Cluster.Shared;
 using Cluster.Sql.Protocol;
 using DuckDB.NET.Data;
 
@@ -32,6 +33,9 @@ internal sealed partial class TableUses
 
     public bool HasStar { get; private set; }
 
+    /// <summary>Whether the query casts something other than a constant or a parameter to text or to a decimal.</summary>
+    public bool HasCast { get; private set; }
+
     public bool ShowsTables { get; private set; }
 
     public static TableUses Of(DuckDBConnection database, CheckedQuery query, string text) => Known.GetValue(query, _ =>
@@ -53,19 +57,44 @@ internal sealed partial class TableUses
     public bool MayRead(string column) => HasStar || _usesPositions || Names(column);
 
     /// <summary>
-    /// Replaces the first token of some tables. Edits keep the rest of the text, so that errors show it as it was written.
+    /// Replaces the names at some places. Edits keep the rest of the text, so that errors show it as it was written.
     /// </summary>
-    public static string Replace(string text, IEnumerable<(TableUse Table, string Token)> edits)
+    public static string Replace(string text, IEnumerable<(int Place, Func<string, string> Edit)> edits)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
-        foreach (var (table, token) in edits.OrderByDescending(edit => edit.Table.Place))
+        foreach (var (place, edit) in edits.OrderByDescending(edit => edit.Place))
         {
-            var start = Encoding.UTF8.GetCharCount(bytes, 0, table.Place);
-            text = string.Concat(text.AsSpan(0, start), token, text.AsSpan(start + Token().Match(text, start).Length));
+            var start = Encoding.UTF8.GetCharCount(bytes, 0, place);
+            var name = Token().Match(text, start).Value;
+            text = string.Concat(text.AsSpan(0, start), edit(name), text.AsSpan(start + name.Length));
         }
 
         return text;
     }
+
+    /// <summary>A table's name, or the whole call of a table function, as the query has it.</summary>
+    public static string Written(string text, JsonObject source)
+    {
+        var rest = PlaceOf(source) is { } place ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text).AsSpan(place)) : "";
+        var depth = 0;
+        foreach (var token in source["function"] is null ? [] : SqlToken.Read(rest))
+        {
+            depth += token.Is("(") ? 1 : 0;
+            if (token.Is(")") && --depth == 0)
+            {
+                return rest[..token.End];
+            }
+        }
+
+        return Token().Match(rest).Value;
+    }
+
+    /// <summary>The edit that gives the call of a table function one more option.</summary>
+    public static (int Place, Func<string, string> Edit) AddOption(string text, JsonObject call, string option) =>
+        (PlaceOf(call)!.Value + Encoding.UTF8.GetByteCount(Written(text, call)) - 1, _ => $", {option}");
+
+    public static int? PlaceOf(JsonObject node) =>
+        node["query_location"] is JsonValue location && location.TryGetValue<int>(out var place) ? place : null;
 
     /// <summary>
     /// DuckDB leaves <c>filename</c> out of <c>*</c>. A view has no hidden columns, so its query must exclude the column.
@@ -181,6 +210,8 @@ internal sealed partial class TableUses
     private void SeeColumns(JsonObject node)
     {
         HasStar |= Text(node, "class") == "STAR";
+        HasCast |= Text(node["cast_type"], "id") is "VARCHAR" or "DECIMAL"
+            && Text(node["child"], "class") is not ("CONSTANT" or "PARAMETER");
         _usesPositions |= Text(node, "class") == "POSITIONAL_REFERENCE" || node["column_name_alias"] is JsonArray { Count: > 0 };
         _names.UnionWith(((node["column_names"] ?? node["using_columns"]) as JsonArray ?? []).Select(name => (string)name!));
         _names.Add(Text(node, "relation_name") ?? "");
@@ -188,7 +219,7 @@ internal sealed partial class TableUses
 
     private void SeeTable(JsonObject node)
     {
-        if (node["query_location"] is not JsonValue location || !location.TryGetValue<int>(out var place))
+        if (PlaceOf(node) is not { } place)
         {
             return;
         }

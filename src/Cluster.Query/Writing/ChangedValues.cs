@@ -12,6 +12,14 @@ internal sealed class ChangedValues(DuckDBConnection database)
     public string Convert(string value, string type, TargetColumn column)
     {
         var converted = $"CAST({value} AS {column.Type})";
+        if (type is "DOUBLE" or "VARCHAR" && FileColumn.AsDecimal(column.Type) is not null)
+        {
+            // DuckDB casts the DOUBLE 1234567.89 to 1234567.8899999998, but its text has the digits that were meant.
+            // The plain cast remains for its error, which names the column.
+            (value, type) = ($"{value}::VARCHAR", "VARCHAR");
+            converted = $"coalesce({TypedColumn.Cast(value, column.Type, "TRY_CAST")}, {converted})";
+        }
+
         return type == column.Type || column.Type is "VARCHAR" or "BLOB"
             ? converted
             : $"CASE WHEN {Count(value, type, column)} >= 0 THEN {converted} END";
@@ -36,6 +44,13 @@ internal sealed class ChangedValues(DuckDBConnection database)
             ? $"WHEN {converted}::VARCHAR = {value}::VARCHAR THEN 0 "
                 + $"WHEN {converted} IS NULL OR TRY_CAST({converted}::VARCHAR AS {wide}) <> TRY_CAST({value} AS {wide})"
             : $"WHEN {restored} IS DISTINCT FROM {value}";
+        if (type == "VARCHAR" && (column.Type == "BIGINT" ? 0 : FileColumn.AsDecimal(column.Type)?.Scale) is { } scale)
+        {
+            // The digits themselves show a change that a double is too short for.
+            test = $@"WHEN regexp_full_match({value}, '-?\d+(\.\d{{0,{scale}}}0*)?') THEN 0 "
+                + $@"WHEN regexp_full_match({value}, '-?\d+\.\d+') THEN nextval('{sequence}') {test}";
+        }
+
         return $"CASE WHEN {value} IS NULL THEN 0 {test} THEN nextval('{sequence}') ELSE 0 END";
     }
 

@@ -21,6 +21,9 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
     /// <summary>Why the analysis is incomplete, so that the query runs whole; null when it is complete.</summary>
     public string? Obstacle { get; init; }
 
+    /// <summary>Whether the whole query decides how its files are read, so that a subquery cannot be analysed alone.</summary>
+    public bool HasTargetTypes { get; init; }
+
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
 
     public static QueryAnalysis Read(byte[] bytes) => JsonSerializer.Deserialize<QueryAnalysis>(bytes, Options)!;

@@ -45,7 +45,7 @@ internal sealed class NestedQuery
     {
         // The rest runs once, so it may call any function. But it, too, is made into text again.
         var root = query.Query;
-        if ((query.Obstacle ?? SafeSyntax.Obstacle(root) ?? ClearNames.OfTables(query)) is not null)
+        if (query.HasTargetTypes || (query.Obstacle ?? SafeSyntax.Obstacle(root) ?? ClearNames.OfTables(query)) is not null)
         {
             return [];
         }

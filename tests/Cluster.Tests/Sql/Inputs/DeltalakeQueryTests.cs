@@ -83,6 +83,39 @@ public sealed class DeltalakeQueryTests(SplittingCluster cluster) : InputTests(c
         string Query(string from, string table) => $"FROM {from.Replace("@", folder.File(table), StringComparison.Ordinal)}";
     }
 
+    [LongFact]
+    public async Task NaN_ThatTheBoundsOmit_IsTheGreatestValue()
+    {
+        await Python.RunAsync(
+            """
+            import sys, pyarrow as pa, pyarrow.parquet as pq
+            from deltalake import write_deltalake
+            rows = pa.table({'f': [1.0, 2.0, float('nan')]})
+            write_deltalake(f'{sys.argv[1]}/nans', rows)
+            pq.write_table(rows, f'{sys.argv[1]}/nans.parquet')
+            print('{}', flush=True)
+            """,
+            Fixture.StoreFolder);
+        await Services<TableCatalog>()[0].AttachAsync("nans", "store://main/nans", replace: false, "nans", Token);
+        var path = Path.Combine(Fixture.StoreFolder, "nans");
+        string[] tables =
+        [
+            "nans", $"'{path}.parquet'", $"'{path}' nans", $"'{path}/*.parquet' nans", $"read_parquet('{path}.parquet') nans",
+            $"read_parquet('{path}.parquet', union_by_name = true) nans",
+            "'store://main/nans.parquet'", "'store://main/nans*.parquet' nans",
+        ];
+
+        // random() keeps a query on one silo.
+        foreach (var rows in tables.SelectMany(table => new[] { $"FROM {table} WHERE", $"FROM {table} WHERE random() < 2 AND" }))
+        {
+            Assert.Equal((rows, 1L), (rows, (long)(await AskAsync($"SELECT count(*) {rows} nans.f > 5")).Rows[0][0]!));
+            Assert.Equal((rows, 2L), (rows, (long)(await AskAsync($"SELECT count(*) {rows} f < 5")).Rows[0][0]!));
+        }
+
+        Assert.Equal(double.NaN, (await AskAsync($"SELECT max(f) FROM '{path}.parquet'")).Rows[0][0]);
+        Assert.Equal(8, (await FailsAsync($"SELECT g FROM '{path}.parquet'", "SELECT g FROM '")).Column);
+    }
+
     [LongestTheory]
     [InlineData("")]
     [InlineData("key day flag tiny utc price")]

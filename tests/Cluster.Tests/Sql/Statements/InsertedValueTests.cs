@@ -13,6 +13,7 @@ public sealed class InsertedValueTests(SqlCluster cluster)
         ("INT", "NULL", "0.1::DOUBLE"),
         ("DECIMAL(6,2)", "1.250", "1.256"),
         ("DECIMAL(38,6)", "19.99::DOUBLE", "1 / 3"),
+        ("DECIMAL(38,2)", "'1234567890123456789.10'", "'1234567890123456789.101'"),
         ("FLOAT", "0.1", "16777217"),
         ("BOOLEAN", "1", "5"),
         ("DATE", "TIMESTAMP '2026-01-02'", "TIMESTAMP '2026-01-02 03:04:05'"),
@@ -58,6 +59,28 @@ public sealed class InsertedValueTests(SqlCluster cluster)
             "2,1.26,2026-01-02,2026-01-02,2026-01-02 03:04:05.006007,2026-01-02 01:04:05.006007+00,[1, 2],true,0.1,"
             + "2026-01-02 01:04:05.006007",
             await cluster.RowsAsync("SELECT COLUMNS(*)::VARCHAR FROM bound"));
+    }
+
+    [Fact]
+    public async Task Insert_AfterAWithClause_Writes()
+    {
+        await cluster.ExecuteAsync("CREATE TABLE after_with (v TEXT)");
+        string[] statements =
+        [
+            "WITH s AS (SELECT 'a') INSERT INTO after_with FROM s",
+            "with s(v) as materialized (select 'b'), u as (from s) -- )\ninsert into after_with by name with w as (from u) from w;",
+            "WITH s AS (SELECT 2) INSERT INTO after_with (v) VALUES ('007'), (1), ((FROM s))",
+        ];
+
+        foreach (var statement in statements)
+        {
+            Assert.True(SqlQuery.FromText(statement).Writes);
+            Assert.Equal("INSERT", (await cluster.ExecuteAsync(statement)).Command);
+        }
+
+        Assert.Equal("007; 1; 2; a; b", await cluster.RowsAsync("WITH insert AS (FROM after_with) FROM insert ORDER BY v"));
+        await cluster.FailsAsync("WITH s AS (SELECT 1) DELETE FROM after_with", "DELETE is not supported");
+        await cluster.FailsAsync("WITH s AS (SELECT 1) DROP TABLE after_with", "Expected INSERT after WITH");
     }
 
     private static string[] Warned(SqlStatementResult result) => [.. result.Warnings.Select(warning => warning.Split(' ')[2])];

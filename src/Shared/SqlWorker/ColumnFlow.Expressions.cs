@@ -1,0 +1,237 @@
+using System.Text.Json.Nodes;
+
+namespace Cluster.Sql.Protocol;
+
+/// <summary>Follows columns through expressions. Any expression that is not listed here computes with the inferred types.</summary>
+internal sealed partial class ColumnFlow
+{
+    private static readonly string[] NoColumns = ["filename", "current_date", "current_time", "current_timestamp", "localtimestamp"];
+
+    private static readonly Value Other = new("", []);
+
+    private static void Compute(Flow flow)
+    {
+        if (flow.Route == Route.Computed)
+        {
+            return;
+        }
+
+        if (flow is { Place: { } place, Column.Parts: [] })
+        {
+            flow.Column.Computations.Add(place);
+        }
+        else
+        {
+            flow.Column.WithParts().ToList().ForEach(part => part.NeedsInferredType = true);
+        }
+    }
+
+    private static Value Computed(IEnumerable<Value> operands)
+    {
+        var flows = operands.SelectMany(operand => operand.Flows).ToList();
+        flows.ForEach(Compute);
+        return new Value("", [.. flows.Select(flow => new Flow(flow.Column, Route.Computed)).Distinct()]);
+    }
+
+    private static void Group(Value key) => key.Flows.Where(flow => flow.Route != Route.Computed)
+        .SelectMany(flow => flow.Column.WithParts()).ToList().ForEach(column => column.IsKey = true);
+
+    /// <summary>A function whose result is made of its arguments' text.</summary>
+    private static Value Strings(List<Value> arguments, string type) =>
+        arguments.SelectMany(argument => argument.Flows).ToList() is var flows
+        && flows.TrueForAll(flow => flow is { Route: not Route.CastToText, Column.Parts: [] })
+            ? new Value(type, [.. flows.Select(flow => flow.Via(Route.StringFunction)).Distinct()])
+            : Computed(arguments);
+
+    /// <summary>COALESCE or CASE. Beside a number, a column stays a number.</summary>
+    private static Value Choice(List<Value> choices) => choices.TrueForAll(choice => choice.Type is FileColumn.Text or "NULL"
+        || (choice.Flows.Length > 0 && Array.TrueForAll(choice.Flows, flow => flow.Route != Route.Computed)))
+            ? Strings(choices, "")
+            : Computed(choices);
+
+    /// <summary>A field of a struct, or an element of a list or map.</summary>
+    private static Value Part(Value whole, string? field)
+    {
+        if (whole.Flows is [{ Route: Route.Unchanged, Column: { Type.Kind: var kind } column }]
+            && Array.Find(column.Parts, part => kind != SqlType.Nesting.Struct || SqlText.IsSameName(field, part.Name)) is { } found)
+        {
+            column.IsTakenApart = true;
+            return new Value(found.Type.Text, [new Flow(found)]) { Name = field ?? "" };
+        }
+
+        return Computed([whole]) with { Name = field ?? "" };
+    }
+
+    private static Value Cast(JsonNode cast, Value value)
+    {
+        var (type, details) = (Text(cast["cast_type"], "id"), cast["cast_type"]!["type_info"]);
+        type = type == "DECIMAL" ? $"DECIMAL({details!["width"]},{details["scale"]})" : type;
+        var flows = new List<Flow>();
+        foreach (var flow in value.Flows.Where(flow => flow.Route != Route.Computed))
+        {
+            if (type == FileColumn.Text && flow.Column is { Parts: [], Type.Text: not "JSON" })
+            {
+                flows.Add(flow.Via(Route.CastToText));
+            }
+            else if (flow is { Route: <= Route.Combined, Column.Type.Text: "DOUBLE" }
+                && FileColumn.AsDecimal(type)?.Precision > FileColumn.DoubleDigits)
+            {
+                flow.Column.Targets.Add(type);
+                flow.Column.HasCheckedTarget |= (bool)cast["try_cast"]! || flow.Route == Route.Combined;
+            }
+            else
+            {
+                Compute(flow);
+            }
+        }
+
+        return new Value(type, [.. flows]);
+    }
+
+    /// <summary>Notes a test for equality.</summary>
+    private void Match(Value left, Value right)
+    {
+        foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
+        {
+            // '2026-01-15' and 'true' mean a date and a boolean, however the file writes them.
+            var meansValue = other.Literal is { } literal && (flow.Column.IsTime || bool.TryParse(literal, out _));
+            var isCast = flow.Route == Route.CastToText;
+            if (meansValue || flow.Route == Route.Computed || flow.Column.Parts.Length > 0 || (targetOf is null && !isCast)
+                || (other.Type != FileColumn.Text && flow.Place is not null))
+            {
+                Compute(flow);
+                continue;
+            }
+
+            flow.Column.IsKey = true;
+            flow.Column.ComparedWith.Add(other.Type);
+            flow.Column.Targets.UnionWith(isCast ? [FileColumn.Text] : []);
+        }
+    }
+
+    /// <summary>Computes with all the expressions in a part of the tree.</summary>
+    private Value Operands(JsonNode? node, Scope scope) => Computed(node switch
+    {
+        JsonObject expression when expression.ContainsKey("class") => [Expression(expression, scope)],
+        JsonObject parts => parts.Select(part => Operands(part.Value, scope)),
+        JsonArray items => items.Select(item => Operands(item, scope)),
+        _ => [],
+    });
+
+    private Value Expression(JsonNode node, Scope scope)
+    {
+        switch (Text(node, "class"))
+        {
+            case "CONSTANT":
+                var type = Text(node["value"]!["type"], "id");
+                return new Value(type, []) { Literal = type == FileColumn.Text ? Text(node["value"], "value") : null };
+            case "PARAMETER":
+                return isTextParameter(Text(node, "identifier")) ? new Value(FileColumn.Text, []) { Literal = "" } : Other;
+            case "COLUMN_REF":
+                return Column(node, scope);
+            case "CAST":
+                return Cast(node, Expression(node["child"]!, scope));
+            case "CASE":
+                var checks = Items(node, "case_checks");
+                checks.ForEach(check => Operands(check["when_expr"], scope));
+                return Choice([.. checks.Select(check => Expression(check["then_expr"]!, scope)), Expression(node["else_expr"]!, scope)]);
+            case "SUBQUERY":
+                return Subquery(node, scope);
+            case "LAMBDA":
+                var inner = scope with { KeepsText = true, HasOwnNames = true };
+                return Computed([Expression(node["lhs"]!, inner), Expression(node["expr"]!, inner)]);
+            case "STAR" or "POSITIONAL_REFERENCE":
+                return Unknown()[0];
+            default:
+                return Call(node.AsObject(), scope);
+        }
+    }
+
+    private Value Subquery(JsonNode node, Scope scope)
+    {
+        var results = Query(node["subquery"]!["node"]!, scope);
+        if (node["child"] is not { } tested)
+        {
+            return Text(node, "subquery_type") == "SCALAR" && results is [var only] ? new Value(only.Type, only.Flows) : Other;
+        }
+
+        if (Text(node, "comparison_type") == "COMPARE_EQUAL" && results is [var key])
+        {
+            Match(Expression(tested, scope), key);
+            return Other;
+        }
+
+        return Computed([Expression(tested, scope), .. results]);
+    }
+
+    private Value Call(JsonObject call, Scope scope)
+    {
+        // In price.round(), the column is parsed as a schema.
+        _isIncomplete |= Text(call, "schema") is not ("" or "main" or "pg_catalog");
+        List<JsonNode> operands = call["left"] is { } left ? [left, call["right"]!] : Items(call, "children");
+        var arguments = operands.ConvertAll(operand => Expression(operand, scope));
+        Items(call, "partitions").ForEach(key => Group(Expression(key, scope)));
+        call.Where(part => part.Key is not ("left" or "right" or "children" or "partitions")).ToList()
+            .ForEach(part => Operands(part.Value, scope));
+        switch (Text(call, "function_name") is { Length: > 0 } function ? function : Text(call, "type"), arguments)
+        {
+            case ("OPERATOR_IS_NULL" or "OPERATOR_IS_NOT_NULL" or "count", _) when targetOf is not null:
+                arguments.Where(_ => (bool?)call["distinct"] == true).ToList().ForEach(Group);
+                return Other;
+            case ("COMPARE_EQUAL" or "COMPARE_NOTEQUAL" or "COMPARE_IN" or "COMPARE_NOT_IN" or "COMPARE_DISTINCT_FROM"
+                or "COMPARE_NOT_DISTINCT_FROM" or "~~" or "!~~" or "~~*" or "!~~*" or "starts_with" or "ends_with",
+                [var tested, .. var others]):
+                others.ForEach(other => Match(tested, other));
+                return Other;
+            case ("nullif", [var value, var excluded]):
+                Match(value, excluded);
+                return Choice(arguments);
+            case ("OPERATOR_COALESCE", _):
+                return Choice(arguments);
+            case ("||" or "concat" or "concat_ws" or "trim" or "ltrim" or "rtrim" or "upper" or "lower" or "replace", _):
+                return Strings(arguments, FileColumn.Text);
+            case ("left" or "right" or "substr" or "substring" or "lpad" or "rpad" or "split_part", [var text, .. var positions]):
+                Computed(positions);
+                return Strings([text], FileColumn.Text);
+            case ("STRUCT_EXTRACT" or "ARRAY_EXTRACT", [var whole, var key]):
+                Computed([key]);
+                return Part(whole, key.Literal);
+            case ("unnest", _):
+                // A struct would become several columns.
+                return arguments is [var list] && !list.Type.EndsWith(')') ? Part(list, null) : Unknown()[0];
+            default:
+                return Computed(arguments);
+        }
+    }
+
+    private Value Column(JsonNode reference, Scope scope)
+    {
+        var names = Names(reference, "column_names");
+        for (var level = scope; level is not null; level = level.Outer)
+        {
+            var qualified = names.Count > 1 ? level.Columns.Find(value => value.IsIn(names[0]) && value.Is(names[1])) : null;
+            var column = qualified ?? level.Columns.Find(value => value.Is(names[0]));
+            var result = qualified is null ? level.Results.FindLast(value => value.Is(names[0])) : null;
+            if (level.SeesResults && column is not null && result is not null && !column.Flows.SequenceEqual(result.Flows))
+            {
+                return Computed([column, result]);
+            }
+
+            if ((column ?? result) is { } found)
+            {
+                found = names.Skip(qualified is null ? 1 : 2).Aggregate(found, Part);
+                return !scope.KeepsText && found.Flows is [{ Route: Route.Unchanged }]
+                    && reference["query_location"]!.AsValue().TryGetValue<int>(out var place) ? found.At(place) : found;
+            }
+
+            if (level.Columns.Exists(value => value.Name is null) && !level.Columns.Exists(value => value.IsIn(names[^1])))
+            {
+                return Other with { Name = names[^1] };
+            }
+        }
+
+        // Such as a whole row as a value.
+        _isIncomplete |= !scope.HasOwnNames && !NoColumns.Contains(names[^1], StringComparer.OrdinalIgnoreCase);
+        return Other with { Name = names[^1] };
+    }
+}
