@@ -40,6 +40,20 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
         static string Totals(string from) => $"SELECT city, sum(price) AS total, max(day) AS day FROM {from} GROUP BY city";
     }
 
+    [LongTheory]
+    [InlineData("csv", "version;opens;amount\n1,10;10:30;12345678901234,5678\n", "1,10")]
+    [InlineData("jsonl", "{\"version\":1.10,\"opens\":\"10:30\",\"amount\":12345678901234.5678}\n", "1.10")]
+    public async Task InferredColumns_IntoAnExistingTable_TakeItsTypes(string format, string text, string version)
+    {
+        using var folder = new TemporaryFolder();
+        await Sql.RunAsync($"CREATE TABLE typed_{format} (amount DECIMAL(20,4), version TEXT, opens TEXT)");
+
+        await Sql.RunAsync($"CREATE STREAM to_{format} INTO TABLE typed_{format} AS FROM follow('{folder.Write($"in.{format}", text)}')");
+
+        await Sql.BecomesAsync($"FROM typed_{format}", $"12345678901234.5678,{version},10:30");
+        await Sql.RunAsync($"DROP STREAM to_{format}");
+    }
+
     [LongestFact]
     public async Task Files_InOtherEncodingsFoldersAndStores_AreRead()
     {
@@ -147,6 +161,22 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
 [Collection(nameof(StreamSilos))]
 public sealed class SqlPostgresSinkTests(StreamSilos cluster, PostgresForStreams server) : PostgresTestBase(server)
 {
+    [LongFact]
+    public async Task InferredColumns_IntoTextColumns_KeepTheirTextOrWarn()
+    {
+        using var folder = new TemporaryFolder();
+        var (sql, file) = (cluster.Client.Sql, folder.Write("in.csv", "version,share,size\n1.10,5%,2.50\n"));
+        cluster.Connect("typed_shop", Configuration.GetConnectionString("shop"));
+        await ExecuteAsync("CREATE TABLE releases (version text, share varchar(9), size text)");
+        var create = $"CREATE STREAM releases INTO POSTGRES('typed_shop', 'releases') AS FROM follow('{file}') WHERE size > 1";
+
+        var created = await sql.ExecuteAsync(SqlQuery.FromText(create), TestContext.Current.CancellationToken);
+
+        Assert.StartsWith("The column size is read as DOUBLE", Assert.Single(created.Warnings), StringComparison.Ordinal);
+        await sql.BecomesAsync("FROM releases", "1.10,5%,2.5");
+        await sql.RunAsync("DROP STREAM releases");
+    }
+
     [LongestFact]
     public async Task PushedEvents_IntoATableWithKeys_UpsertAndDelete()
     {

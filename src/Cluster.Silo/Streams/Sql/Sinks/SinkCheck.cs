@@ -3,10 +3,14 @@ using Cluster.Silo.Security;
 using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Streams.Inputs.Files;
+using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
 using Cluster.Streams;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 
 namespace Cluster.Silo.Streams.Sql.Sinks;
 
@@ -50,6 +54,28 @@ internal sealed class SinkCheck(
         return sink with { Columns = [.. columns], Keys = keys };
 
         string? Find(string name) => columns.Find(column => SqlText.IsSameName(column.Name, name))?.Name;
+    }
+
+    /// <summary>Returns the columns of the sink's table; none if there is no such table yet.</summary>
+    public async Task<SqlField[]> ColumnsAsync(SqlSink? sink, CancellationToken stop)
+    {
+        if (sink?.Kind == SqlSinkKind.Postgres)
+        {
+            await using var connection =
+                new NpgsqlConnection(PostgresTable.ConnectionString(services.GetRequiredService<IConfiguration>(), sink.Server!));
+            await connection.OpenAsync(stop);
+            var table = await PostgresTable.FindAsync(connection, sink.Name, stop);
+            return [.. (table?.Columns ?? []).Select(column => new SqlField(column.Name, column.Type switch
+            {
+                "text" or "character varying" or "bpchar" or "citext" => FileColumn.Text,
+                "numeric" => "DECIMAL",
+                _ => "",
+            }))];
+        }
+
+        return sink?.Kind == SqlSinkKind.Table && await catalog.FindAsync(sink.Name, stop) is { Location: not null }
+            ? [.. (await catalog.ReadAsync(sink.Name, null, stop)).Schema.Columns.Select(one => new SqlField(one.Name, one.SqlType))]
+            : [];
     }
 
     /// <exception cref="AccessDeniedException">The program may not write there.</exception>

@@ -26,7 +26,8 @@ internal sealed class SourceColumns(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestSampling = TimeSpan.FromSeconds(15);
 
-    public async Task<SqlSource> FixAsync(SqlSource source, SqlQuestion query, StatementAttempt attempt, CancellationToken stop)
+    public async Task<SqlSource> FixAsync(
+        SqlSource source, SqlQuestion query, Func<Task<SqlField[]>> findTargets, StatementAttempt attempt, CancellationToken stop)
     {
         var given = await NormalizeAsync(source.Columns, stop);
         var columns = source.Kind switch
@@ -43,10 +44,13 @@ internal sealed class SourceColumns(
             throw new SqlFailedException($"A CSV file cannot hold {deep.Name} as {deep.Text}. Make it VARCHAR, and cast it in the query.");
         }
 
-        var whole = given.Length > 0
-            ? []
-            : WholeNames.Of(await new PlanningSession(workers, newBinder, query.Folder, stop).ParseAsync(query.Text));
-        source = source with { Columns = columns, IsInferred = given.Length == 0, Whole = whole };
+        var tree = given.Length > 0 ? null : await new PlanningSession(workers, newBinder, query.Folder, stop).ParseAsync(query.Text);
+        if (tree is not null && source.Kind is not (SqlSourceKind.Table or SqlSourceKind.Text))
+        {
+            columns = TargetColumns.Apply(columns, tree, await findTargets(), attempt.Warnings);
+        }
+
+        source = source with { Columns = columns, IsInferred = given.Length == 0, Whole = tree is null ? [] : WholeNames.Of(tree) };
         await SqlSources.Create(source, services).FindPartsAsync(stop);
         return source;
     }

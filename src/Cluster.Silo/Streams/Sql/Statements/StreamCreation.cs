@@ -88,7 +88,7 @@ internal sealed class StreamCreation(
     private async Task<(SqlSource, ContinuousPlan, SqlSink?)> PrepareAsync(
         CreateStream create, StatementAttempt attempt, CancellationToken stop)
     {
-        var source = await sources.FixAsync(create.Source, create.Query, attempt, stop);
+        var source = await sources.FixAsync(create.Source, create.Query, () => sinks.ColumnsAsync(create.Sink, stop), attempt, stop);
         IReadOnlyList<ResultColumn> columns = [.. source.Columns.Select(column => new ResultColumn(column.Name, column.Type))];
         var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(columns), stop);
         attempt.Warnings.AddRange(plan.Warnings);
