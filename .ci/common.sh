@@ -68,6 +68,14 @@ install_object_stores() {
   fi
 }
 
+# Sets $postgres18 to the programs of PostgreSQL 18, which Debian 12 does not have. Fails without micromamba.
+install_postgres18() {
+  command -v micromamba >/dev/null || { echo "PostgreSQL 18 is left out: micromamba is needed to install it."; return 1; }
+  micromamba create -yq -p "$results/postgres18" -c conda-forge 'postgresql=18' || exit
+  chmod o+x "$results" # Under root, the server runs as the user postgres.
+  postgres18="$results/postgres18/bin"
+}
+
 # Torch needs the C++ library of GCC 13, which Debian 12 does not have. Without one its tests skip, and say why.
 find_libstdcxx() {
   if grep -qs GLIBCXX_3.4.32 /usr/lib/*/libstdc++.so.6 || ! command -v micromamba >/dev/null; then return 0; fi
