@@ -90,6 +90,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         Assert.Equal(ExitCode.Ok, (await RunAsync(() => ada, "backup", "monday")).ExitCode);
         foreach (var args in (string[][])[["backup", "tuesday"], ["restore", "monday", "--replace"], ["recover", "--yes"]])
             Assert.Contains("This takes the role operator", (await RunAsync(() => billing, args)).Error);
+        Assert.Empty(await ada.Tables.ListAsync(Token));
         var plan = await ada.Backups.PlanRecoveryAsync(cancellationToken: Token);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RecoverAsync(plan, cancellationToken: Token));
     }
