@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
@@ -140,9 +141,14 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
     {
         private readonly Socket _socket;
 
+        // The base class cancels its own source on the thread pool, which ends the process if the connection is disposed first.
+        [SuppressMessage("Usage", "CA2213:Disposable fields should be disposed", Justification = "Abort may follow disposal.")]
+        private readonly CancellationTokenSource _closed = new();
+
         public Connection(Socket socket) : base(Guid.NewGuid().ToString("N"))
         {
             _socket = socket;
+            ConnectionClosed = _closed.Token;
             LocalEndPoint = socket.LocalEndPoint;
             RemoteEndPoint = socket.RemoteEndPoint;
             var stream = new NetworkStream(socket, ownsSocket: true);
@@ -158,11 +164,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
 
         public MemoryPool<byte> MemoryPool { get; } = new Records();
 
-        public override void Abort(ConnectionAbortedException abortReason)
-        {
-            Close();
-            base.Abort(abortReason);
-        }
+        public override void Abort(ConnectionAbortedException abortReason) => Close();
 
         public override async ValueTask DisposeAsync()
         {
@@ -182,6 +184,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
             }
 
             _socket.Dispose();
+            _ = _closed.CancelAsync();
         }
     }
 
