@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cluster.Silo.Health;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -16,8 +17,10 @@ internal sealed partial class EvictionGuard(
     IClusterMembershipService membership,
     ILocalSiloDetails local,
     IOptions<ClusterMembershipOptions> options,
+    TimeProvider time,
     ILogger<EvictionGuard> logger)
 {
+    private readonly ConcurrentDictionary<SiloAddress, bool> _loggedJoiners = new();
     private string? _logged;
 
     /// <summary>
@@ -29,8 +32,8 @@ internal sealed partial class EvictionGuard(
     public bool Allows(MembershipEntry row)
     {
         var silo = row.SiloAddress;
-        if (silo.Endpoint.Equals(local.SiloAddress.Endpoint) || IsOrder(row)
-            || membership.CurrentSnapshot.GetSiloStatus(silo) != SiloStatus.Active)
+        var status = membership.CurrentSnapshot.GetSiloStatus(silo);
+        if (silo.Endpoint.Equals(local.SiloAddress.Endpoint) || IsOrder(row) || status is not (SiloStatus.Active or SiloStatus.Joining))
         {
             return true;
         }
@@ -40,6 +43,11 @@ internal sealed partial class EvictionGuard(
             return false;
         if (view.HasEnded(suspect))
             return true;
+        if (status == SiloStatus.Joining || !suspect.IsActive)
+        {
+            return HasFailedToJoin(row);
+        }
+
         Report(view);
         return view.Outnumbers(suspect) && peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
     }
@@ -52,6 +60,25 @@ internal sealed partial class EvictionGuard(
     private bool IsOrder(MembershipEntry row) => row is { Status: SiloStatus.Dead, SuspectTimes: [.., var last] votes }
         && votes.Count(vote => vote.Item1.Equals(local.SiloAddress) || vote.Item2 == last.Item2) == 1;
 
+    /// <summary>
+    /// A joining silo holds no grains, so its eviction frees nothing. Behind a cut it would be evicted after every restart, and its
+    /// supervisor would still be backing off when the cut heals.
+    /// </summary>
+    private bool HasFailedToJoin(MembershipEntry row)
+    {
+        if (time.GetUtcNow().UtcDateTime - row.StartTime > options.Value.MaxJoinAttemptTime)
+        {
+            return true;
+        }
+
+        if (_loggedJoiners.TryAdd(row.SiloAddress, true))
+        {
+            LogJoining(logger, row.SiloName, options.Value.MaxJoinAttemptTime);
+        }
+
+        return false;
+    }
+
     private void Report(PeerView view)
     {
         var missing = view.Peers.Where(peer => peer.IsActive && peer.Reach != Reach.Answers && !view.HasEnded(peer));
@@ -63,4 +90,7 @@ internal sealed partial class EvictionGuard(
     [LoggerMessage(1, LogLevel.Warning, "This silo is in a minority and does not declare {Silos} dead: they may be alive behind a cut "
         + "network. Repair the network or, if their machines are gone, start them elsewhere")]
     private static partial void LogMinority(ILogger logger, string silos);
+
+    [LoggerMessage(3, LogLevel.Warning, "Silo {Silo} is joining and does not answer. It has {Timeout} to join before it is declared dead")]
+    private static partial void LogJoining(ILogger logger, string? silo, TimeSpan timeout);
 }

@@ -30,6 +30,10 @@ internal sealed record Peer(string Name, SiloAddress Address, bool IsActive)
 
     /// <summary>When the first ping since that answer was found late; null while none is.</summary>
     public long? LateSince { get; init; }
+
+    /// <summary>A silo becomes active only after it has reached all others, so the pings that it missed before no longer count.</summary>
+    public Peer Activate() =>
+        IsActive ? this : this with { IsActive = true, Reach = Reach == Reach.Answers ? Reach : Reach.Unknown, LateSince = null };
 }
 
 /// <summary>The peers of a silo at one moment, and what follows from them.</summary>

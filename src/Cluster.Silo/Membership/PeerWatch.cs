@@ -106,7 +106,10 @@ internal sealed partial class PeerWatch(
                 {
                     if (_peers.TryAdd(address, new Peer(member.Name, address, IsActive: false)))
                         Run(token => WatchAsync(address, token), stopping);
-                    _peers[address] = _peers[address] with { IsActive = member.Status == SiloStatus.Active };
+                    if (member.Status == SiloStatus.Active)
+                    {
+                        _peers[address] = _peers[address].Activate();
+                    }
                 }
 
                 Publish();

@@ -52,6 +52,16 @@ public sealed class PeerViewTests
         Assert.Equal(["peer-4"], view.Unreachable);
     }
 
+    [Fact]
+    public void Peer_ThatJoinedAfterACut_IsNotJudgedByThePingsThatItMissed()
+    {
+        var joined = (Of('U', 1) with { IsActive = false }).Activate();
+        var lost = Of('U', 1).Activate();
+
+        Assert.False(new PeerView("local", [joined, Of('A', 2)]).Outnumbers(joined));
+        Assert.True(new PeerView("local", [lost, Of('A', 2)]).Outnumbers(lost));
+    }
+
     private static PeerView View(string peers) => new("local", [.. peers.Select(Of)]);
 
     private static Peer Of(char kind, int number) =>
