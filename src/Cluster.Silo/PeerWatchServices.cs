@@ -27,6 +27,9 @@ internal static class PeerWatchServices
         services.AddDefaults<ConnectionOptions, IServiceProvider>(
             (connections, _) => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250));
         GuardedMembershipTable.AddTo(services);
+        services.AddSingleton<QuorumWatch>();
+        services.AddSingleton<IQuorumStatus>(provider => provider.GetRequiredService<QuorumWatch>());
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<QuorumWatch>());
         services.AddHealthChecks().AddCheck<QuorumHealthCheck>("quorum", tags: ["ready"]);
     }
 }

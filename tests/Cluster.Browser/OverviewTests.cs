@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -121,5 +122,43 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
             await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Healthy");
         });
         Assert.Equal("Healthy", (await own.Http.GetFromJsonAsync<JsonElement>("api/health", Cancel)).GetProperty("status").GetString());
+    }
+
+    [LongestFact]
+    public async Task TwoOfThreeDisks_Lost_ShowInHealthAndBanner_UntilTheClusterIsRecovered()
+    {
+        const string Remedy = "cluster recover";
+        await using var own = new RunningCluster();
+        await own.InitializeAsync();
+        var silos = await Task.WhenAll(own.ResourceAsync("silo-2"), own.ResourceAsync("silo-3"));
+        foreach (var silo in silos)
+        {
+            var settled = new Uri(new Uri(silo.Endpoints.First(url => url.StartsWith("http", StringComparison.Ordinal))), "/settled");
+            await Patience.UntilAsync(
+                () => own.Http.GetAsync(settled, Cancel), answer => answer.IsSuccessStatusCode, $"{silo.Name} to settle");
+        }
+
+        await SignalAsync("-STOP");
+        Array.ForEach(silos, silo => Directory.Delete(Path.Combine(own.Folder, "data", "registers", silo.Name), recursive: true));
+        await SignalAsync("-KILL");
+
+        foreach (var path in (string[])["api/health", "health"])
+        {
+            await Patience.UntilAsync(
+                () => own.Http.GetFromJsonAsync<JsonElement>(path, Cancel),
+                health => health.GetProperty("status").GetString() == "Degraded"
+                    && health.GetRawText().Contains("The registers on silo-2, silo-3 are gone", StringComparison.Ordinal),
+                $"{path} to report the lost disks");
+        }
+
+        await chromium.ShootAllAsync(own.Url, "/", "lost-quorum", tab => Expect(tab.Page.Locator(".banner")).ToContainTextAsync(Remedy));
+        await using var recovery = own.Run("recover", "--yes");
+        await own.HealthyAsync();
+
+        async Task SignalAsync(string signal)
+        {
+            using var kill = Process.Start("kill", [signal, .. silos.Select(silo => $"{silo.ProcessId}")]);
+            await kill.WaitForExitAsync(Cancel);
+        }
     }
 }

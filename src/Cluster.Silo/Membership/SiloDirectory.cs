@@ -30,7 +30,10 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
             SiloGeneration.StartedAt(member.SiloAddress),
             measured?.Activations,
             measured?.CpuPercent,
-            measured?.MemoryBytes);
+            measured?.MemoryBytes)
+        {
+            QuorumProblem = measured?.QuorumProblem,
+        };
     }
 
     private async Task<SiloMeasurement?> MeasureAsync(ClusterMember member, CancellationToken cancellationToken)

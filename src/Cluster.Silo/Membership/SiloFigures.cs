@@ -6,12 +6,13 @@ namespace Cluster.Silo.Membership;
 
 [Reentrant]
 internal sealed class SiloFigures(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails local, ProcessorUse processor)
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails local, ProcessorUse processor,
+    IQuorumStatus quorum)
     : GrainService(id, silo, loggers), ISiloFigures
 {
     public async Task<SiloMeasurement> MeasureAsync()
     {
         var statistics = await grains.GetGrain<IManagementGrain>(0).GetRuntimeStatistics([local.SiloAddress]);
-        return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet);
+        return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem);
     }
 }

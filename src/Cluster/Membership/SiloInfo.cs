@@ -16,4 +16,12 @@ public sealed record SiloInfo(
     [property: Id(3)] DateTimeOffset StartedAt,
     [property: Id(4)] int? Activations,
     [property: Id(5)] double? CpuPercent,
-    [property: Id(6)] long? MemoryBytes);
+    [property: Id(6)] long? MemoryBytes)
+{
+    /// <summary>
+    /// Gets the reason why the silo has had no quorum of register replicas for several seconds. Locks, transactions and sagas need that
+    /// quorum too. Null if the silo has one, did not respond, or runs version 0.3.0 or earlier.
+    /// </summary>
+    [Id(7)]
+    public string? QuorumProblem { get; init; }
+}

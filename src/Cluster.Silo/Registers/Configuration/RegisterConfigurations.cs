@@ -18,6 +18,7 @@ internal sealed class RegisterConfigurations(
     private Task _reading = Task.CompletedTask;
     private volatile TaskCompletionSource _serving = NotYet();
     private volatile RegisterProblem? _problem;
+    private volatile RegisterProblem? _lostDisks;
     private long _refused;
 
     /// <summary>Raised with each newer map, in order, one at a time.</summary>
@@ -31,7 +32,7 @@ internal sealed class RegisterConfigurations(
     public Task Serving => _serving.Task;
 
     /// <summary>Why registers are not served here, where that is known.</summary>
-    public RegisterProblem? Problem => _problem ?? (_stalled.IsEmpty ? null : Stalled.FirstOrDefault());
+    public RegisterProblem? Problem => _problem ?? (_stalled.IsEmpty ? null : Stalled.FirstOrDefault()) ?? _lostDisks;
 
     /// <summary>Whether this silo surely holds no register of any kind. Set by whoever looks after them.</summary>
     public Func<bool> IsVacant { get; set; } = () => false;
@@ -103,6 +104,18 @@ internal sealed class RegisterConfigurations(
                 logger.NotServed(LogLevel.Error, reason);
             _stalled[shard] = (epoch, problem);
         }
+    }
+
+    /// <summary>Records that lost disks leave shards without a quorum; null when they no longer do.</summary>
+    public void ReportLostDisks(string? reason)
+    {
+        if (reason is not null && reason != _lostDisks?.Reason)
+        {
+            logger.NotServed(LogLevel.Error, reason);
+        }
+
+        // The silo stays ready, because 'cluster recover' has to reach it.
+        _lostDisks = reason is null ? null : new RegisterProblem(reason, IsLasting: false);
     }
 
     /// <summary>Reads the record soon, if that is not under way.</summary>

@@ -18,6 +18,7 @@ namespace Cluster.Silo.Registers.Messages;
 /// <param name="Neighbours">Other silos that have written to logs beside its own; told as long as it has no map.</param>
 /// <param name="Outdated">For each shard the last epoch in which its replica cannot go on; null from earlier releases.</param>
 /// <param name="Untidy">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
+/// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0; null from 0.3.0 and earlier.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
 internal sealed record ReplicaHostStatus(
     [property: Id(0)] string Name,
@@ -32,7 +33,8 @@ internal sealed record ReplicaHostStatus(
     [property: Id(9)] long Revision = 0,
     [property: Id(10)] string[]? Neighbours = null,
     [property: Id(11)] long[]? Outdated = null,
-    [property: Id(20)] int[]? Untidy = null)
+    [property: Id(20)] int[]? Untidy = null,
+    [property: Id(21)] long[]? Voting = null)
 {
     public MapIdentity? Identity => Map is null ? null : MapIdentity.Parse(Map);
 
@@ -41,4 +43,9 @@ internal sealed record ReplicaHostStatus(
 
     /// <summary>Its replica of a shard as a member of a configuration.</summary>
     public ReplicaMember Member(int shard) => new(Name, IncarnationOf(shard));
+
+    /// <summary>Whether its replica of a shard counts toward a quorum of the configuration.</summary>
+    public bool Votes(int shard, ReplicaConfiguration configuration) => configuration.Members.Contains(Member(shard))
+        && (Voting ?? Complete)[shard] == configuration.Epoch
+        && (Outdated?[shard] ?? 0) < configuration.Epoch;
 }

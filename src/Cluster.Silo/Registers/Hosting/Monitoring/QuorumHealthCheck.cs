@@ -5,11 +5,12 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Healthy means that all active silos answer this one, and that they are a quorum of each shard. It is never worse than degraded:
+/// Healthy means that all active silos answer this one, and that a quorum of each shard votes. It is never worse than degraded:
 /// a restart brings no quorum back, and the silo still serves what needs none. An evicted silo leaves it healthy, or no silo would pass
 /// its startup probe while another one is down.
 /// </summary>
-internal sealed class QuorumHealthCheck(PeerWatch peers, RegisterConfigurations configurations, ILocalSiloDetails local) : IHealthCheck
+internal sealed class QuorumHealthCheck(
+    PeerWatch peers, IQuorumStatus votes, RegisterConfigurations configurations, ILocalSiloDetails local) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -25,6 +26,7 @@ internal sealed class QuorumHealthCheck(PeerWatch peers, RegisterConfigurations 
         var away = string.Join(", ", configurations.Latest?.MemberNames.Except(answering) ?? []);
         return Task.FromResult(
             lost.Count > 0 ? HealthCheckResult.Degraded($"No quorum for {lost.Count} of {shards.Count} shards of registers: {missing}.")
+            : votes.Problem is { } problem ? HealthCheckResult.Degraded(problem)
             : missing.Length > 0 ? HealthCheckResult.Degraded($"Registers have a quorum, but {missing}.")
             : away.Length > 0 ? HealthCheckResult.Healthy($"All active silos answer. The replicas on {away} are away: stop no other silo.")
             : HealthCheckResult.Healthy("All active silos answer."));

@@ -106,8 +106,12 @@ internal sealed class ReplicaServices(
             storage.Map.Latest?.Revision ?? 0,
             configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
             [.. standings.Select(standing => standing.Outdated)],
-            IsFull ? null : space.Untidy());
+            IsFull ? null : space.Untidy(),
+            [.. standings.Select(VotingEpoch)]);
     }
+
+    private long VotingEpoch(ReplicaStanding standing, int shard) =>
+        standing.Complete == standing.Epoch && storage.Replicas.HasRoom(shard) ? standing.Epoch : 0;
 
     /// <summary>A sweep needs every member, and would stop its shard until it is given up.</summary>
     private bool IsFull => storage.Replicas.IsFull || configurations.Latest?.Revision > storage.Map.Latest?.Revision;
