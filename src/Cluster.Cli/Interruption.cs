@@ -69,7 +69,8 @@ internal sealed class Interruption : IDisposable
             Send(signal);
         }
 
-        _cancelled.Cancel();
+        // A signal can arrive during disposal, when Cancel would throw.
+        _ = _cancelled.CancelAsync();
     }
 
     private void Send(int signal)

@@ -93,7 +93,7 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
 
     private async Task LoseAsync(string why)
     {
-        if (!MarkLost())
+        if (!MarkLost(_locks.Logger))
             return;
         _locks.Logger.Lost(Name, FencingToken, why);
         await StopAsync().ConfigureAwait(false);

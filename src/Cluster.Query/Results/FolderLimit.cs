@@ -44,6 +44,17 @@ internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, 
     }
 
     /// <summary>DuckDB removes its own files at any moment, so only those count that still exist.</summary>
-    private bool IsExceeded() => new DirectoryInfo(folder) is { Exists: true } files
-        && files.EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Exists).Sum(SizeOf) > maxSize;
+    private bool IsExceeded()
+    {
+        try
+        {
+            return new DirectoryInfo(folder) is { Exists: true } files
+                && files.EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.Exists).Sum(SizeOf) > maxSize;
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The folder was removed just now. On the timer's thread the exception would end the worker.
+            return false;
+        }
+    }
 }

@@ -14,7 +14,7 @@ internal sealed class AttendedWork<T> : IDisposable
     public AttendedWork(Func<CancellationToken, Task<T>> work, TimeProvider time)
     {
         _time = time;
-        _abandonment = time.CreateTimer(_ => _stop.Cancel(), null, Abandoned, Timeout.InfiniteTimeSpan);
+        _abandonment = time.CreateTimer(_ => _ = _stop.CancelAsync(), null, Abandoned, Timeout.InfiniteTimeSpan);
 
         // Off the grain's scheduler: results are large, and calls have to get through.
         Result = Task.Run(() => work(_stop.Token));

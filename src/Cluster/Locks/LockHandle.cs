@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Cluster.Locks.Protocol;
 using Cluster.Locks.Session;
+using Cluster.Messaging;
 using Medallion.Threading;
 
 namespace Cluster.Locks;
@@ -154,6 +155,6 @@ public class LockHandle : IFencedLockHandle
         if (Interlocked.Exchange(ref _hold, null) is { } hold)
             ThreadPool.UnsafeQueueUserWorkItem(ended => ended.End(this, LockTelemetry.Reason(reason)), hold, preferLocal: false);
         if (Volatile.Read(ref _lost) is { } lost)
-            ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), lost, preferLocal: false);
+            Cancellations.Queue(lost, Shard.Session.Logger);
     }
 }

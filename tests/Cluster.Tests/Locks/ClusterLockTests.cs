@@ -238,6 +238,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var held = await holder.AcquireAsync("broken", Token);
         var lost = new TaskCompletionSource();
         using var registration = held.Lost.Register(lost.SetResult);
+        using var failing = held.Lost.Register(() => throw new InvalidOperationException("A callback must not end the process."));
         Assert.Null(await other.BreakAsync("nobody holds this", "no reason", cancellationToken: Token));
 
         var record = await other.BreakAsync("broken", "the holder hangs", by: "admin", cancellationToken: Token);

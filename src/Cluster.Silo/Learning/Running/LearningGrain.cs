@@ -25,7 +25,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
 
     public async Task<LearningAnswer> RunAsync(LearningTask? task, long seen, TimeSpan wait, CancellationToken cancellationToken)
     {
-        _abandonment ??= services.Time.CreateTimer(_ => _stop.Cancel(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _abandonment ??= services.Time.CreateTimer(_ => _ = _stop.CancelAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _abandonment.Change(Abandoned, Timeout.InfiniteTimeSpan);
         if (_answer is null)
         {

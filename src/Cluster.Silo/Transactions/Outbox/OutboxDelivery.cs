@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Cluster.Messaging;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
@@ -126,7 +127,7 @@ internal sealed class OutboxDelivery : SiloLoop
     private async Task<bool> TryDeliverAsync(OutgoingMessage message, bool isFirstTry, CancellationToken stopping)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        over.CancelAfter(HandlerTimeout);
+        using var timer = Cancellations.After(HandlerTimeout, over, _time, _logger);
         try
         {
             await _routes.DeliverAsync(message.Content, message.Key, over.Token);

@@ -71,7 +71,7 @@ internal sealed class FileLockHandle : FencedLockHandle
 
     private async Task LoseAsync(string why)
     {
-        if (MarkLost())
+        if (MarkLost(_locks.Logger))
             _locks.Logger.Lost(Name, FencingToken, why);
         await StopAsync().ConfigureAwait(false);
     }

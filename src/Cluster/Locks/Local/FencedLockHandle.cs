@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using Cluster.Messaging;
+using Microsoft.Extensions.Logging;
 
 namespace Cluster.Locks.Local;
 
@@ -50,14 +52,14 @@ internal abstract class FencedLockHandle(string name, long token, LocalTurn turn
     }
 
     /// <summary>Ends the handle as lost; false when it had ended before.</summary>
-    public bool MarkLost()
+    public bool MarkLost(ILogger logger)
     {
         if (Interlocked.Exchange(ref _hasEnded, 1) != 0)
             return false;
         turn.Leave();
 
         // Whoever listens must not run inside the provider.
-        ThreadPool.UnsafeQueueUserWorkItem(static source => source.Cancel(), _lost, preferLocal: false);
+        Cancellations.Queue(_lost, logger);
         return true;
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Cluster.Locks.Local;
 using Medallion.Threading;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Locks.SharedMemory;
 
@@ -101,7 +102,7 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
         if (!_held.TryRemove(handle, out _))
             return;
         if (lost)
-            handle.MarkLost();
+            handle.MarkLost(NullLogger.Instance);
         handle.Page.Lock.Release();
         Waiters.RingFor(handle.Page.Lock);
         Pages.Close(handle.Page);

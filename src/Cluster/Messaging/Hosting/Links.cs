@@ -200,6 +200,11 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         {
             LogNotOpened(logger, failure.Message);
         }
+        catch (Exception failure)
+        {
+            // On this thread the exception would end the process. Callers fall back to grain calls.
+            LogBroken(logger, failure, offer.Endpoint);
+        }
         finally
         {
             _opened.TryRemove(offer, out _);
@@ -225,7 +230,18 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
 
         LogOpened(logger, other);
         opening?.SetResult(link);
-        link.Read();
+        try
+        {
+            link.Read();
+        }
+        finally
+        {
+            Remove(link);
+        }
+    }
+
+    private void Remove(Link link)
+    {
         lock (_gate)
         {
             _links.TryRemove(link, out _);
@@ -269,4 +285,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     [LoggerMessage(4, LogLevel.Warning,
         "A message from {Endpoint} has been handled for {Duration}, and later ones wait: a handler blocks, or the process has stalled")]
     private static partial void LogBlocked(ILogger logger, string endpoint, TimeSpan duration);
+
+    [LoggerMessage(5, LogLevel.Warning, "The link with {Endpoint} failed, and grain calls are used until it is open again")]
+    private static partial void LogBroken(ILogger logger, Exception failure, string endpoint);
 }

@@ -1,6 +1,9 @@
 using Cluster.Data.Pipelines;
+using Cluster.Messaging;
 using Cluster.Streams.Protocol;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -15,6 +18,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     private ReadAhead _ahead = null!;
     private ClusterClient? _cluster;
     private TimeProvider _time = TimeProvider.System;
+    private ILogger _logger = NullLogger.Instance;
     private int _running;
 
     public override long Count => 0;
@@ -34,6 +38,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     public override void Start(StreamFlow flow)
     {
         (_flow, _cluster) = (flow, flow.Run.Services?.GetService<ClusterClient>());
+        _logger = flow.Run.Services?.GetService<ILogger<StreamCall>>() ?? _logger;
         _time = flow.Run.Services?.GetService<TimeProvider>() ?? _time;
         _ahead = new ReadAhead(node.Limits.Concurrency * node.Limits.Batch, FollowsState(node), flow.Run.Clock);
     }
@@ -154,7 +159,8 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
 
     private async Task<CallOutcome<TResult>[]> AttemptAsync(T[] events)
     {
-        using var timeout = new CancellationTokenSource(node.Limits.Timeout, _time);
+        using var timeout = new CancellationTokenSource();
+        using var timer = Cancellations.After(node.Limits.Timeout, timeout, _time, _logger);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _flow.Run.Stopping);
         var call = new StreamCall(_cluster, ending.Token);
 
