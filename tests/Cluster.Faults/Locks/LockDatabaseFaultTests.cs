@@ -131,11 +131,8 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
 
     private async Task RunAsync(string word, Func<NodeCluster, PostgresServer, LockFaultRun, Task> strike)
     {
-        await using var redis = await RedisServer.TryStartAsync();
-        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await using var postgres = await PostgresServer.TryStartAsync();
-        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
-        await using var cluster = NodeCluster.OverServers(redis!.ConnectionString, postgres!.ConnectionString);
+        await using var cluster = await NodeCluster.ShippedAsync();
+        var postgres = cluster.RequireServers().Postgres;
         await Task.WhenAll(ThreeSilos.Names.Select(cluster.StartAsync));
         await SaidAsync(cluster, InRegisters);
         await Eventually.TrueAsync(

@@ -25,22 +25,18 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
     [LongFact]
-    public async Task KillsAndPausesOfSilosAndClients_OverTheEmbeddedDatabase_BreakNoPromise()
+    public async Task KillsAndPausesOfSilosAndClients_AsShipped_BreakNoPromise()
     {
         await RunAsync(await silos.StandAsync(), "locks", StrikeAtRandomAsync);
     }
 
     [Fact]
-    public async Task KillsAndPausesOfSilosAndClients_OverRedisAndPostgres_BreakNoPromise()
+    public async Task KillsAndPausesOfSilosAndClients_OverTheEmbeddedDatabase_BreakNoPromise()
     {
         FullSize.SkipUnlessWanted("What is promised does not depend on the store, which the other test shows for one.");
-        await using var redis = await RedisServer.TryStartAsync();
-        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await using var postgres = await PostgresServer.TryStartAsync();
-        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
-        await using var cluster = NodeCluster.OverServers(redis!.ConnectionString, postgres!.ConnectionString);
+        await using var cluster = NodeCluster.Embedded();
         await Task.WhenAll(ThreeSilos.Names.Select(cluster.StartAsync));
-        await RunAsync(cluster, "locks-servers", StrikeAtRandomAsync);
+        await RunAsync(cluster, "locks-embedded", StrikeAtRandomAsync);
     }
 
     [LongestFact]

@@ -9,15 +9,11 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private static readonly string[] All = StandingSilos.Names;
 
-    private readonly NodeCluster _cluster = NodeCluster.Embedded();
+    private NodeCluster _cluster = null!;
 
     private SiloNetwork Network => _cluster.Network!;
 
-    public async ValueTask DisposeAsync()
-    {
-        await _cluster.DisposeAsync();
-        _cluster.Network?.Dispose();
-    }
+    public ValueTask DisposeAsync() => _cluster?.DisposeAsync() ?? ValueTask.CompletedTask;
 
     [LongestFact]
     public async Task OneOfTwoSilos_WhoseMachineIsLost_IsEvicted()
@@ -77,9 +73,8 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
 
     private async Task StartAsync(params string[] silos)
     {
-        var (network, reason) = await SiloNetwork.TryCreateAsync(silos);
-        Assert.SkipWhen(network is null, reason);
-        await Task.WhenAll(silos.Select(_cluster.Over(network).StartAsync));
+        _cluster = await NodeCluster.OnHostsAsync(silos);
+        await Task.WhenAll(silos.Select(_cluster.StartAsync));
         foreach (var silo in _cluster.Nodes)
             await Eventually.TrueAsync(async () => await silo.ProbeAsync("/settled") == 200, $"{silo.Name} is settled");
         await (await _cluster.ConnectAsync()).Registers.Get<int>("kept").WriteAsync(7);

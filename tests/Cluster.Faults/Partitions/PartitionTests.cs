@@ -26,15 +26,18 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
     public Task OneSilo_CutFromItsPeersButNotFromClients_IsEvicted_AndAllGoesOn() => RunAsync(
         "isolated",
         network => network.SplitAsync(["silo-1"], ["silo-2", "silo-3"]),
-        cut => EvictedAsync(cut, "silo-1"),
-        mayEnd: "silo-1");
+        async cut =>
+        {
+            await EvictedAsync(cut, "silo-1");
+            await RestartBehindTheCutAsync(cut, "silo-1", voter: "silo-2");
+            await cut.Load.WorksAsync(RegisterLoad.Now(), Everything);
+        });
 
     [LongestFact]
     public Task OneSilo_ThatHearsItsPeersButIsNotHeard_IsEvicted_AndAllGoesOn() => RunAsync(
         "one-way",
         network => Task.WhenAll(network.DropAsync(["silo-3"], to: "silo-1"), network.DropAsync(["silo-3"], to: "silo-2")),
-        cut => EvictedAsync(cut, "silo-3"),
-        mayEnd: "silo-3");
+        cut => EvictedAsync(cut, "silo-3"));
 
     [LongestFact]
     public Task TwoSilos_ThatReachOnlyTheThird_AreNotEvicted_AndRegistersGoOn() => RunAsync(
@@ -85,6 +88,18 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
     public Task Minority_BehindAFirewallThatRejects_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
         "rejected", network => network.RejectAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 
+    /// <summary>Starts a silo again, as its supervisor would, and waits until Orleans has tried to vote against it.</summary>
+    private static async Task RestartBehindTheCutAsync(Cut cut, string name, string voter)
+    {
+        var other = cut.Cluster.Node(voter);
+        var logged = other.Log.Length;
+        var silo = cut.Cluster.Launch(name);
+        await Eventually.TrueAsync(
+            () => silo.HasExited || other.Log[logged..].Contains($"{name} is joining and does not answer", StringComparison.Ordinal),
+            $"{voter} spares {name}");
+        cut.Cluster.Verify();
+    }
+
     private static async Task SparesTheMajorityAsync(Cut cut)
     {
         var silo = cut.Cluster.Node("silo-1");
@@ -100,7 +115,9 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
 
     private static async Task EvictedAsync(Cut cut, string silo)
     {
+        cut.Cluster.Node(silo).Exit.Allow(SiloExit.Evicted);
         await Eventually.TrueAsync(() => cut.Cluster.Node(silo).HasExited, $"{silo} learns that it was evicted, and ends");
+        cut.Cluster.Verify();
         await cut.Load.WorksAsync(RegisterLoad.Now(), Everything);
         await Eventually.GivesAsync(
             () => cut.Cluster.Node("silo-2").GetAsync("/settled"),
@@ -123,19 +140,20 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
     }
 
     /// <summary>Cuts, waits for what is to hold meanwhile, heals and checks. Returns how many registers were used during the cut.</summary>
-    private async Task<int> RunAsync(string word, Func<SiloNetwork, Task> cut, Func<Cut, Task> meanwhile, string? mayEnd = null)
+    private async Task<int> RunAsync(string word, Func<SiloNetwork, Task> cut, Func<Cut, Task> meanwhile)
     {
         var cluster = await hosts.StandAsync();
-        var staying = cluster.Nodes.Where(silo => silo.Name != mayEnd).ToList();
+        cluster.RequireServers();
         await using var load = await StartAsync(cluster);
         await load.WorksAsync(0, Everything);
         var calm = RegisterLoad.Now();
         await load.WorksAsync(calm, Everything);
 
-        var logged = staying.Sum(silo => silo.Log.Length);
+        var logged = cluster.Nodes.Sum(silo => silo.Log.Length);
         await cut(cluster.Network!);
         var cutAt = RegisterLoad.Now();
         await meanwhile(new Cut(cluster, load, cutAt));
+        var staying = cluster.Nodes.Where(silo => !silo.HasExited).ToList();
         var healAt = RegisterLoad.Now();
         await cluster.Network!.HealAsync();
         var settled = SettledAtAsync(staying);
@@ -147,9 +165,9 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         output.WriteLine($"after the heal, the first operation succeeds within: {load.DescribeFirstSuccess(healAt)}");
         output.WriteLine($"after the heal, all keys are used within: {load.DescribeFirstUses(healAt)}");
         output.WriteLine($"settled after {Seconds(await settled - healAt)}");
-        output.WriteLine($"the silos logged {(staying.Sum(silo => silo.Log.Length) - logged) / 1000} kB");
+        output.WriteLine($"the silos logged {(cluster.Nodes.Sum(silo => silo.Log.Length) - logged) / 1000} kB");
         output.WriteLine($"{load}");
-        Assert.All(staying, silo => Assert.False(silo.HasExited, $"{silo.Name} has ended:\n{silo.Log}"));
+        cluster.Verify();
         var active = (await (await cluster.ConnectAsync()).Silos.ListAsync(cancellationToken: Token)).Where(silo => silo.State == "Active");
         Assert.Equal(staying.Select(silo => silo.Name).Order(), active.Select(silo => silo.Name).Order());
         return load.Used(Kind.Registers, cutAt, healAt);

@@ -1,13 +1,15 @@
+using System.Data.Common;
 using System.Diagnostics;
 using System.Text;
 using Cluster.Registers;
 using Cluster.TestKit.Silos;
 using Microsoft.Data.Sqlite;
+using Npgsql;
 
 namespace Cluster.Faults.Registers;
 
 /// <summary>Silos as processes, on folders that are put back from a copy, are damaged, or are full.</summary>
-public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
+public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Old = "the old value";
     private const string New = "the new value";
@@ -15,16 +17,55 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
     private static readonly string[] Names = [.. Enumerable.Range(0, 200).Select(number => $"disk/{number}")];
 
     private readonly TemporaryFolder _folder = new();
-    private readonly NodeCluster _cluster = NodeCluster.Embedded();
+    private NodeCluster _cluster = null!;
     private SmallDisk? _small;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
+    public async ValueTask InitializeAsync() => _cluster = await NodeCluster.ShippedAsync();
+
     public async ValueTask DisposeAsync()
     {
-        await _cluster.DisposeAsync();
-        _small?.Dispose();
-        _folder.Dispose();
+        using (_folder)
+        using (_small)
+        {
+            await _cluster.DisposeAsync();
+        }
+    }
+
+    [LongFact]
+    public async Task TwoOfThreeDisks_Lost_HealthLogsAndErrorsNameTheRemedy_UntilOneIsBack()
+    {
+        const string Remedy = "'cluster recover'";
+        await FillAsync();
+        Kill("silo-2", "silo-3");
+        Directory.Move(FolderOf("silo-2"), _folder.File("copy"));
+        Directory.Delete(FolderOf("silo-3"), recursive: true);
+
+        await StartAsync("silo-2", "silo-3");
+
+        foreach (var silo in _cluster.Nodes)
+        {
+            await Eventually.GivesAsync(silo.ReadHealthAsync, health => health?.Reasons.Contains(
+                "quorum: No quorum for 64 of 128 shards of registers: silo-2 does not vote, silo-3 does not vote. The registers on",
+                StringComparison.Ordinal) == true);
+            await Eventually.GivesAsync(
+                () => silo.GetAsync("/metrics"),
+                metrics => metrics.Body.Contains("""cluster_health_status{check="quorum"} 1""", StringComparison.Ordinal));
+            await Eventually.TrueAsync(() => silo.Log.Contains(Remedy, StringComparison.Ordinal), $"{silo.Name} logs the remedy");
+        }
+
+        await AssertRefusedAsync(Remedy);
+        var client = await _cluster.ConnectAsync();
+        await Eventually.GivesAsync(
+            () => client.Silos.ListAsync(cancellationToken: Token),
+            silos => silos.All(silo => silo.QuorumProblem?.Contains(Remedy, StringComparison.Ordinal) == true));
+
+        Kill("silo-2");
+        PutCopyBack();
+        await StartAsync("silo-2");
+        await SettledAsync(Three);
+        await AssertReadAsync(Names, Old);
     }
 
     [LongestFact]
@@ -218,11 +259,12 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncDisposable
 
     private long MarksOf(string silo)
     {
-        using var database = new SqliteConnection(_cluster.Settings["ConnectionStrings:grains"]);
+        var address = _cluster.Settings["ConnectionStrings:grains"];
+        using DbConnection database = _cluster.IsEmbedded ? new SqliteConnection(address) : new NpgsqlConnection(address);
         database.Open();
         using var command = database.CreateCommand();
-        command.CommandText = "SELECT Version FROM OrleansStorage WHERE Owner = @Owner";
-        command.Parameters.AddWithValue("@Owner", $"registers-mark/{silo}");
+        command.CommandText = "SELECT CAST(Version AS bigint) FROM OrleansStorage WHERE Owner = 'registers-mark/' || @Silo";
+        command.Parameters.Add(_cluster.IsEmbedded ? new SqliteParameter("@Silo", silo) : new NpgsqlParameter("@Silo", silo));
         return (long?)command.ExecuteScalar() ?? 0;
     }
 

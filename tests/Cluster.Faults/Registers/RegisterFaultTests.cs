@@ -72,7 +72,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     public async Task Silos_AddedAndTakenAwayAndReplacedUnderLoad_HistoryIsLinearizable()
     {
         FullSize.SkipUnlessWanted("Eight silos take two minutes of a processor to start.");
-        await using var cluster = NodeCluster.Embedded().With("Cluster:Registers:ReplaceAfter", "00:00:02");
+        await using var cluster = (await NodeCluster.ShippedAsync()).With("Cluster:Registers:ReplaceAfter", "00:00:02");
         await Task.WhenAll(Three.Select(cluster.StartAsync));
         await using var load = await LoadAsync(cluster, "moved");
 
@@ -167,69 +167,64 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     [LongestFact]
     public async Task Minority_CutOffInANetworkOfItsOwn_RefusesStrongOperations_GoesOnWithEventualOnes_AndConvergesAfterwards()
     {
-        var (network, reason) = await SiloNetwork.TryCreateAsync(Three);
-        Assert.SkipWhen(network is null, reason);
-        using (network)
+        // Membership is not to take the cut-off silo for dead: it still reads the table and would end itself.
+        await using var cluster = (await NodeCluster.OnHostsAsync(Three))
+            .With("Cluster:Registers:Timeout", "00:00:02")
+            .With("Cluster:Silo:MissedProbes", "10")
+            .With("Cluster:Silo:ProbeTimeout", "00:00:05");
+        await Task.WhenAll(Three.Select(cluster.StartAsync));
+        await CaughtUpAsync(cluster.Nodes);
+        var (minority, majority) = ((await cluster.ConnectAsync("silo-3")).Registers, (await cluster.ConnectAsync("silo-1")).Registers);
+        string[] names = [.. Enumerable.Range(0, 24).Select(number => $"cut/{number}")];
+        await Eventually.TrueAsync(() => WriteAllAsync(majority, names, 1), "all registers can be written");
+        await Eventually.TrueAsync(() => ReadAllAsync(minority, names, 1), "all silos have what was written");
+
+        Strike("silo-3 is cut off");
+        await cluster.Network!.SplitAsync(["silo-1", "silo-2"], ["silo-3"]);
+        await Eventually.TrueAsync(() => WriteAllAsync(majority, names, 2), "the majority goes on");
+
+        // Registers of their own: a write that was refused may yet arrive.
+        await Task.WhenAll(names.Take(6).Select(name => minority.Get<int>($"{name}/refused")).SelectMany(register => new[]
         {
-            // Membership is not to take the cut-off silo for dead: it reads the table on this machine's disk and would end itself.
-            await using var cluster = NodeCluster.Embedded().Over(network)
-                .With("Cluster:Registers:Timeout", "00:00:02")
-                .With("Cluster:Silo:MissedProbes", "10")
-                .With("Cluster:Silo:ProbeTimeout", "00:00:05");
-            await Task.WhenAll(Three.Select(cluster.StartAsync));
-            await CaughtUpAsync(cluster.Nodes);
-            var (minority, majority) = ((await cluster.ConnectAsync("silo-3")).Registers, (await cluster.ConnectAsync("silo-1")).Registers);
-            string[] names = [.. Enumerable.Range(0, 24).Select(number => $"cut/{number}")];
-            await Eventually.TrueAsync(() => WriteAllAsync(majority, names, 1), "all registers can be written");
-            await Eventually.TrueAsync(() => ReadAllAsync(minority, names, 1), "all silos have what was written");
+            Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken)),
+            Assert.ThrowsAsync<QuorumUnreachableException>(
+                async () => await register.WriteAsync(9, cancellationToken: TestContext.Current.CancellationToken)),
+        }));
 
-            Strike("silo-3 is cut off");
-            await network.CutOffAsync("silo-3");
-            await Eventually.TrueAsync(() => WriteAllAsync(majority, names, 2), "the majority goes on");
+        // What the minority had before is served and written on without the others.
+        Assert.True(await ReadAllAsync(minority, names, 1));
+        var counter = minority.Counter("cut/counter");
+        foreach (var name in names)
+            await minority.Get<string>($"{name}/eventual")
+                .WriteAsync("from the minority", ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken);
+        await counter.AddAsync(5, TestContext.Current.CancellationToken);
+        await majority.Counter("cut/counter").AddAsync(7, TestContext.Current.CancellationToken);
+        Assert.Equal((5, 7), (await counter.ReadAsync(TestContext.Current.CancellationToken), await majority.Counter("cut/counter")
+            .ReadAsync(TestContext.Current.CancellationToken)));
 
-            // Registers of their own: a write that was refused may yet arrive.
-            await Task.WhenAll(names.Take(6).Select(name => minority.Get<int>($"{name}/refused")).SelectMany(register => new[]
-            {
-                Assert.ThrowsAsync<QuorumUnreachableException>(
-                    async () => await register.ReadAsync(cancellationToken: TestContext.Current.CancellationToken)),
-                Assert.ThrowsAsync<QuorumUnreachableException>(
-                    async () => await register.WriteAsync(9, cancellationToken: TestContext.Current.CancellationToken)),
-            }));
-
-            // What the minority had before is served and written on without the others.
-            Assert.True(await ReadAllAsync(minority, names, 1));
-            var counter = minority.Counter("cut/counter");
-            foreach (var name in names)
-                await minority.Get<string>($"{name}/eventual")
-                    .WriteAsync("from the minority", ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken);
-            await counter.AddAsync(5, TestContext.Current.CancellationToken);
-            await majority.Counter("cut/counter").AddAsync(7, TestContext.Current.CancellationToken);
-            Assert.Equal((5, 7), (await counter.ReadAsync(TestContext.Current.CancellationToken), await majority.Counter("cut/counter")
-                .ReadAsync(TestContext.Current.CancellationToken)));
-
-            Strike("silo-3 is back");
-            var healed = System.Diagnostics.Stopwatch.StartNew();
-            await network.HealAsync();
-            await Eventually.TrueAsync(
-                async () => await ReadAllAsync(minority, names, 2)
-                    && await minority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
-                    && await majority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
-                    && (await majority.ReadManyAsync<string>(
-                        names.Select(name => $"{name}/eventual"),
-                        ConsistencyLevel.Eventual,
-                        cancellationToken: TestContext.Current.CancellationToken))
-                        .Values
-                        .All(value => value.Value == "from the minority"),
-                "both sides agree");
-            output.WriteLine($"  both sides agree after {healed.Elapsed.TotalSeconds:0.0} s");
-            await Eventually.TrueAsync(() => WriteAllAsync(minority, names, 3), "strong operations go on from the former minority");
-        }
+        Strike("silo-3 is back");
+        var healed = System.Diagnostics.Stopwatch.StartNew();
+        await cluster.Network.HealAsync();
+        await Eventually.TrueAsync(
+            async () => await ReadAllAsync(minority, names, 2)
+                && await minority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
+                && await majority.Counter("cut/counter").ReadAsync(TestContext.Current.CancellationToken) == 12
+                && (await majority.ReadManyAsync<string>(
+                    names.Select(name => $"{name}/eventual"),
+                    ConsistencyLevel.Eventual,
+                    cancellationToken: TestContext.Current.CancellationToken))
+                    .Values
+                    .All(value => value.Value == "from the minority"),
+            "both sides agree");
+        output.WriteLine($"  both sides agree after {healed.Elapsed.TotalSeconds:0.0} s");
+        await Eventually.TrueAsync(() => WriteAllAsync(minority, names, 3), "strong operations go on from the former minority");
     }
 
     [LongFact]
     public async Task Minority_WithTwoOfThreeSilosPaused_RefusesStrongOperations()
     {
-        await using var cluster = NodeCluster.Embedded().With("Cluster:Registers:Timeout", "00:00:02")
+        await using var cluster = (await NodeCluster.ShippedAsync()).With("Cluster:Registers:Timeout", "00:00:02")
             .With("Cluster:Silo:MissedProbes", "10").With("Cluster:Silo:ProbeTimeout", "00:00:05");
         await Task.WhenAll(Three.Select(cluster.StartAsync));
         var register = (await cluster.ConnectAsync()).Registers.Get<int>("minority");
@@ -348,6 +343,12 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     /// <summary>A silo that is paused with SQLite's write lock takes both stores with it, so that nobody can evict it.</summary>
     private static void PauseOutsideAWrite(NodeCluster cluster, NodeProcess silo)
     {
+        if (!cluster.IsEmbedded)
+        {
+            silo.Signal("STOP");
+            return;
+        }
+
         using var database = new SqliteConnection(cluster.Settings["ConnectionStrings:grains"]);
         database.Open();
         using var writeLock = database.BeginTransaction(deferred: false);

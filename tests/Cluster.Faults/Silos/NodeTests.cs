@@ -8,7 +8,7 @@ public sealed class NodeTests
     [Fact]
     public async Task Node_AskedToStop_LeavesInGoodOrder()
     {
-        await using var cluster = NodeCluster.Embedded();
+        await using var cluster = await NodeCluster.ShippedAsync();
         await cluster.StartAsync("silo-1");
         var leaving = await cluster.StartAsync("silo-2");
         var client = await cluster.ConnectAsync();
@@ -23,7 +23,7 @@ public sealed class NodeTests
     [LongFact]
     public async Task Node_AskedToStopWhileItJoins_SaysSoAndEndsWith0()
     {
-        await using var cluster = NodeCluster.Embedded();
+        await using var cluster = await NodeCluster.ShippedAsync();
         var silent = await cluster.StartAsync("silo-1");
 
         // A silo that joins first makes sure that it reaches the others, so it goes on joining for as long as this one is silent.
@@ -35,6 +35,19 @@ public sealed class NodeTests
         Assert.Equal(0, joining.ExitCode);
         Assert.Contains("Asked to stop before this silo had joined the cluster", joining.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("Unhandled exception", joining.Log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_ThatEndsUnasked_FailsTheTest_EvenIfItIsKilledAfterwards()
+    {
+        await using var cluster = NodeCluster.Embedded();
+        var node = cluster.Launch("silo-1");
+
+        node.Signal("KILL");
+        await Eventually.TrueAsync(() => node.HasExited, "silo-1 ends");
+        node.Kill();
+
+        Assert.Contains("silo-1 ended unexpectedly", Record.Exception(cluster.Verify)?.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,6 +87,7 @@ public sealed class NodeTests
         cluster.With("Cluster:Tls:CertificateFile", folder.File("theirs/silo.pem"))
             .With("Cluster:Tls:TrustedIssuers", folder.File("both.pem"));
         var refused = cluster.Launch("silo-2");
+        refused.Exit.Allow("This silo cannot join");
         await Eventually.TrueAsync(() => Task.FromResult(refused.HasExited), () => $"the refused silo ends; it said:\n{refused.Log}");
 
         Assert.Equal(1, refused.ExitCode);

@@ -7,11 +7,8 @@ public sealed class RedisKillTests
     [Fact]
     public async Task RedisKilled_SilosServeOnAndSaySo_AndRecoverWhenItIsBack()
     {
-        await using var redis = await RedisServer.TryStartAsync();
-        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await using var postgres = await PostgresServer.TryStartAsync();
-        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
-        await using var cluster = NodeCluster.OverServers(redis!.ConnectionString, postgres!.ConnectionString);
+        await using var cluster = await NodeCluster.ShippedAsync();
+        var redis = cluster.RequireServers().Redis;
         var nodes = await Task.WhenAll(cluster.StartAsync("silo-1"), cluster.StartAsync("silo-2"));
         var client = await cluster.ConnectAsync();
         await using var history = new CallHistory(() => client.Silos.ListAsync());
@@ -50,11 +47,8 @@ public sealed class RedisKillTests
     [LongestFact]
     public async Task RedisRestartedEmpty_SilosEndAndMeetAgainInOneCluster()
     {
-        await using var redis = await RedisServer.TryStartAsync();
-        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await using var postgres = await PostgresServer.TryStartAsync();
-        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
-        await using var cluster = NodeCluster.OverServers(redis!.ConnectionString, postgres!.ConnectionString);
+        await using var cluster = await NodeCluster.ShippedAsync();
+        var redis = cluster.RequireServers().Redis;
         var nodes = await Task.WhenAll(cluster.StartAsync("silo-1"), cluster.StartAsync("silo-2"));
 
         await redis.RestartEmptyAsync();
@@ -63,7 +57,7 @@ public sealed class RedisKillTests
         {
             await Eventually.TrueAsync(() => node.HasExited, $"{node.Name}, which is no member any more, ends");
             Assert.NotEqual(0, node.ExitCode);
-            Assert.Contains("The membership store has no row of this silo", node.Log, StringComparison.Ordinal);
+            node.Exit.Allow("The membership store has no row of this silo");
         }
 
         // As whoever supervises them does.

@@ -16,14 +16,16 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
     [InlineData("CLUSTER_FIRST_RELEASE", false)]
     [InlineData("CLUSTER_SECOND_RELEASE", false)]
     [InlineData("CLUSTER_SECOND_RELEASE", true)]
+    [InlineData("CLUSTER_THIRD_RELEASE", false)]
+    [InlineData("CLUSTER_THIRD_RELEASE", true)]
     public async Task SilosOfARelease_ReplacedAndKilledUnderLoad_WorkBesideNewOnes(string variable, bool isLastFirst)
     {
         var release = Environment.GetEnvironmentVariable(variable);
         Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
         var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
         string[] order = isLastFirst ? [.. Enumerable.Reverse(Names)] : Names;
-        await using var cluster = NodeCluster.Embedded().Running(old);
-        await cluster.StartAsync(Names[0]);
+        await using var cluster = variable == "CLUSTER_THIRD_RELEASE" ? await NodeCluster.ShippedAsync() : NodeCluster.Embedded();
+        await cluster.Running(old).StartAsync(Names[0]);
         await Task.WhenAll(Names[1..].Select(cluster.StartAsync));
         await SettleAsync();
 

@@ -15,18 +15,14 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
     [LongestFact]
-    public async Task EachSiloKilledInTurn_OverTheEmbeddedDatabase_NoCallFailsOrOutlastsItsDeadline()
+    public async Task EachSiloKilledInTurn_AsShipped_NoCallFailsOrOutlastsItsDeadline()
         => await KillEachInTurnAsync(await silos.StandAsync());
 
     [Fact]
-    public async Task EachSiloKilledInTurn_OverRedisAndPostgres_NoCallFailsOrOutlastsItsDeadline()
+    public async Task EachSiloKilledInTurn_OverTheEmbeddedDatabase_NoCallFailsOrOutlastsItsDeadline()
     {
-        FullSize.SkipUnlessWanted("The other test shows it over the embedded database.");
-        await using var redis = await RedisServer.TryStartAsync();
-        Assert.SkipWhen(redis is null, RedisServer.WhyNot);
-        await using var postgres = await PostgresServer.TryStartAsync();
-        Assert.SkipWhen(postgres is null, PostgresServer.WhyNot);
-        await using var cluster = NodeCluster.OverServers(redis!.ConnectionString, postgres!.ConnectionString);
+        FullSize.SkipUnlessWanted("The other test shows it over Redis and PostgreSQL.");
+        await using var cluster = NodeCluster.Embedded();
         await Task.WhenAll(ThreeSilos.Names.Select(cluster.StartAsync));
         await KillEachInTurnAsync(cluster);
     }

@@ -5,9 +5,10 @@ namespace Cluster.Faults.Silos;
 
 /// <summary>Three nodes, with the trips' sagas.</summary>
 [CollectionDefinition(Name)]
-public sealed class ThreeSilos()
-    : StandingSilos(
-        NodeCluster.Embedded().With("Cluster:Sagas:Assemblies:0", typeof(TripSaga).Assembly.Location)), ICollectionFixture<ThreeSilos>
+public sealed class ThreeSilos : StandingSilos, ICollectionFixture<ThreeSilos>
 {
     public const string Name = "three silos";
+
+    private protected override async Task<NodeCluster> CreateAsync() =>
+        (await NodeCluster.ShippedAsync()).With("Cluster:Sagas:Assemblies:0", typeof(TripSaga).Assembly.Location);
 }

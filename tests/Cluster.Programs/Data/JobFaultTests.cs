@@ -27,6 +27,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         await _silos.DisconnectAsync();
         File.Delete(Gate);
         Directory.Delete(_folder, recursive: true);
+        _silos.Verify();
     }
 
     [LongestTheory(Timeout = 240_000)]

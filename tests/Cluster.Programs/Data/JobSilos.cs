@@ -45,7 +45,7 @@ public sealed class JobSilos : IAsyncLifetime
     {
         if (_silos is null)
         {
-            _silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, cancellationToken);
+            _silos = await SiloProcesses.StartShippedAsync(cancellationToken);
             var tests = typeof(SlowWordMapper).Assembly.Location;
             File.Copy(tests, Path.Combine(_silos.JobAssemblies, "slow.dll"));
             File.Copy(tests, Path.Combine(_silos.JobAssemblies, Path.GetFileName(tests)));

@@ -42,7 +42,7 @@ public sealed class SharedNothingTests : IDisposable
             ["Cluster__Sql__SplitBytes"] = "0",
             ["Cluster__Learning__BlockBytes"] = "65536",
         };
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Token, settings);
+        await using var silos = await SiloProcesses.StartShippedAsync(Token, settings);
         var cluster = await silos.ConnectAsync(Token);
 
         await PutAndStreamAsync(cluster, server);

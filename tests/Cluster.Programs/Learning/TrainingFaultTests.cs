@@ -12,8 +12,8 @@ public sealed class TrainingFaultTests
     [LongestFact(Timeout = 600_000)]
     public async Task Model_WithASiloKilledInEachPhase_HasTheSameBits()
     {
-        await using var silos = await SiloProcesses.StartAsync(
-            NodeAssembly.Path, 3, Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });
+        await using var silos = await SiloProcesses.StartShippedAsync(
+            Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });
         var cluster = await silos.ConnectAsync(Token);
         var table = await cluster.Learning.ReadAsync(
             Path.Combine(ClusterCommand.Repository, "tests", "data", "learning", "digits.csv"), null, Token);

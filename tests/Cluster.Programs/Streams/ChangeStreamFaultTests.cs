@@ -39,7 +39,7 @@ public sealed class ChangeStreamFaultTests
         var shop = $"{server.ConnectionString};Database=postgres";
         await using var database = NpgsqlDataSource.Create(shop);
         await RunAsync(Tables);
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Ended, new Dictionary<string, string>
+        await using var silos = await SiloProcesses.StartShippedAsync(Ended, new Dictionary<string, string>
         {
             ["ConnectionStrings__shop"] = shop,
             ["Cluster__Sagas__Assemblies__0"] = typeof(FeeGrain).Assembly.Location,

@@ -44,7 +44,7 @@ public sealed class SqlStreamFaultTests : IDisposable
         var seed = Random.Shared.Next();
         TestContext.Current.TestOutputHelper!.WriteLine($"Seed {seed}");
         var random = new Random(seed);
-        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 3, Ended);
+        await using var silos = await SiloProcesses.StartShippedAsync(Ended);
         var cluster = await silos.ConnectAsync(Ended);
         var (queries, input) = (Queries(random), $"('{_folder.File("in-*.jsonl")}', {Columns})");
         Grow(random, 1000);

@@ -38,6 +38,7 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
     {
         await _silos.DisconnectAsync();
         Directory.Delete(_folder, recursive: true);
+        _silos.Verify();
     }
 
     [LongTheory(Timeout = 240_000)]

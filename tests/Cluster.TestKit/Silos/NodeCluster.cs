@@ -15,6 +15,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     private readonly Dictionary<string, int[]> _ports = [];
     private readonly List<IHost> _clients = [];
     private readonly Dictionary<string, string?> _settings;
+    private readonly SiloChecks _checks = new();
+    private ShippedConfiguration? _shipped;
     private string? _program;
 
     private NodeCluster(Dictionary<string, string?> settings)
@@ -29,6 +31,8 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     /// <summary>What a client process needs to know, too.</summary>
     public IReadOnlyDictionary<string, string?> Settings => _settings;
+
+    public bool IsEmbedded => _settings["Orleans:Clustering:ProviderType"] == "Sqlite";
 
     public IReadOnlyList<NodeProcess> Nodes => [.. _nodes.Values];
 
@@ -51,27 +55,47 @@ internal sealed class NodeCluster : IAsyncDisposable
         return this;
     }
 
-    /// <summary>Puts each silo into a network namespace of its own.</summary>
-    public NodeCluster Over(SiloNetwork network)
-    {
-        Network = network;
-        return this;
-    }
+    /// <summary>Returns the servers of <see cref="ShippedAsync"/>, or skips the test if one is not installed.</summary>
+    public (RedisServer Redis, PostgresServer Postgres) RequireServers() => _shipped!.RequireServers();
 
+    /// <summary>A cluster over SQLite, without TLS.</summary>
     public static NodeCluster Embedded()
     {
-        var cluster = new NodeCluster(Providers("Sqlite", "Sqlite"));
+        var cluster = new NodeCluster(SqliteProviders());
         cluster._settings["ConnectionStrings:redis"] =
             cluster._settings["ConnectionStrings:grains"] = $"Data Source={cluster._folder.File("cluster.db")}";
         return cluster;
     }
 
-    public static NodeCluster OverServers(string redis, string postgres)
+    /// <summary>A cluster in the <see cref="ShippedConfiguration"/>, which is the default for fault tests.</summary>
+    public static async Task<NodeCluster> ShippedAsync(SiloNetwork? network = null)
     {
-        var cluster = new NodeCluster(Providers("Redis", "PostgresDatabase"));
-        cluster._settings["ConnectionStrings:redis"] = redis;
-        cluster._settings["ConnectionStrings:grains"] = postgres;
+        var shipped = await ShippedConfiguration.StartAsync(network);
+        var cluster = Embedded();
+        (cluster._shipped, cluster.Network) = (shipped, network);
+        foreach (var (key, value) in shipped.Settings)
+        {
+            cluster.With(key, value);
+        }
+
         return cluster;
+    }
+
+    /// <summary>The same with each silo and server in a network namespace of its own. Skips the test where that is impossible.</summary>
+    public static async Task<NodeCluster> OnHostsAsync(IEnumerable<string> silos)
+    {
+        var (network, reason) =
+            await SiloNetwork.TryCreateAsync([.. silos, ShippedConfiguration.RedisHost, ShippedConfiguration.PostgresHost]);
+        Assert.SkipWhen(network is null, reason);
+        try
+        {
+            return await ShippedAsync(network);
+        }
+        catch
+        {
+            network.Dispose();
+            throw;
+        }
     }
 
     /// <summary>
@@ -88,8 +112,9 @@ internal sealed class NodeCluster : IAsyncDisposable
             {
                 if (node.HasExited)
                 {
-                    Assert.True(starts < 3 && node.Log.Contains("I have been told I am dead", StringComparison.Ordinal),
+                    Assert.True(starts < 3 && node.Log.Contains(SiloExit.Evicted, StringComparison.Ordinal),
                         $"{name} ended while it started:\n{node.Log}");
+                    node.Exit.Allow(SiloExit.Evicted);
                     (node, starts) = (Launch(name), starts + 1);
                 }
 
@@ -110,18 +135,21 @@ internal sealed class NodeCluster : IAsyncDisposable
 
         var ports = _ports.TryGetValue(name, out var known) ? known : _ports[name] = FreePorts.Take(3);
         var address = Network?.AddressOf(name) ?? "127.0.0.1";
-        return _nodes[name] = NodeProcess.Start(
-            name,
-            new Dictionary<string, string?>(_settings)
-            {
-                ["Orleans:Endpoints:AdvertisedIPAddress"] = address,
-                ["Orleans:Endpoints:SiloPort"] = $"{ports[0]}",
-                ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
-            },
-            $"http://{address}:{ports[2]}",
-            _folder.File($"{name}.log"),
-            Network?.NamespaceOf(name),
-            _program);
+        var settings = new Dictionary<string, string?>(_settings)
+        {
+            ["Orleans:Endpoints:AdvertisedIPAddress"] = address,
+            ["Orleans:Endpoints:SiloPort"] = $"{ports[0]}",
+            ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
+        };
+        if (_shipped is not null)
+        {
+            settings[ShippedConfiguration.CertificateKey] = _shipped.SiloCertificate;
+        }
+
+        var url = $"http://{address}:{ports[2]}";
+        var node = NodeProcess.Start(name, settings, url, _folder.File($"{name}.log"), _checks, Network?.NamespaceOf(name), _program);
+        _checks.WatchHealth(node.Exit, new Uri(url), ports[1], new Dictionary<string, string?>(_settings));
+        return _nodes[name] = node;
     }
 
     /// <summary>Connects a client.</summary>
@@ -158,6 +186,9 @@ internal sealed class NodeCluster : IAsyncDisposable
         _clients.Clear();
     }
 
+    /// <inheritdoc cref="SiloChecks.Verify"/>
+    public void Verify() => _checks.Verify();
+
     public async ValueTask DisposeAsync()
     {
         await DisconnectAsync();
@@ -166,16 +197,23 @@ internal sealed class NodeCluster : IAsyncDisposable
             node.Dispose();
         }
 
-        _folder.Dispose();
+        using (_folder)
+        using (Network)
+        await using (_shipped)
+        {
+            await _checks.DrainAsync();
+        }
+
+        Verify();
     }
 
-    private static Dictionary<string, string?> Providers(string membership, string storage) => new()
+    private static Dictionary<string, string?> SqliteProviders() => new()
     {
-        ["Orleans:Clustering:ProviderType"] = membership,
+        ["Orleans:Clustering:ProviderType"] = "Sqlite",
         ["Orleans:Clustering:ServiceKey"] = "redis",
-        ["Orleans:Reminders:ProviderType"] = membership,
+        ["Orleans:Reminders:ProviderType"] = "Sqlite",
         ["Orleans:Reminders:ServiceKey"] = "redis",
-        ["Orleans:GrainStorage:Default:ProviderType"] = storage,
+        ["Orleans:GrainStorage:Default:ProviderType"] = "Sqlite",
         ["Orleans:GrainStorage:Default:ServiceKey"] = "grains",
     };
 }

@@ -12,9 +12,10 @@ internal sealed class NodeProcess : IDisposable
     private readonly Process _process;
     private readonly string _url;
 
-    private NodeProcess(string name, Process process, string url, string logFile)
+    private NodeProcess(string name, Process process, string url, string logFile, SiloChecks checks)
     {
         Name = name;
+        Exit = checks.WatchExit(name, process);
         _process = process;
         _url = url;
         LogFile = logFile;
@@ -23,6 +24,8 @@ internal sealed class NodeProcess : IDisposable
     public string Name { get; }
 
     public string LogFile { get; }
+
+    public SiloExit Exit { get; }
 
     /// <summary>What it has printed so far.</summary>
     public string Log
@@ -39,8 +42,8 @@ internal sealed class NodeProcess : IDisposable
     public int ExitCode => _process.ExitCode;
 
     public static NodeProcess Start(
-        string name, IReadOnlyDictionary<string, string?> settings, string url, string logFile, string? networkNamespace = null,
-        string? program = null)
+        string name, IReadOnlyDictionary<string, string?> settings, string url, string logFile, SiloChecks checks,
+        string? networkNamespace = null, string? program = null)
     {
         // ip turns into the program itself: its process id is the silo's.
         var assembly = program ?? NodeAssembly();
@@ -62,9 +65,10 @@ internal sealed class NodeProcess : IDisposable
         var log = TextWriter.Synchronized(new StreamWriter(logFile, append: true) { AutoFlush = true });
         process.OutputDataReceived += (_, line) => log.WriteLine(line.Data);
         process.ErrorDataReceived += (_, line) => log.WriteLine(line.Data);
+        var node = new NodeProcess(name, process, url, logFile, checks);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        return new NodeProcess(name, process, url, logFile);
+        return node;
     }
 
     /// <summary>
@@ -106,11 +110,20 @@ internal sealed class NodeProcess : IDisposable
     }
 
     /// <summary>As <c>kill -9</c>.</summary>
-    public void Kill() => _process.Kill();
+    public void Kill()
+    {
+        Exit.Request();
+        _process.Kill();
+    }
 
-    /// <summary>Sends a signal by its name, as STOP and CONT.</summary>
+    /// <summary>Sends a signal by its name, as STOP and CONT. A paused silo may be evicted.</summary>
     public void Signal(string signal)
     {
+        if (signal == "STOP")
+        {
+            Exit.Allow(SiloExit.Evicted);
+        }
+
         using var kill = Process.Start("kill", [$"-{signal}", $"{_process.Id}"]);
         kill.WaitForExit();
     }
@@ -118,6 +131,7 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>As <c>kill -TERM</c>; waits for the end.</summary>
     public async Task StopAsync()
     {
+        Exit.Request();
         using (var kill = Process.Start("kill", ["-TERM", $"{_process.Id}"]))
         {
             await kill.WaitForExitAsync();
@@ -130,10 +144,11 @@ internal sealed class NodeProcess : IDisposable
     {
         if (!_process.HasExited)
         {
-            _process.Kill();
+            Kill();
             _process.WaitForExit();
         }
 
+        Exit.Dispose();
         _process.Dispose();
     }
 

@@ -50,9 +50,6 @@ internal sealed class SiloNetwork : IDisposable
 
     public string NamespaceOf(string host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}n{Index(host)}");
 
-    /// <summary>From now on nothing gets through between this host and the others, in either direction.</summary>
-    public Task CutOffAsync(string host) => SplitAsync([host], [.. _hosts.Where(other => other != host)]);
-
     /// <summary>From now on nothing gets through between hosts of different sides.</summary>
     public Task SplitAsync(params string[][] sides) => SplitAsync(sides, "drop");
 

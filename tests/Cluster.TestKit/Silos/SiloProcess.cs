@@ -7,9 +7,10 @@ namespace Cluster.TestKit.Silos;
 internal sealed class SiloProcess : IDisposable
 {
     private readonly Process _process;
+    private readonly SiloExit? _exit;
     private readonly ConcurrentQueue<string> _output = new();
 
-    private SiloProcess(string name, int siloPort, Uri url, ProcessStartInfo start)
+    private SiloProcess(string name, int siloPort, Uri url, ProcessStartInfo start, SiloChecks? checks)
     {
         Name = name;
         SiloPort = siloPort;
@@ -18,6 +19,7 @@ internal sealed class SiloProcess : IDisposable
         _process.OutputDataReceived += (_, line) => Keep(line.Data);
         _process.ErrorDataReceived += (_, line) => Keep(line.Data);
         _process.Start();
+        _exit = checks?.WatchExit(name, _process);
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
@@ -35,7 +37,8 @@ internal sealed class SiloProcess : IDisposable
     /// <summary>What it has written so far, for the message of a test that fails.</summary>
     public string Output => string.Join('\n', _output);
 
-    public static SiloProcess Start(string nodeAssembly, string name, IReadOnlyDictionary<string, string> environment)
+    public static SiloProcess Start(
+        string nodeAssembly, string name, IReadOnlyDictionary<string, string> environment, SiloChecks? checks = null)
     {
         var ports = FreePorts.Take(3);
         var url = new Uri($"http://127.0.0.1:{ports[2]}");
@@ -54,8 +57,14 @@ internal sealed class SiloProcess : IDisposable
         start.Environment["Orleans__Endpoints__SiloPort"] = ports[0].ToString();
         start.Environment["Orleans__Endpoints__GatewayPort"] = ports[1].ToString();
         start.Environment["ASPNETCORE_URLS"] = url.ToString();
-        return new SiloProcess(name, ports[0], url, start);
+        var silo = new SiloProcess(name, ports[0], url, start, checks);
+        checks?.WatchHealth(silo._exit!, url, ports[1], SettingsOf(environment));
+        return silo;
     }
+
+    /// <summary>Environment variables as configuration keys.</summary>
+    public static Dictionary<string, string?> SettingsOf(IReadOnlyDictionary<string, string> environment) =>
+        environment.ToDictionary(setting => setting.Key.Replace("__", ":", StringComparison.Ordinal), string? (setting) => setting.Value);
 
     /// <summary>Waits until the silo says that it is ready.</summary>
     public async Task WaitUntilHealthyAsync(HttpClient http, CancellationToken cancellationToken)
@@ -92,6 +101,7 @@ internal sealed class SiloProcess : IDisposable
     /// <summary>As kill -9 does: no farewell, nothing flushed. Returns when the process is gone.</summary>
     public void Kill()
     {
+        _exit?.Request();
         _process.Kill();
         _process.WaitForExit();
     }
@@ -99,6 +109,7 @@ internal sealed class SiloProcess : IDisposable
     /// <summary>As SIGTERM does: the silo drains and ends. Returns at once.</summary>
     public void Stop()
     {
+        _exit?.Request();
         using var kill = Process.Start("kill", ["-TERM", Id.ToString()]);
         kill.WaitForExit();
     }
@@ -110,6 +121,7 @@ internal sealed class SiloProcess : IDisposable
             Kill();
         }
 
+        _exit?.Dispose();
         _process.Dispose();
     }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>A cluster of silo processes over one SQLite file in a folder of its own, and clients of it.</summary>
+/// <summary>A cluster of silo processes in a folder of its own, by default over one SQLite file, and clients of it.</summary>
 internal sealed class SiloProcesses : IAsyncDisposable
 {
     private readonly string _nodeAssembly;
@@ -16,6 +16,8 @@ internal sealed class SiloProcesses : IAsyncDisposable
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(5) };
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-silos-");
     private string _clusterId = NewClusterId();
+    private ShippedConfiguration? _shipped;
+    private SiloChecks? _checks;
     private int _started;
 
     private SiloProcesses(string nodeAssembly, IReadOnlyDictionary<string, string> settings)
@@ -40,8 +42,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public IReadOnlyList<SiloProcess> Silos => _silos;
 
     /// <summary>The configuration of its silos, for one more in another process.</summary>
-    public IReadOnlyDictionary<string, string?> Settings =>
-        _environment.ToDictionary(setting => setting.Key.Replace("__", ":", StringComparison.Ordinal), string? (setting) => setting.Value);
+    public IReadOnlyDictionary<string, string?> Settings => SiloProcess.SettingsOf(_environment);
 
     public string Folder => _folder.FullName;
 
@@ -71,12 +72,41 @@ internal sealed class SiloProcesses : IAsyncDisposable
         }
     }
 
+    /// <summary>Starts three silos for a fault test: in the <see cref="ShippedConfiguration"/>, under <see cref="SiloChecks"/>.</summary>
+    public static async Task<SiloProcesses> StartShippedAsync(
+        CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null)
+    {
+        var shipped = await ShippedConfiguration.StartAsync();
+        var silos = new SiloProcesses(NodeAssembly.Path, settings ?? new Dictionary<string, string>());
+        (silos._shipped, silos._checks) = (shipped, new SiloChecks());
+        foreach (var (key, value) in shipped.Settings)
+        {
+            silos._environment[key.Replace(":", "__", StringComparison.Ordinal)] =
+                key == ShippedConfiguration.CertificateKey ? shipped.SiloCertificate : value;
+        }
+
+        silos._environment["Cluster__Registers__Folder"] = Path.Combine(silos.Folder, "registers");
+        try
+        {
+            await silos.AddAsync(3, cancellationToken);
+            return silos;
+        }
+        catch
+        {
+            await silos.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="SiloChecks.Verify"/>
+    public void Verify() => _checks?.Verify();
+
     /// <summary>Starts more silos and returns once they are ready.</summary>
     public async Task AddAsync(int count, CancellationToken cancellationToken, string? nodeAssembly = null)
     {
         _environment["Orleans__ClusterId"] = _clusterId;
         var added = Enumerable.Range(0, count)
-            .Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment)).ToList();
+            .Select(_ => SiloProcess.Start(nodeAssembly ?? _nodeAssembly, $"silo-{++_started}", _environment, _checks)).ToList();
         _silos.AddRange(added);
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }
@@ -94,7 +124,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public async Task RestartAsync(int index, CancellationToken cancellationToken)
     {
         _silos[index].Dispose();
-        _silos[index] = SiloProcess.Start(_nodeAssembly, _silos[index].Name, _environment);
+        _silos[index] = SiloProcess.Start(_nodeAssembly, _silos[index].Name, _environment, _checks);
         await _silos[index].WaitUntilHealthyAsync(_http, cancellationToken);
     }
 
@@ -125,6 +155,11 @@ internal sealed class SiloProcesses : IAsyncDisposable
             ["Orleans:Clustering:ServiceKey"] = _environment["Orleans__Clustering__ServiceKey"],
             ["ConnectionStrings:cluster"] = _environment["ConnectionStrings__cluster"],
         });
+        foreach (var (key, value) in _shipped?.Settings ?? [])
+        {
+            builder.Configuration[key] = value;
+        }
+
         builder.Services.AddCluster(builder.Configuration);
         var host = builder.Build();
         _clients.Add(host);
@@ -137,7 +172,13 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await DisconnectAsync();
         _silos.ForEach(silo => silo.Dispose());
         _http.Dispose();
+        await using (_shipped)
+        {
+            await (_checks?.DrainAsync() ?? Task.CompletedTask);
+        }
+
         _folder.Delete(recursive: true);
+        Verify();
     }
 
     private static string NewClusterId() => $"cluster-{Guid.NewGuid().ToString("N")[..8]}";

@@ -1,0 +1,102 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Cluster.TestKit.Silos;
+
+/// <summary>What a deployed cluster runs with: TLS, Redis and PostgreSQL. Where a server is not installed, only TLS is set.</summary>
+internal sealed class ShippedConfiguration : IAsyncDisposable
+{
+    /// <summary>The servers' hosts in a <see cref="SiloNetwork"/>.</summary>
+    public const string RedisHost = "redis", PostgresHost = "postgres";
+
+    public const string CertificateKey = "Cluster:Tls:CertificateFile";
+
+    private readonly TemporaryFolder _folder = new();
+    private RedisServer? _redis;
+    private PostgresServer? _postgres;
+
+    private ShippedConfiguration()
+    {
+    }
+
+    /// <summary>The settings of a client. A silo has <see cref="SiloCertificate"/> in place of the client's.</summary>
+    public Dictionary<string, string> Settings { get; } = [];
+
+    public string SiloCertificate => _folder.File("silo.pem");
+
+    public static async Task<ShippedConfiguration> StartAsync(SiloNetwork? network = null)
+    {
+        var shipped = new ShippedConfiguration();
+        try
+        {
+            shipped.IssueCertificates();
+            await shipped.StartServersAsync(network);
+            return shipped;
+        }
+        catch
+        {
+            await shipped.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the servers, or skips the test if one is not installed.</summary>
+    public (RedisServer Redis, PostgresServer Postgres) RequireServers()
+    {
+        Assert.SkipWhen(_redis is null, RedisServer.WhyNot);
+        Assert.SkipWhen(_postgres is null, PostgresServer.WhyNot);
+        return (_redis, _postgres);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_redis?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (_postgres?.DisposeAsync() ?? ValueTask.CompletedTask);
+        _folder.Dispose();
+    }
+
+    private async Task StartServersAsync(SiloNetwork? network)
+    {
+        const string Loopback = "127.0.0.1";
+        _redis = await RedisServer.TryStartAsync(network?.NamespaceOf(RedisHost), network?.AddressOf(RedisHost) ?? Loopback);
+        _postgres = await PostgresServer.TryStartInAsync(network?.NamespaceOf(PostgresHost), network?.AddressOf(PostgresHost) ?? Loopback);
+        if (_redis is null || _postgres is null)
+        {
+            TestContext.Current.AddWarning("Redis or PostgreSQL is not installed, so the silos of this test use SQLite.");
+            return;
+        }
+
+        Use("Clustering", "Redis", "redis", _redis.ConnectionString);
+        Use("Reminders", "Redis", "redis", _redis.ConnectionString);
+        Use("GrainStorage:Default", "PostgresDatabase", "grains", _postgres.ConnectionString);
+    }
+
+    private void Use(string section, string provider, string key, string connectionString)
+    {
+        Settings[$"Orleans:{section}:ProviderType"] = provider;
+        Settings[$"Orleans:{section}:ServiceKey"] = key;
+        Settings[$"ConnectionStrings:{key}"] = connectionString;
+    }
+
+    private void IssueCertificates()
+    {
+        var now = DateTimeOffset.UtcNow;
+        using var issuerKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var root = new CertificateRequest($"CN=Test issuer {Guid.NewGuid():N}", issuerKey, HashAlgorithmName.SHA256);
+        root.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var issuer = root.CreateSelfSigned(now.AddDays(-2), now.AddYears(2));
+        foreach (var name in (string[])["silo", "client"])
+        {
+            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
+            var names = new SubjectAlternativeNameBuilder();
+            names.AddDnsName(name);
+            request.CertificateExtensions.Add(names.Build());
+            using var certificate = request.Create(issuer, now.AddDays(-1), now.AddYears(1), RandomNumberGenerator.GetBytes(8));
+            _folder.Write($"{name}.pem", $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
+        }
+
+        Settings["Cluster:Tls:TrustedIssuers"] = _folder.Write("issuer.pem", issuer.ExportCertificatePem());
+        Settings[CertificateKey] = _folder.File("client.pem");
+    }
+}
