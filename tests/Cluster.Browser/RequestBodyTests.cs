@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
@@ -95,6 +96,23 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
         using var answer = await RequestAsync(method, path, JsonNode.Parse(body));
 
         Assert.Equal((HttpStatusCode.ServiceUnavailable, ignored), (answer.StatusCode, Ignored(answer)));
+    }
+
+    [Theory]
+    [InlineData("iso-8859-1", """{"value":"Köln"}""", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("iso-8859-1", """{"value":"Köln","ttl":1}""", HttpStatusCode.BadRequest)]
+    [InlineData("utf-8", """{"value":"Köln"}""", HttpStatusCode.BadRequest)]
+    [InlineData("utf-8", """{"value":"1","note":"\ud83d"}""", HttpStatusCode.ServiceUnavailable)]
+    public async Task Body_InLatin1_IsReadByItsCharset(string charset, string body, HttpStatusCode status)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Put, "/api/registers/x");
+        request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes(body));
+        request.Content.Headers.ContentType = new("application/json", charset);
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", LoneDashboard.Token);
+
+        using var answer = await dashboard.Http.SendAsync(request, Cancel);
+
+        Assert.Equal(status, answer.StatusCode);
     }
 
     [Fact]

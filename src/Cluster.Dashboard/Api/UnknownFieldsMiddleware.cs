@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -68,7 +70,7 @@ internal sealed class UnknownFieldsMiddleware(RequestDelegate next)
         {
             var fields = await JsonSerializer.DeserializeAsync<Dictionary<string, JsonElement>>(
                 context.Request.Body, cancellationToken: context.RequestAborted) ?? [];
-            return [.. fields.Select(pair => new SentField(Shorten(pair.Key), IsInBody: true, $"{pair.Value}"))];
+            return [.. fields.Select(pair => new SentField(Shorten(pair.Key), IsInBody: true, TextOf(pair.Value)))];
         }
         catch (JsonException)
         {
@@ -80,6 +82,10 @@ internal sealed class UnknownFieldsMiddleware(RequestDelegate next)
             context.Request.Body.Position = 0;
         }
     }
+
+    /// <summary>Unlike <see cref="JsonElement.ToString"/>, does not throw on a body in another charset, which the routes accept.</summary>
+    private static string TextOf(JsonElement value) =>
+        value.ValueKind == JsonValueKind.Null ? "" : Encoding.UTF8.GetString(JsonMarshal.GetRawUtf8Value(value).Trim((byte)'"'));
 
     private static string Shorten(string name) => name[..Math.Min(name.Length, MaxNameLength)];
 }
