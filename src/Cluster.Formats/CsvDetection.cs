@@ -31,8 +31,7 @@ internal static partial class CsvDetection
         if (rows.Count == 0)
             throw new TableException($"{path} has no rows.");
 
-        // Some programs end every row with a separator.
-        var width = Math.Min(Width(rows), rows.Max(row => Array.FindLastIndex(row.Fields, field => field.Length > 0) + 1));
+        var width = TableWidth(rows);
         // A title above the table fills a field or two. Of a header the first field may be empty.
         var first = rows.FindIndex(row =>
             row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
@@ -110,6 +109,10 @@ internal static partial class CsvDetection
         }
         return (double)rows.Count(row => row.Fields.Length == width) / rows.Count + (double)clear / fields + width * 1e-6;
     }
+
+    // Some programs end every row with a separator.
+    private static int TableWidth(List<Row> rows) =>
+        Math.Min(Width(rows), rows.Max(row => Array.FindLastIndex(row.Fields, field => field.Length > 0) + 1));
 
     // The most frequent number of fields; of several the largest.
     private static int Width(List<Row> rows) =>

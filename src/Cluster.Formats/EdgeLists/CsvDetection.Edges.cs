@@ -59,9 +59,10 @@ internal static partial class CsvDetection
 
     // Above numbers, the last comment may be the header, as in SNAP's files. Any sentence has spaces, so only "#src dst" counts there.
     private static bool IsHeader(byte[][] comment, List<Row> rows, byte separator, CsvSettings settings) =>
-        (CsvTokenizer.IsTag(comment[0])
-            ? comment.Length == rows[0].Fields.Length && !comment.Any(IsInteger)
-            : comment.Length >= rows[0].Fields.Length && separator != ' ')
+        (separator == ' '
+            ? CsvTokenizer.IsTag(comment[0]) && comment.Length == rows[0].Fields.Length
+            : comment.Length >= TableWidth(rows))
+        && !(CsvTokenizer.IsTag(comment[0]) && comment.Any(IsInteger))
         && rows[0].Fields.Any(field => NumberText.IsNumber(field))
         && (settings.HasHeader ?? HasHeader(comment, rows, settings));
 }

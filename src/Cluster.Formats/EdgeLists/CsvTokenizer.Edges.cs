@@ -12,7 +12,7 @@ internal sealed partial class CsvTokenizer
 
     /// <summary>Whether a text begins like #tag, which may be a comment or a vertex.</summary>
     public static bool IsTag(ReadOnlySpan<byte> text) =>
-        text is [(byte)'#' or (byte)'%', ..] && text.TrimStart("#%"u8) is [var next, ..]
+        text is [(byte)'#' or (byte)'%', ..] && text.TrimStart("#%_"u8) is [var next, ..]
         && (next > 127 || char.IsAsciiLetterOrDigit((char)next));
 
     // Returns the same as Parse. A comment is a row without fields.
@@ -24,7 +24,7 @@ internal sealed partial class CsvTokenizer
         {
             var end = SkipLine(place);
             var line = _buffer.AsSpan(place..(end ?? place));
-            if (SkipsAllComments ? IsTag(line) : line.Contains(separator))
+            if (IsTag(line) || (line.Contains(separator) && (separator != ' ' || !SkipsAllComments)))
             {
                 DoubtfulComment ??= Line;
             }

@@ -108,6 +108,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     // An unknown header is not taken by position: it may be the first edge of a file of strings, which would be lost.
     private static string Usual(TableFile file, string[] usual, int position) =>
         file.Names.Length > 1 && file is CsvTableFile { Dialect.HasHeader: false } ? file.Names[position]
+        : Array.FindAll(file.Names, name => usual.Contains(name, StringComparer.OrdinalIgnoreCase)) is [var exact] ? exact
         : Array.FindAll(file.Names, name => usual.Contains(name.TrimStart('#', '%', ' '), StringComparer.OrdinalIgnoreCase)) is [var found]
             ? found
         : file is CsvTableFile { Dialect.HasCommentHeader: true, Names.Length: 2 } ? file.Names[position]
