@@ -34,7 +34,8 @@ internal static class MemberDefaults
         var arguments = new object?[shortest?.GetParameters().Length ?? 0];
         if (parameter is null || arguments.Length == 0)
         {
-            if (arguments.Length > 0 && constructors.Exists(constructor => ComputesFromArguments(constructor, member)))
+            if (owner.IsAbstract
+                || (arguments.Length > 0 && constructors.Exists(constructor => ComputesFromArguments(constructor, member))))
             {
                 return false;
             }

@@ -92,6 +92,11 @@ internal sealed class ShapeChange
 
     private string? Compare(int stored, int own, string path)
     {
+        if (TupleNames.Moved(Stored.Parts[stored], Own.Parts[own]) is { } moved)
+        {
+            return $"the tuple element {$"{path}.{moved}".TrimStart('.')} has moved";
+        }
+
         var (couldBeNull, mayBeNull) = (Stored.Parts[stored].MayBeNull, Own.Parts[own].MayBeNull);
         (stored, own) = (Stored.First(stored), Own.First(own));
         var (old, next, isRow) = (Stored.Parts[stored], Own.Parts[own], _form == StoredForm.Row);

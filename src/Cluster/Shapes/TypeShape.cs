@@ -24,6 +24,9 @@ internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, 
 
     public bool IsFlags { get; init; }
 
+    /// <inheritdoc cref="TupleNames.Of"/>
+    public string[]? Elements { get; init; }
+
     /// <summary>Whether Orleans writes a composite's constructor parameters apart from its other members; null if unknown.</summary>
     public bool? HasParameters { get; init; }
 
@@ -103,6 +106,7 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
                 Uri.EscapeDataString(part.Name ?? ""),
                 part.Values is not null ? (part.IsFlags ? "F" : "E") : part.HasParameters switch { true => "R", false => "C", _ => "" },
                 .. (part.Values ?? []).Select(value => FormattableString.Invariant($"{Uri.EscapeDataString(value.Key)} {value.Value}")),
+                .. (part.Elements ?? []).Select(name => Uri.EscapeDataString(name)),
             ]).TrimEnd());
         return new TypeShape(NamesMark + string.Join(',', parts), [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();
     }
@@ -142,6 +146,7 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
             Name = words[0].Length > 0 ? words[0] : null,
             HasParameters = kind is "R" or "C" ? kind == "R" : null,
             IsFlags = kind == "F",
+            Elements = kind is not ("E" or "F") && words.Length > 2 ? words[2..] : null,
             Values = kind is "E" or "F"
                 ? words.Skip(2).Chunk(2).ToDictionary(pair => pair[0], pair => long.Parse(pair[1], CultureInfo.InvariantCulture))
                 : null,

@@ -31,6 +31,7 @@ internal static class TypeShapes
             var part = new ShapePart(next.Parent, next.Key, SimpleTypes.KindOf(type), !next.Type.IsValueType || type != next.Type, 0)
             {
                 Name = next.Member?.Name,
+                Elements = type.IsEnum ? null : TupleNames.Of(next.Member),
                 Member = next.Member,
                 Type = type,
             };

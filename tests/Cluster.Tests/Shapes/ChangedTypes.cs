@@ -62,6 +62,12 @@ internal record Outline(int Corners);
 [GenerateSerializer]
 internal sealed record Ring<T>(int Corners, T Inner) : Outline(Corners);
 
+[GenerateSerializer]
+internal sealed record Bounds((int Low, int High) Range);
+
+[GenerateSerializer]
+internal sealed record BoundsTurned((int High, int Low) Range);
+
 internal enum Phase
 {
     Open,

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Streams;
 using Cluster.Streams.Protocol;
@@ -65,6 +67,30 @@ public sealed class NewBuildTests(StreamSilos cluster)
     }
 
     [LongFact]
+    public Task PushedEvent_ThatWouldChangeItsMeaning_WaitsForTheOldBuild() => Task.WhenAll(
+        UpgradeWaitingAsync<PayWithNote, PayWithMemo>("memos", """{"note":"a","net":1,"tax":2}""", "renamed to Memo"),
+        UpgradeWaitingAsync<Box<Phase>, Box<PhaseWithHeld>>("numbered", """{"value":1}""", "Paid has another number"),
+        UpgradeWaitingAsync<Dictionary<string, Phase[]>, Dictionary<string, PhaseWithHeld[]>>("nested", """{"a":[0,"2"]}""", "number 2"));
+
+    [LongFact]
+    public Task PushedEvent_ThatKeepsItsMeaning_IsRead() => Task.WhenAll(
+        UpgradeWaitingAsync<PayWithNote, Pay>("unnoted", """{"note":"a","net":1,"tax":2}""", null),
+        UpgradeWaitingAsync<PayWithNote, PayWithRemark>("remarks", """{"note":"a","net":1,"tax":2}""", null),
+        UpgradeWaitingAsync<Phase[], PhaseWithHeld[]>("unmoved", """[0,"Paid"]""", null));
+
+    [LongFact]
+    public async Task PushedEvent_OfAnAbstractType_KeepsItsDerivedType()
+    {
+        var stream = await cluster.Streams.From(new PushedEvents<Gesture>()).Select(gesture => ((Swipe)gesture).Length + gesture.Fingers)
+            .ToView("gestures").StartAsync("gestures", Ended);
+
+        await stream.PushAsync<Gesture>([new Swipe(30) { Fingers = 2 }], null, Ended);
+
+        await cluster.ShowsAsync("gestures", 32);
+        await stream.StopAsync(Ended);
+    }
+
+    [LongFact]
     public async Task DerivedRecord_AsAStateOrAnEvent_IsRefusedByName()
     {
         const string Refusal = "Ring<int>: it is declared as its base type Outline";
@@ -110,6 +136,30 @@ public sealed class NewBuildTests(StreamSilos cluster)
     private StreamOutputs Phases<T>(string view) =>
         cluster.Streams.From(new PushedEvents<T>()).GroupBy(phase => phase).Select(group => $"{group.Key} {group.Count()}").ToView(view);
 
+    /// <summary>An event waits at the upgrade. The same text, pushed to the new build, must be read in any case.</summary>
+    private async Task UpgradeWaitingAsync<TOld, TNew>(string name, string json, string? refusal)
+    {
+        var old = cluster.Streams.From(new PushedEvents<TOld>()).Select(_ => "old").ToView(name);
+        var next = cluster.Streams.From(new PushedEvents<TNew>()).Select(_ => "new").ToView(name);
+        JsonElement[] events = [JsonSerializer.Deserialize<JsonElement>(json)];
+        var stream = await old.StartAsync(name, Ended);
+        await stream.StopAsync(Ended);
+        await stream.PushAsync(events, null, Ended);
+
+        await next.StartAsync(name, Ended);
+        if (refusal is not null)
+        {
+            await ReportsAsync(stream, refusal);
+            await old.StartAsync(name, Ended);
+            await cluster.ShowsAsync(name, "old");
+            await next.StartAsync(name, Ended);
+        }
+
+        await stream.PushAsync(events, null, Ended);
+        await cluster.ShowsAsync(name, "new", refusal is null ? "new" : "old");
+        await stream.StopAsync(Ended);
+    }
+
     /// <summary>One row is in the view at the upgrade, and one pushed event still waits.</summary>
     private async Task UpgradeViewAsync<TOld, TNew>(TypeChange change, string name)
     {
@@ -131,4 +181,16 @@ public sealed class NewBuildTests(StreamSilos cluster)
 
         await stream.ForgetAsync(Ended);
     }
+
+    private sealed record PayWithMemo(string? Memo, int Net, int Tax);
+
+    private sealed record PayWithRemark(int Net, int Tax, [property: JsonPropertyName("note")] string? Remark);
+
+    [JsonDerivedType(typeof(Swipe), "swipe")]
+    private abstract record Gesture
+    {
+        public int Fingers { get; init; }
+    }
+
+    private sealed record Swipe(int Length) : Gesture;
 }

@@ -55,6 +55,12 @@ public sealed class StoredValueTests
     }
 
     [Fact]
+    public void Tuple_WithSwappedNames_IsRefused() => Assert.Contains(
+        "Range.Low has moved",
+        Assert.Throws<RegisterTypeException>(() => Read<Bounds, BoundsTurned>(new((1, 2)))).Message,
+        StringComparison.Ordinal);
+
+    [Fact]
     public void DerivedValue_WhoseTypeIsGone_IsRefused()
     {
         var stored = Edit(TypedValue.Write(Serializer, new Box<Outline>(new Ring<int>(1, 2))), "Ring", "Gone");

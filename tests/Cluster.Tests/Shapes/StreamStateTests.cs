@@ -69,6 +69,26 @@ public sealed class StreamStateTests
     }
 
     [Fact]
+    public void DerivedList_WithoutFields_IsStoredAsItsItems() =>
+        Assert.Equal(["4"], new Run(seconds => seconds.Select(List<int> (second) => new Numbers { second }).KeyBy(_ => 0)
+            .Process<int, string>((numbers, key) => key.Emit($"{numbers[0]}"))).Add(4));
+
+    [Fact]
+    public void Tuple_WithSwappedNames_IsRefused()
+    {
+        Upgrade<Bounds, BoundsTurned>(new(new Bounds((1, 2)), typeof(BoundsTurned), null, "Range.Low has moved"), "count");
+        var run = new Run(seconds => seconds.KeyBy(_ => (0, 0)).Process<(int Count, int Sum), string>((_, key) => key.State = (1, 5)));
+        run.Add(1);
+
+        var refusal = run.Upgrade(seconds => seconds.KeyBy(_ => (0, 0)).Process<(int Sum, int Count), string>((_, key) => key.Emit("")));
+        Assert.Null(run.Upgrade(
+            seconds => seconds.KeyBy(_ => (0, 0)).Process<(int Count, int Total), string>((_, key) => key.Emit($"{key.State.Total}"))));
+
+        Assert.Contains("tuple element Count has moved", refusal, StringComparison.Ordinal);
+        Assert.Equal(["5"], run.Add(2));
+    }
+
+    [Fact]
     public void NamedOperators_ThatLookAlike_KeepTheirOwnState()
     {
         var run = new Run(seconds => Sums(seconds, 1).Concat(Sums(seconds, 10)));
@@ -163,6 +183,8 @@ public sealed class StreamStateTests
     private readonly record struct Tally(int Count);
 
     private readonly record struct WeighedTally(int Weight = 5, int Count = 0);
+
+    private sealed class Numbers : List<int>;
 
     private sealed class Run
     {

@@ -46,7 +46,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
                 }
             }
 
-            await keeper.PushAsync(plan.InboxOf(piece), events, cancellationToken);
+            await keeper.PushAsync(plan.InboxOf(piece), EventVersions.Mark(events, piece), cancellationToken);
             return true;
         },
         cancellationToken);

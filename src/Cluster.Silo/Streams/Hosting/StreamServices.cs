@@ -128,7 +128,7 @@ internal sealed class StreamServices(
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;
-            (opened as Inputs.PushedEventSource<T>)?.IsRetyped = input is { IsRetyped: true };
+            (opened as Inputs.PushedEventSource<T>)?.Versions = input is { EarlierShapes: not null } ? new(input) : null;
             (opened as IOwningSource)?.Plan = plan;
             return opened;
         }

@@ -17,8 +17,8 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
     public Func<byte[], T>? Parse { get; set; }
 
-    /// <summary>Whether events may have been accepted for another type, so that they must pass the checks of a push again.</summary>
-    public bool IsRetyped { get; set; }
+    /// <summary>Set if events may have been accepted for another type, so that they must pass the checks of a push again.</summary>
+    public EventVersions? Versions { get; set; }
 
     public bool HasSharedProducers => true;
 
@@ -32,7 +32,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         ValueTask.FromResult<IStreamReader<T>>(
-            new Reader(hosts, time, Parse, IsRetyped, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
+            new Reader(hosts, time, Parse, Versions, part, position is null ? 0 : long.Parse(position, CultureInfo.InvariantCulture)));
 
     public async ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken)
     {
@@ -55,15 +55,17 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     }
 
     /// <summary>Keeps a request open once it has read all, so that a new event arrives at once.</summary>
-    private sealed class Reader(EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, bool isRetyped, string log, long position)
-        : IStreamReader<T>
+    private sealed class Reader(
+        EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, EventVersions? versions, string log, long position) : IStreamReader<T>
     {
         private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
 
         /// <summary>The log of a dead silo grows only when a disk comes back.</summary>
         private static readonly TimeSpan PauseWhenEnded = TimeSpan.FromSeconds(10);
 
-        private readonly JsonRecord? _record = parse is null ? new(typeof(T), isRetyped ? JsonOrigin.Push : JsonOrigin.Accepted) : null;
+        private readonly JsonRecord? _record =
+            parse is null ? new(typeof(T), versions is null ? JsonOrigin.Accepted : JsonOrigin.Push) : null;
+
         private long _position = position;
         private Task<IReadOnlyList<PushedEvent>>? _next;
         private long _askedAt;
@@ -97,13 +99,15 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
             {
                 try
                 {
-                    events.Add(parse is null ? (T)_record!.Parse(pushed.Content)! : parse(pushed.Content));
+                    var parsed = parse is null ? (T)_record!.Parse(pushed.Content)! : parse(pushed.Content);
+                    versions?.Check(pushed.Content);
+                    events.Add(parsed);
                     _position = pushed.Number;
                 }
                 catch (JsonException e)
                 {
                     var error = $"It was pushed to an earlier build, and does not fit {TypeNames.Of(typeof(T))}: {e.Message}";
-                    Bad = new DeadLetter(Encoding.UTF8.GetString(pushed.Content), PlaceOf(index), error);
+                    Bad = new DeadLetter(Encoding.UTF8.GetString(pushed.Content).TrimEnd(), PlaceOf(index), error);
                     _rest = [.. _given.Skip(index)];
                     return true;
                 }

@@ -159,7 +159,7 @@ internal static class TypedValue
             if (field.WireType == WireType.VarInt && own.Shape.Kind is ValueKind.Single or ValueKind.Double or ValueKind.Decimal)
                 throw new InvalidCastException("it is an integer or a boolean.");
         }
-        else if (!shapes.SequenceEqual(own.Alone) && NamedTypes(serializer, value) is var named
+        else if (!shapes.SequenceEqual(own.Alone) && !shapes.SequenceEqual(own.Bytes) && NamedTypes(serializer, value) is var named
             && !shapes.StartsWith(Encode(own, named, session)))
         {
             var written = TypeShape.Decode(shapes);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Linq.Expressions;
 using Cluster.Data.Pipelines;
+using Cluster.Shapes;
 using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
@@ -15,7 +16,8 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
     public override IEnumerable<object?> Form =>
     [
         new StoredType(StoredType.Key, typeof(TKey)) { FollowsEquals = true }, Parts.Functions[0],
-        new StoredType(StoredType.State, typeof(TState)), HasTime ? new StoredType(StoredType.Left, typeof(T)) : null,
+        new StoredType(StoredType.State, typeof(TState)) { Elements = StateElements },
+        HasTime ? new StoredType(StoredType.Left, typeof(T)) : null,
     ];
 
     public long? Expiry => Parts.Settings is { } ticks ? long.Parse(ticks, CultureInfo.InvariantCulture) : null;
@@ -31,6 +33,12 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
 
     public Action<KeyContext<TKey, TState, TResult>>? OnTimer =>
         (Action<KeyContext<TKey, TState, TResult>>?)Parts.Functions.ElementAtOrDefault(2);
+
+    /// <summary>The handler's last parameter lists the tuple names of the key, the state and the results.</summary>
+    private string[]? StateElements => TupleNames.Of(OnEvent.Method.GetParameters().LastOrDefault()) is { } names
+        && names.Length == TupleNames.CountIn(typeof(KeyContext<TKey, TState, TResult>))
+            ? names[TupleNames.CountIn(typeof(TKey))..^TupleNames.CountIn(typeof(TResult))]
+            : null;
 
     /// <exception cref="ArgumentException">The key, the state or the results cannot be stored.</exception>
     public KeyContext<TKey, TState, TResult> NewContext()

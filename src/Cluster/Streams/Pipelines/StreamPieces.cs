@@ -57,7 +57,8 @@ internal static class StreamPieces
             : null)
     {
         // Only pushed events wait in the cluster.
-        Shapes = StoredTypes.Write(KindOf(node) == nameof(PushedEvents<>) ? [new StoredType(StoredType.Left, TypesOf(node)[0])] : []),
+        Shapes = StoredTypes.Write(
+            KindOf(node) == nameof(PushedEvents<>) ? [new StoredType(StoredType.Left, TypesOf(node)[0]) { IsJson = true }] : []),
     };
 
     private static StreamPiece Sink(Node node, int slot)

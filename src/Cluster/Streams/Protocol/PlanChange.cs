@@ -80,7 +80,9 @@ internal sealed class PlanChange
             {
                 Slot = old.Slot,
                 Form = piece.Kind == PieceKind.State ? StoredTypes.FormOf(old, piece) : piece.Form,
-                IsRetyped = piece.Kind == PieceKind.Source && (old.IsRetyped || !StoredTypes.AreSame(old, piece)),
+                EarlierShapes = piece.Kind == PieceKind.Source && !StoredTypes.AreSame(old, piece)
+                    ? $"{old.EarlierShapes}{old.Shapes}\n"
+                    : old.EarlierShapes,
             }
             : piece with { Slot = RandomNumberGenerator.GetInt32(FirstAddedSlot, int.MaxValue) });
         var plan = _next with { Life = _before.Life, Format = _before.Format, Documents = _before.Documents, Pieces = [.. pieces] };

@@ -18,6 +18,9 @@ internal static class StoredTypes
 
     public static string Write(IEnumerable<StoredType> types) => Write(types.ToDictionary(type => type.Role, type => type.Describe()));
 
+    public static Dictionary<string, TypeShape> Read(string? text) =>
+        text is null ? [] : JsonSerializer.Deserialize<Dictionary<string, TypeShape>>(text, Compact)!;
+
     /// <summary>The layouts of a piece's state, or null if it is stored as its build's types are.</summary>
     public static Dictionary<string, TypeShape>? LayoutsOf(StreamPiece piece) =>
         piece.Form.StartsWith(LayoutMark, StringComparison.Ordinal) ? Read(piece.Form[LayoutMark.Length..]) : null;
@@ -53,7 +56,4 @@ internal static class StoredTypes
         .ToDictionary(role => role.Key, role => new ShapeChange(stored[role.Key], role.Value, StoredForm.Row));
 
     private static string Write(Dictionary<string, TypeShape> shapes) => JsonSerializer.Serialize(shapes, Compact);
-
-    private static Dictionary<string, TypeShape> Read(string? text) =>
-        text is null ? [] : JsonSerializer.Deserialize<Dictionary<string, TypeShape>>(text, Compact)!;
 }

@@ -107,7 +107,7 @@ internal sealed record StreamPiece(
     [Id(10)]
     public string? KeyCode { get; init; }
 
-    /// <summary>For a pushed input, whether an upgrade has changed the event type, so that waiting events may no longer fit.</summary>
+    /// <summary>For a pushed input, the <see cref="Shapes"/> that upgrades have replaced, each on a line.</summary>
     [Id(11)]
-    public bool IsRetyped { get; init; }
+    public string? EarlierShapes { get; init; }
 }

@@ -36,6 +36,7 @@ internal static class RowShapes
 
         void Add(int? stored, int own, ShapePart place)
         {
+            place = place with { Elements = change.Own.Parts[own].Elements };
             (stored, own) = (stored is { } repeated ? change.Stored.First(repeated) : null, change.Own.First(own));
             var (next, index) = (change.Own.Parts[own], parts.Count);
             if (next.Kind == ValueKind.Composite && !laidOut.TryAdd((stored, own), index))

@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Text.Json.Serialization;
 using Cluster.Shapes;
 
 namespace Cluster.Data.Pipelines;
@@ -26,9 +28,20 @@ internal sealed record StoredType(string Role, Type Type)
     /// <summary>The name of the shape. A layout keeps that of the first build.</summary>
     public string Name { get; init; } = "";
 
+    /// <summary>Whether the values are stored as JSON, where an attribute may name a member.</summary>
+    public bool IsJson { get; init; }
+
+    /// <inheritdoc cref="ShapePart.Elements"/>
+    public string[]? Elements { get; init; }
+
     public TypeShape Describe()
     {
-        var parts = RowShapes.Of(Type, new CodecSet(forKeys: Role == Key) { FollowsEquals = FollowsEquals }).Parts;
+        var parts = RowShapes.Of(Type, new CodecSet(forKeys: Role == Key) { FollowsEquals = FollowsEquals }).Parts
+            .Select(part => IsJson && part.Member?.GetCustomAttribute<JsonPropertyNameAttribute>() is { } json
+                ? part with { Name = json.Name }
+                : part)
+            .ToList();
+        parts[0] = parts[0] with { Elements = Elements };
 
         // A key's state follows a byte that says whether there is one. A struct uses that byte as a class uses its own.
         return new(Name, Role == State && !parts[0].MayBeNull ? [parts[0] with { MayBeNull = true, Key = 1 }, .. parts.Skip(1)] : parts);
