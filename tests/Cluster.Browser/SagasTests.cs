@@ -206,6 +206,17 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id = $"{id}-2", state }));
         Assert.Equal(HttpStatusCode.OK, await PostAsync($"api/sagas/{id}-2/terminate", new { reason = "by mistake" }));
 
+        Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithCompanionSaga", id = $"{id}-3", state }));
+        await tab.GoAsync($"/sagas/{id}-3");
+        await Expect(tab.Page.Locator(".flow a")).ToHaveCountAsync(2);
+        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}-3", "saga-parent", StylesAreLoadedAsync);
+        await tab.Page.Locator(".flow a").First.ClickAsync();
+        await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("times out in 2 d 23 h");
+        await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Turn back" }), "Turn back", "not wanted");
+        await Expect(tab.Page.Locator(".notice.warn")).ToContainTextAsync("not wanted");
+        await tab.Page.GoBackAsync();
+        await Expect(tab.Page.Locator(".notice.warn")).ToContainTextAsync("The child saga rolled back");
+
         async Task<HttpStatusCode> PostAsync(string path, object body)
         {
             using var answer = await cluster.Http.PostAsJsonAsync(path, body, Cancel);

@@ -22,11 +22,12 @@ internal static class SagaText
     public static string Name(SagaStepStatus step) =>
         step.Kind == SagaStepKind.Action ? step.Name : $"{step.Name} ({step.Kind.ToString().ToLowerInvariant()})";
 
-    /// <summary>What a step waits for, or what ended its wait for a signal; null for other steps.</summary>
+    /// <summary>What a step waits for, what ended its wait for a signal, or its child saga; null for other steps.</summary>
     public static string? Wait(SagaStepStatus step) => step switch
     {
         { Signal: { Payload: "null" } signal } => $"signal from {signal.By} at {Time(signal.At)}",
         { Signal: { } signal } => $"signal from {signal.By} at {Time(signal.At)}: {signal.Payload}",
+        { ChildId: { } child } => $"child saga {child}",
         { HasTimedOut: true, DueAt: { } due } => $"timed out at {Time(due)}",
         { State: not SagaStepState.Running } or { IsStuck: true } => null,
         { Kind: SagaStepKind.Delay, DueAt: { } due } => $"waits until {Time(due)}",

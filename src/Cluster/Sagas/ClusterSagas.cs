@@ -121,7 +121,7 @@ public sealed class ClusterSagas
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, 10_000);
     }
 
-    private static string NewRequest() => Guid.NewGuid().ToString("N")[..12];
+    internal static string NewRequest() => Guid.NewGuid().ToString("N")[..12];
 
     private async Task<SagaHandle> StartAsync(string sagaId, SagaStart start, CancellationToken cancellationToken)
     {

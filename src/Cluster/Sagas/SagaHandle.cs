@@ -93,6 +93,7 @@ public sealed class SagaHandle
     /// <summary>
     /// Sends a signal to the saga. When the call returns, the signal is durable and its wait cannot time out, even if the saga has not
     /// reached that step yet. Repeating the call with an equal payload succeeds and changes nothing, even after the saga has ended.
+    /// A saga that is paused because its code is missing or differs stores the signal, and checks the payload when it continues.
     /// </summary>
     /// <param name="name">The name of the step that waits for the signal.</param>
     /// <param name="payload">The payload, which is sent as JSON, or null for none. A saga's signals may total at most 8 KiB.</param>
@@ -105,19 +106,12 @@ public sealed class SagaHandle
     /// <exception cref="SagaNotFoundException">The saga does not exist or is past its retention period.</exception>
     /// <exception cref="OutcomeUnknownException">No reply arrived. Retry the call.</exception>
     public Task SignalAsync(string name, object? payload = null, string? by = null, CancellationToken cancellationToken = default) =>
-        SignalFromJsonAsync(name, SagaPayload.Write(payload), by, cancellationToken);
+        SendSignalAsync(name, SagaPayload.Write(payload), SagaPayload.BaseTypesOf(payload), by, cancellationToken);
 
     /// <summary>Sends a signal to the saga, with a payload given as JSON (camel case, enums by name).</summary>
     /// <inheritdoc cref="SignalAsync"/>
-    public Task SignalFromJsonAsync(string name, string payload, string? by = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        ArgumentNullException.ThrowIfNull(payload);
-        if (!SagaNames.IsStep(name))
-            throw new ArgumentException("The name of a signal has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
-        var signal = new SagaSignal(name, SagaPayload.Compact(payload), Who(by), default);
-        return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
-    }
+    public Task SignalFromJsonAsync(string name, string payload, string? by = null, CancellationToken cancellationToken = default) =>
+        SendSignalAsync(name, payload, null, by, cancellationToken);
 
     /// <summary>Immediately retries steps that are waiting for their next attempt. The action is recorded with the saga.</summary>
     /// <param name="reason">The reason to record, 1 to 500 characters.</param>
@@ -163,6 +157,16 @@ public sealed class SagaHandle
     /// <exception cref="OutcomeUnknownException">No reply arrived. The saga may have been terminated.</exception>
     public Task TerminateAsync(string reason, string? by = null, CancellationToken cancellationToken = default) =>
         OnUpgradedSiloAsync(Grain.TerminateAsync(Order(SagaAction.Terminate, null, reason, by), cancellationToken), "terminate sagas");
+
+    private Task SendSignalAsync(string name, string payload, string? baseTypes, string? by, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(payload);
+        if (!SagaNames.IsStep(name))
+            throw new ArgumentException("The name of a signal has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+        var signal = new SagaSignal(name, SagaPayload.Compact(payload), Who(by), default) { BaseTypes = baseTypes };
+        return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
+    }
 
     private static string Who(string? by)
     {

@@ -7,4 +7,9 @@ namespace Cluster.Sagas;
 /// <param name="At">When the saga accepted the signal, in UTC.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaSignal")]
 public sealed record SagaSignal(
-    [property: Id(0)] string Name, [property: Id(1)] string Payload, [property: Id(2)] string By, [property: Id(3)] DateTimeOffset At);
+    [property: Id(0)] string Name, [property: Id(1)] string Payload, [property: Id(2)] string By, [property: Id(3)] DateTimeOffset At)
+{
+    /// <summary>The base classes of the sender's payload, which its JSON does not show. Null if it has none.</summary>
+    [Id(4)]
+    internal string? BaseTypes { get; init; }
+}

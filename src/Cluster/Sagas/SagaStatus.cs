@@ -7,8 +7,8 @@ namespace Cluster.Sagas;
 /// <param name="State">The current state of the saga.</param>
 /// <param name="Failure">The reason why the saga rolled back or was terminated, or null.</param>
 /// <param name="Problem">
-/// The reason why the saga cannot make progress, or null. Either the silo does not have the saga's kind and version, or one of the saga's
-/// messages cannot be delivered.
+/// The reason why the saga cannot make progress, or null. Either the silo's code for the saga is missing or differs from the
+/// code that started it, or one of the saga's messages cannot be delivered.
 /// </param>
 /// <param name="StartedAt">When the saga was accepted, in UTC.</param>
 /// <param name="EndedAt">When the saga reached a final state, in UTC, or null.</param>

@@ -11,4 +11,7 @@ public enum SagaStepKind
 
     /// <summary>The step waits for the signal with the same name.</summary>
     Signal,
+
+    /// <summary>The step starts a child saga and waits for it to end.</summary>
+    Child,
 }

@@ -28,7 +28,7 @@ public sealed record SagaStepStatus(
     [property: Id(9)] bool CanCompensate,
     [property: Id(10)] bool IsPivot)
 {
-    /// <summary>Gets whether the step runs code, waits until a due time, or waits for a signal.</summary>
+    /// <summary>Gets whether the step runs code, or waits for a due time, a signal or a child saga.</summary>
     [Id(11)]
     public SagaStepKind Kind { get; init; }
 
@@ -51,4 +51,8 @@ public sealed record SagaStepStatus(
     /// </summary>
     [Id(15)]
     public string? PayloadExample { get; init; }
+
+    /// <summary>Gets the ID of the step's child saga. Null for other kinds of steps, and until the child has started.</summary>
+    [Id(16)]
+    public string? ChildId { get; init; }
 }

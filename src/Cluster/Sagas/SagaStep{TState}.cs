@@ -56,7 +56,7 @@ public sealed class SagaStep<TState> : SagaStep
 
     internal StepEnd End() => new(
         _updates.Count == 0 ? static data => data : Apply,
-        [.. _messages.Select(sent => ($"{IdempotencyKey}/{sent.Name}", _serializer.SerializeToArray(sent.Message)))]);
+        [.. _messages.Select(sent => ($"{IdempotencyKey}/{sent.Name}", TypedValue.Write(_serializer, sent.Message)))]);
 
     private byte[] Apply(byte[] data) =>
         TypedValue.Write(_serializer, _updates.Aggregate(TypedValue.Read<TState>(_serializer, data), (state, change) => change(state)));

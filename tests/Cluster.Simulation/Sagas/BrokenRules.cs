@@ -23,4 +23,8 @@ internal sealed class BrokenRules(SagaFault fault) : SagaRules
     public override bool RefusesLateSignals => fault != SagaFault.AcceptsLateSignals;
 
     public override bool DoubtsInterruptedSteps => fault != SagaFault.TerminationHidesAttempts;
+
+    public override bool AwaitsChildren => fault != SagaFault.AbandonsChildren;
+
+    public override bool ReportsTermination => fault != SagaFault.HidesTerminationFromParent;
 }

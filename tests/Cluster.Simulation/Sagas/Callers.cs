@@ -17,7 +17,7 @@ internal sealed class Callers(SagaWorld world)
     {
         var random = world.World.Random;
         var saga = random.Pick(world.Sagas);
-        if (silo.Process is not SiloProcess process || silo.IsPaused)
+        if (silo.Process is not SiloProcess process || silo.IsPaused || !world.Exists(saga.Number))
             return;
         var waits = Enumerable.Range(0, saga.Plan.Steps.Count).Where(step => saga.KindOf(step) == SagaStepKind.Signal).ToList();
         if (random.Chance(0.02))
@@ -34,7 +34,7 @@ internal sealed class Callers(SagaWorld world)
     }
 
     /// <summary>A termination was acknowledged: from here on the record must not change.</summary>
-    public void Terminated(SimulatedSaga saga) => _terminated[saga.Number] = world.Stored(saga) is { IsSettled: true } record
+    public void Terminated(SimulatedSaga saga) => _terminated[saga.Number] = world.Stored(saga) is { IsFinal: true } record
         ? record
         : throw new SimulationFailedException($"the termination of saga {saga.Number} was acknowledged, and the saga has not ended");
 
@@ -42,13 +42,15 @@ internal sealed class Callers(SagaWorld world)
     {
         if (_terminated.TryGetValue(saga.Number, out var then) && (then.State != record.State || !then.Steps.SequenceEqual(record.Steps)))
             throw new SimulationFailedException($"saga {saga.Number} went on after its termination");
-        foreach (var step in Enumerable.Range(0, record.Steps.Count).Where(step => saga.KindOf(step) != SagaStepKind.Action))
+        foreach (var step in Enumerable.Range(0, record.Steps.Count)
+            .Where(step => saga.KindOf(step) is SagaStepKind.Delay or SagaStepKind.Signal))
         {
             var wait = record.Steps[step];
             Require(wait.Kind == saga.KindOf(step), "has lost its kind");
             Require(wait.State != SagaStepState.Running, "still waits");
             Require(wait.State == SagaStepState.Done || record.State != SagaState.Completed, "is not done, and the saga is completed");
             Require(wait is { DueAt: null } or { StartedAt: null } || wait.DueAt == wait.StartedAt + saga.LengthOf(step), "began again");
+            Require(!(wait.Signal?.At >= wait.DueAt), "took a signal after its due time");
             var isDelayOver = wait is { Kind: SagaStepKind.Delay, State: SagaStepState.Done };
             Require(!isDelayOver || wait.EndedAt >= wait.StartedAt + saga.LengthOf(step), "ended early");
 
@@ -68,6 +70,8 @@ internal sealed class Callers(SagaWorld world)
                 .With("early signals", answers.Count(answer => answer is { IsAccepted: true, WasEarly: true }))
                 .With("repeated signals", Math.Max(0, accepted - 1))
                 .With("late signals", wait.HasTimedOut ? answers.Count : 0)
+                .With("signals while paused", wait is { Signal.By: "paused", State: SagaStepState.Done } ? 1 : 0)
+                .With("late while paused", wait.IsOverdue ? 1 : 0)
                 .With("time-outs", wait.HasTimedOut ? 1 : 0)
                 .With("interrupted waits", wait is { State: SagaStepState.Refused, HasTimedOut: false } ? 1 : 0);
 

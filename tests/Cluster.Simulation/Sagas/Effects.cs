@@ -38,12 +38,18 @@ internal sealed class Effects(SagaWorld world)
         world.World.Trace($"EFFECT saga {request.Saga} step {request.Step} {request.Operation}: {now}");
         if (now is < 0 or > 1)
             throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} is in effect {now} times");
+        if (change < 0 && saga.ChildStep is { } child && !saga.Skipped.Contains(child)
+            && world.Stored(world.Sagas[saga.Number + 1]) is { IsFinal: false })
+        {
+            throw new SimulationFailedException($"step {request.Step} of saga {request.Saga} was undone while its child ran");
+        }
+
         for (var other = 0; other < saga.Plan.Steps.Count; other++)
         {
             var planned = saga.Plan.Steps[other];
             var isDone = saga.KindOf(other) == SagaStepKind.Action
                 ? IsInEffect(request.Saga, other)
-                : world.Stored(saga)!.Steps[other].State == SagaStepState.Done;
+                : world.Stored(saga)?.Steps[other].State == SagaStepState.Done;
             if (change > 0 && planned.Stage < stage && !isDone && !saga.Skipped.Contains(other))
                 throw new SimulationFailedException(
                     $"step {request.Step} of saga {request.Saga} took effect before step {other} of an earlier stage");

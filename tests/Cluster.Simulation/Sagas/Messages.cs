@@ -1,4 +1,5 @@
 using Cluster.Sagas;
+using Cluster.Silo.Sagas.Protocol;
 
 namespace Cluster.Simulation.Sagas;
 
@@ -7,5 +8,8 @@ internal sealed record StepRequest(int Saga, int Step, SagaOperation Operation, 
 internal sealed record StepReply(StepRequest Request, StepAnswer Answer);
 
 internal sealed record MessageRequest(string Key, int Saga, int Step);
+
+/// <summary>A message between a parent saga and its child.</summary>
+internal sealed record SagaRequest(MessageRequest Message, MessagePurpose Purpose, SagaState Outcome);
 
 internal sealed record MessageReply(MessageRequest Request);

@@ -11,15 +11,32 @@ internal sealed partial class SagaActivation
     private bool _wasSettled;
 
     /// <summary>Takes a signal. The answer is why it is refused, or null; none comes when this activation ends first.</summary>
-    public void Signal(int step, SagaSignal signal, Action<string?> answer) => Decide(driver => driver.Signal(step, signal), answer);
+    public void Signal(int step, SagaSignal signal, Action<string?> answer) =>
+        Decide(driver => driver.Signal(step, signal with { At = Now, By = driver.IsPaused ? "paused" : signal.By }), answer);
 
     public void Terminate() => Decide(driver => driver.Terminate("operator", "no longer wanted", Now), Terminated);
 
     private void TerminateWithoutCode(SagaRecord record)
     {
-        _driver = new SagaDriver(world.World.Random.NextGuid(), new SagaPlan([], 0), record, isNew: false, world.Rules);
+        _driver = new SagaDriver(world.World.Random.NextGuid(), SagaPlan.Missing, record, isNew: false, world.Rules);
         AnswerWhenDurable(_driver.Terminate("operator", "its code is gone", Now), Terminated);
+        StopSoon();
     }
+
+    /// <summary>Now and then, the silo runs a build that has lost the saga's compensations.</summary>
+    private SagaPlan PlanFor(SagaRecord? record)
+    {
+        if (record is null || !world.IsTroubled || !world.World.Random.Chance(0.1))
+        {
+            return saga.Plan;
+        }
+
+        StopSoon();
+        var changed = saga.Plan with { Steps = [.. saga.Plan.Steps.Select(step => step with { CanCompensate = false })] };
+        return world.Fault == SagaFault.RunsChangedBuild || SagaBuilds.Difference(changed, record) is null ? changed : SagaPlan.Missing;
+    }
+
+    private void StopSoon() => node.After(TimeSpan.FromMilliseconds(300), () => HasStopped = true);
 
     private void Terminated(string? refusal)
     {
@@ -69,7 +86,7 @@ internal sealed partial class SagaActivation
 
     private void SetAlarm()
     {
-        if (_hasAlarm || _driver!.Wanted.DueAt is not { } due)
+        if (_hasAlarm || _driver!.IsPaused || _driver.Wanted.DueAt is not { } due)
             return;
         _hasAlarm = true;
         node.After(TimeSpan.FromMilliseconds(Math.Clamp((due - Now).TotalMilliseconds, 1, 100)), () =>

@@ -32,7 +32,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             return;
         }
 
-        _driver = new SagaDriver(world.World.Random.NextGuid(), saga.Plan, record ?? Fresh(), record is null, world.Rules);
+        _driver = new SagaDriver(world.World.Random.NextGuid(), PlanFor(record), record ?? Fresh(), record is null, world.Rules);
         Step();
     }, () => node.After(TimeSpan.FromMilliseconds(5), Begin));
 
@@ -59,12 +59,13 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
     /// <summary>An operator looks: retries what waits, now and then cancels, skips what cannot be undone.</summary>
     public void Operate()
     {
-        if (_driver is null || _driver.IsFenced || _driver.Durable is null)
+        if (_driver is null || _driver.IsFenced || _driver.IsPaused || _driver.Durable is null)
             return;
         var random = world.World.Random;
         for (var step = 0; step < saga.Plan.Steps.Count; step++)
         {
-            if (_driver.Wanted.Steps[step] is { State: SagaStepState.Compensating, IsStuck: true } && saga.CannotUndo(step)
+            if (_driver.Wanted.Steps[step] is { IsStuck: true } stuck
+                && (stuck.AwaitsChild || (stuck.State == SagaStepState.Compensating && saga.CannotUndo(step)))
                 && random.Chance(0.5)
                 && _driver.Skip(saga.Plan.Steps[step].Name, "operator", "cannot be undone", Now) is null)
                 saga.Skipped.Add(step);
@@ -86,6 +87,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         Incarnation = "1",
         Steps = [.. saga.Plan.Steps.Select((step, index) => new StepRecord { Name = step.Name, Kind = saga.KindOf(index) })],
         Data = [],
+        Parent = world.ParentOf(saga.Number),
         StartedAt = Now,
     };
 
@@ -118,7 +120,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
                     break;
                 case SagaEffect.Deliver deliver:
                     _delivering.Add(deliver.Message.Key);
-                    Deliver(deliver.Message.Key);
+                    Deliver(deliver.Message);
                     break;
                 case SagaEffect.Settle:
                     HasStopped = true;
@@ -252,13 +254,21 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         _driver!.GaveUp(step, error, Now);
     }
 
-    private void Deliver(string key)
+    private void Deliver(OutboxMessage message)
     {
-        if (HasStopped || !_delivering.Contains(key))
+        if (HasStopped || !_driver!.Wanted.Outbox.Contains(message))
             return;
-        var step = int.Parse(key.Split('/')[1], System.Globalization.CultureInfo.InvariantCulture);
-        world.World.Network.Send(node, world.ParticipantOf(saga.Number, step), new MessageRequest(key, saga.Number, step));
-        node.After(AttemptTimeout, () => Deliver(key));
+        var request = new MessageRequest(message.Key, saga.Number, message.Content.FirstOrDefault());
+        if (message.Purpose == MessagePurpose.User)
+        {
+            world.World.Network.Send(node, world.ParticipantOf(saga.Number, request.Step), request);
+        }
+        else
+        {
+            world.World.Network.Send(node, world.AnySilo(), new SagaRequest(request, message.Purpose, _driver.Wanted.State));
+        }
+
+        node.After(AttemptTimeout, () => Deliver(message));
     }
 
     private sealed class StepRun(SagaOperation operation)

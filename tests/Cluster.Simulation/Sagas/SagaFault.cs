@@ -52,4 +52,13 @@ public enum SagaFault
 
     /// <summary>Records are stored so that a silo of an earlier version drives them.</summary>
     NoSeal,
+
+    /// <summary>A build without the saga's compensations runs it.</summary>
+    RunsChangedBuild,
+
+    /// <summary>A saga rolls back without waiting for its child.</summary>
+    AbandonsChildren,
+
+    /// <summary>A terminated child does not report to its parent.</summary>
+    HidesTerminationFromParent,
 }

@@ -19,6 +19,7 @@ public sealed class SagaSimulationTests
         [
             "crashes", "lost", "doubled", "Completed", "Compensated", "Terminated", "refused", "compensations", "skips",
             "delays", "signals", "early signals", "repeated signals", "late signals", "time-outs", "interrupted waits",
+            "signals while paused", "late while paused", "children Done", "children Refused", "children Skipped", "children canceled",
         ];
         foreach (var what in expected)
             Assert.True(summary[what] > 0 || Seeds.Chosen(3000).Length < 500, $"{what}: {summary}");

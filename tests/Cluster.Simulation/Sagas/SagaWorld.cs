@@ -34,7 +34,7 @@ internal sealed class SagaWorld
             LongDelays = world.Random.Chance(0.7) ? 0.1 : 0,
             LongDelay = TimeSpan.FromMilliseconds(500),
         };
-        Sagas = [.. Enumerable.Range(0, 3).Select(number => new SimulatedSaga(number, world.Random))];
+        Sagas = [.. Enumerable.Range(0, 3).Select(number => new SimulatedSaga(number, world.Random, mayHaveChild: number < 2))];
     }
 
     public World World { get; }
@@ -63,6 +63,13 @@ internal sealed class SagaWorld
     public static string MessageKey(int saga, int step) => $"{saga}/{step}/message";
 
     public SimulatedNode ParticipantOf(int saga, int step) => _participants[(saga + step) % _participants.Count];
+
+    public SimulatedNode AnySilo() => World.Random.Pick(_silos);
+
+    public SagaParent? ParentOf(int saga) =>
+        saga > 0 && Sagas[saga - 1].ChildStep is { } step ? new SagaParent($"{saga - 1}", "1", step) : null;
+
+    public bool Exists(int saga) => ParentOf(saga) is null || Sagas[saga].WasStarted;
 
     /// <summary>The ETag that is there: what a driver without fencing writes over.</summary>
     public long ETagOf(string key) => Store.ETag(key);
@@ -172,11 +179,11 @@ internal sealed class SagaWorld
 
     private SeedSummary Check(SeedSummary summary)
     {
-        foreach (var saga in Sagas)
+        foreach (var saga in Sagas.Where(saga => Exists(saga.Number)))
         {
             if (Stored(saga) is not { IsSettled: true } record)
                 throw new SimulationFailedException($"saga {saga.Number} has not ended");
-            summary = Callers.Check(saga, record, summary);
+            summary = CheckChild(saga, record, Callers.Check(saga, record, summary));
             foreach (var step in Enumerable.Range(0, saga.Plan.Steps.Count).Where(step => saga.KindOf(step) == SagaStepKind.Action))
             {
                 var (state, inEffect) = (record.Steps[step].State, Effects.IsInEffect(saga.Number, step));
@@ -205,6 +212,30 @@ internal sealed class SagaWorld
         }
 
         return summary.With("lost", World.Network.Lost).With("doubled", World.Network.Duplicated);
+    }
+
+    /// <summary>The step of a child saga ends as the child did, unless an operator ended it.</summary>
+    private SeedSummary CheckChild(SimulatedSaga saga, SagaRecord record, SeedSummary summary)
+    {
+        if (saga.ChildStep is not { } index)
+        {
+            return summary;
+        }
+
+        var (step, child) = (record.Steps[index], Stored(Sagas[saga.Number + 1]));
+        var results = record.Data.Chunk(2).Count(pair => pair[0] == index);
+        var isRight = results == (step.State == SagaStepState.Done ? 1 : 0) && step.State switch
+        {
+            SagaStepState.Waiting => child is null,
+            SagaStepState.Done => child is { State: SagaState.Completed },
+            SagaStepState.Refused => child is null or { State: SagaState.Compensated },
+            SagaStepState.Skipped => child is { State: not SagaState.Completed },
+            _ => record.State == SagaState.Terminated,
+        };
+        return isRight
+            ? summary.With($"children {step.State}", 1)
+                .With("children canceled", child?.Interventions.Count(done => done.By == "parent") ?? 0)
+            : throw new SimulationFailedException($"step {index} of saga {saga.Number} is {step.State}, and its child is {child?.State}");
     }
 
     /// <summary>A message takes effect if and only if its step was done, whether or not that was undone later.</summary>

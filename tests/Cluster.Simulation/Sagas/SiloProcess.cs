@@ -1,3 +1,4 @@
+using Cluster.Silo.Sagas.Protocol;
 using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
@@ -11,7 +12,7 @@ internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimula
     /// <summary>Activates a saga here, unless it is active and not fenced.</summary>
     public void Activate(int saga)
     {
-        if (_sagas.TryGetValue(saga, out var active) && !active.HasStopped)
+        if ((_sagas.TryGetValue(saga, out var active) && !active.HasStopped) || !world.Exists(saga))
             return;
         if (active is not null)
             _former.Add(active);
@@ -32,6 +33,19 @@ internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimula
 
     public void Receive(SimulatedNode from, object message)
     {
+        if (message is SagaRequest request)
+        {
+            var receiver = request.Message.Saga + (request.Purpose == MessagePurpose.ReportToParent ? -1 : 1);
+            world.Sagas[receiver].WasStarted |= request.Purpose == MessagePurpose.StartChild;
+            if (!world.Exists(receiver))
+            {
+                throw new SimulationFailedException($"saga {receiver} was canceled before it was started");
+            }
+
+            Call(receiver).Receive(request, () => world.World.Network.Send(node, from, new MessageReply(request.Message)));
+            return;
+        }
+
         foreach (var activation in _sagas.Values.Concat(_former).ToArray())
             activation.Receive(message);
     }

@@ -10,7 +10,7 @@ internal sealed class SimulatedSaga
     private readonly HashSet<int> _cannotUndo = [];
     private readonly Dictionary<int, (SagaStepKind Kind, TimeSpan Length)> _waits = [];
 
-    public SimulatedSaga(int number, SeededRandom random)
+    public SimulatedSaga(int number, SeededRandom random, bool mayHaveChild)
     {
         Number = number;
         var steps = new List<PlannedStep>();
@@ -38,6 +38,13 @@ internal sealed class SimulatedSaga
             stage++;
         }
 
+        if (mayHaveChild && random.Chance(0.3) && random.Next(steps.Count) is var child && !steps[child].IsPivot)
+        {
+            ChildStep = child;
+            _waits[child] = (SagaStepKind.Child, default);
+            steps[child] = steps[child] with { CanCompensate = false, DueAt = (_, _) => DefinedWait.Never };
+        }
+
         Plan = new SagaPlan(steps, Math.Min(pointOfNoReturn, stage));
         for (var step = 0; step < steps.Count; step++)
         {
@@ -49,6 +56,12 @@ internal sealed class SimulatedSaga
     public int Number { get; }
 
     public SagaPlan Plan { get; }
+
+    /// <summary>The step that runs the saga with the next number as its child, or null.</summary>
+    public int? ChildStep { get; }
+
+    /// <summary>Whether a start from the saga's parent has reached a silo.</summary>
+    public bool WasStarted { get; set; }
 
     /// <summary>What operators have skipped, forward or backward.</summary>
     public HashSet<int> Skipped { get; } = [];

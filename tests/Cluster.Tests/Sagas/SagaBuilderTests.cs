@@ -1,4 +1,6 @@
 using Cluster.Sagas;
+using Cluster.Silo.Sagas.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sagas;
 
@@ -18,5 +20,22 @@ public sealed class SagaBuilderTests
             var message = Assert.Throws<ArgumentException>(() => define(new SagaBuilder<Play>("test", 1))).Message;
             Assert.All([error, "'wait'"], text => Assert.Contains(text, message, StringComparison.Ordinal));
         }
+    }
+
+    [Theory]
+    [InlineData(typeof(ParentSaga), "has the child 'waiting' with a state of type Waits")]
+    [InlineData(typeof(EndlessSaga), "is its own descendant")]
+    public void Child_ThatCannotRun_FailsTheStart(Type saga, string error)
+    {
+        using var services = new ServiceCollection().BuildServiceProvider();
+
+        var refusal = Assert.Throws<ClusterException>(() => new SagaCatalog([new SagaRegistration(saga)], services));
+
+        Assert.Contains(error, refusal.Message, StringComparison.Ordinal);
+    }
+
+    private sealed class EndlessSaga : Saga<Play>
+    {
+        protected override void Define(SagaBuilder<Play> saga) => saga.Child("again", Name, play => play);
     }
 }

@@ -55,7 +55,7 @@ public sealed class SagaRunsTests
             Failure = why,
             Interventions = [.. full.Interventions.Select(done => done with { By = who, Reason = why })],
         };
-        var driver = new SagaDriver(Guid.NewGuid(), new SagaPlan([], 0), record, isNew: false);
+        var driver = new SagaDriver(Guid.NewGuid(), SagaPlan.Missing, record, isNew: false);
 
         Assert.Null(driver.Terminate(who, why, Now));
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
 using Cluster.Sagas;
@@ -56,7 +57,7 @@ public sealed partial class SagaTests
         var late = await StartWaitingAsync(new Waits { VerdictWithin = TimeSpan.FromMilliseconds(50) });
         var refused = await StartWaitingAsync(new Waits());
         var cancelled = await StartWaitingAsync(new Waits { Nap = Months });
-        var endless = await StartWaitingAsync(new Waits { Nap = TimeSpan.MaxValue });
+        var overdue = await StartWaitingAsync(new Waits { VerdictWithin = TimeSpan.MinValue });
         await refused.SignalAsync("verdict", new Verdict(false, "Too dear."), cancellationToken: Token);
         await AtAsync(cancelled, "nap");
         await cancelled.CancelAsync("not wanted", "ada", Token);
@@ -64,7 +65,7 @@ public sealed partial class SagaTests
         foreach (var (saga, failure) in new[]
         {
             (late, "verdict: Timed out"), (refused, "verdict: Too dear."),
-            (cancelled, "Cancelled by ada"), (endless, "nap: Its time cannot"),
+            (cancelled, "Cancelled by ada"), (overdue, "verdict: Timed out"),
         })
         {
             var end = await saga.WaitAsync(Token);
@@ -72,6 +73,30 @@ public sealed partial class SagaTests
             Assert.StartsWith(failure, end.Failure, StringComparison.Ordinal);
             await Refuses<SagaInterventionException>("has ended: it is compensated", saga.SignalAsync("go", cancellationToken: Token));
         }
+    }
+
+    [Fact]
+    public async Task ComputedWait_ThatIsOver_DoesNotWait_AndBeyond100Years_HasNoDueTime()
+    {
+        var saga = await StartWaitingAsync(new Waits { Nap = TimeSpan.FromSeconds(-5), VerdictWithin = TimeSpan.MaxValue });
+
+        var status = await Eventually.GivesAsync(() => saga.GetStatusAsync(Token), status => status.Steps[1].EndedAt is not null);
+
+        Assert.Equal((SagaStepState.Done, status.Steps[1].StartedAt), (status.Steps[1].State, status.Steps[1].EndedAt));
+        Assert.Equal((SagaStepState.Running, null), (status.Steps[2].State, status.Steps[2].DueAt));
+    }
+
+    [Fact]
+    public async Task Signal_WithADerivedValue_IsNotTakenForItsBase()
+    {
+        var saga = await StartWaitingAsync(new Waits());
+
+        await Refuses<ArgumentException>("derived from Verdict", saga.SignalAsync("verdict", new Veto(), cancellationToken: Token));
+        var nested = Assert.Throws<ArgumentException>(() => SagaPayload.Write(new List<Verdict> { new Veto() }));
+
+        Assert.Contains("Veto would become its base type Verdict", nested.Message, StringComparison.Ordinal);
+        Assert.IsType<Card>(SagaPayload.Read<Payment>(SagaPayload.Write(new Card())));
+        Assert.IsType<Card>(Assert.Single(SagaPayload.Read<Payment[]>(SagaPayload.Write(new Payment[] { new Card() }))));
     }
 
     [Fact]
@@ -252,4 +277,11 @@ public sealed partial class SagaTests
         cluster.Silos[0].Services.GetRequiredService<ClusterRegisters>().GetReserved<SagaRecord>(ReservedNames.Sagas + saga.Id);
 
     private async Task<RegisterValue<SagaRecord>> StoredAsync(SagaHandle saga) => await Record(saga).ReadAsync(cancellationToken: Token);
+
+    private sealed record Veto() : Verdict(true, "");
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private record Payment;
+
+    private sealed record Card : Payment;
 }

@@ -25,7 +25,7 @@ public sealed class WaitingSaga : Saga<Waits>
         verdict.Agrees ? waits with { Notes = [.. waits.Notes, verdict.Note] } : throw new SagaStepRefusedException(verdict.Note);
 }
 
-public sealed record Verdict(bool Agrees, string Note);
+public record Verdict(bool Agrees, string Note);
 
 [GenerateSerializer, Alias("Cluster.Tests.Waits")]
 public sealed record Waits

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
 using Microsoft.Extensions.DependencyInjection;
@@ -25,6 +26,11 @@ internal sealed class SagaCatalog
                     + $"Give one another Name or Version.");
         }
 
+        foreach (var definition in _sagas.Values.SelectMany(versions => versions.Values))
+        {
+            CheckChildren(definition, []);
+        }
+
         Kinds = [.. _sagas.OrderBy(saga => saga.Key, StringComparer.Ordinal).Select(saga => KindOf(saga.Value))];
     }
 
@@ -37,13 +43,21 @@ internal sealed class SagaCatalog
         : throw new ArgumentException(
             $"No saga '{kind}' is registered at this silo. {Registered()}: register it with siloBuilder.AddSaga<...>().", nameof(kind));
 
+    /// <exception cref="ArgumentException">This silo knows no such saga.</exception>
+    public SagaDefinition Get(string kind, int version) => _sagas.GetValueOrDefault(kind)?.GetValueOrDefault(version)
+        ?? throw new ArgumentException($"Version {version} of the saga '{kind}' is not registered at this silo.", nameof(kind));
+
+    /// <summary>The latest version of a child saga that has the state type which its parent expects, or null.</summary>
+    public SagaDefinition? Find(DefinedChild child) =>
+        _sagas.GetValueOrDefault(child.Kind)?.Values.LastOrDefault(definition => definition.State == child.State);
+
     private string Registered() =>
         _sagas.Count == 0
             ? "None is"
             : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
 
     /// <summary>The definition that a saga runs under, or what is wrong.</summary>
-    public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record)
+    public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record, Serializer serializer)
     {
         if (!_sagas.TryGetValue(record.Kind, out var versions))
             return (null,
@@ -56,12 +70,27 @@ internal sealed class SagaCatalog
                     + "Register the class of that version as well, until its last saga has ended.");
         }
 
-        return record.Steps.Select(step => (step.Name, step.Kind)).SequenceEqual(definition.Steps.Select(step => (step.Name, step.Kind)))
-            ? (definition, null)
-            : (null,
-                $"The steps of version {record.Version} of '{record.Kind}' are not those that the saga was started with "
-                + $"({string.Join(", ", record.Steps.Select(step => step.Name))}). "
-                    + "Give changed steps a new Version, and register the class of the old one as well.");
+        return Difference(definition, record, serializer) is { } difference
+            ? (null,
+                $"The code of version {record.Version} of '{record.Kind}' has changed: {difference.TrimEnd('.')}. "
+                + "The saga is paused until the old code returns. Give the changed class a new Version, and register both classes.")
+            : (definition, null);
+    }
+
+    /// <summary>Returns why a step cannot read a signal, or null if it can.</summary>
+    public static string? CheckSignal(DefinedStep step, SagaSignal signal)
+    {
+        try
+        {
+            _ = step.Wait!.Receive!(signal);
+            return null;
+        }
+        catch (Exception e)
+        {
+            // The constructor of the user's payload may throw anything.
+            var cause = e is JsonException ? e.Message : $"{e.GetType().Name}: {e.Message}";
+            return cause[..Math.Min(cause.Length, 400)];
+        }
     }
 
     public static SagaPlan PlanOf(SagaDefinition definition, Serializer serializer) => new(
@@ -70,9 +99,60 @@ internal sealed class SagaCatalog
             {
                 DueAt = step.Wait is { } wait ? (data, now) => wait.DueAt(data, serializer, now) : null,
                 HandlesTimeout = step.Wait is { HandlesTimeout: true },
+                CheckSignal = signal => CheckSignal(step, signal),
+                ChildKind = step.Child?.Kind,
             }),
         ],
-        definition.PointOfNoReturn);
+        definition.PointOfNoReturn)
+    {
+        DescribeState = data => definition.Describe(data, serializer),
+    };
+
+    private static string? Difference(SagaDefinition definition, SagaRecord record, Serializer serializer)
+    {
+        var stored = string.Join(", ", record.Steps.Select(step => Label(step.Name, step.Kind)));
+        var defined = string.Join(", ", definition.Steps.Select(step => Label(step.Name, step.Kind)));
+        if (stored != defined)
+        {
+            return $"its steps were {stored} and are now {defined}";
+        }
+
+        if (record.IsFinal)
+        {
+            return null;
+        }
+
+        try
+        {
+            _ = definition.Describe(record.Data, serializer);
+        }
+        catch (Exception e)
+        {
+            // The user's getters and codecs may throw anything.
+            return $"it cannot read the saga's state. {e.Message}";
+        }
+
+        return SagaBuilds.Difference(PlanOf(definition, serializer), record);
+
+        static string Label(string name, SagaStepKind kind) =>
+            kind == SagaStepKind.Action ? name : $"{name} ({kind.ToString().ToLowerInvariant()})";
+    }
+
+    private void CheckChildren(SagaDefinition saga, List<SagaDefinition> ancestors)
+    {
+        if (ancestors.Contains(saga))
+        {
+            throw new ClusterException($"The saga '{saga.Name}' is its own descendant, so it would start child sagas without end.");
+        }
+
+        foreach (var child in saga.Steps.Select(step => step.Child).OfType<DefinedChild>())
+        {
+            var definition = Find(child) ?? throw new ClusterException(
+                $"The saga '{saga.Name}' has the child '{child.Kind}' with a state of type {child.State.Name}, but no such saga is "
+                + "registered. Register it with siloBuilder.AddSaga<...>().");
+            CheckChildren(definition, [.. ancestors, saga]);
+        }
+    }
 
     private static SagaKind KindOf(SortedDictionary<int, SagaDefinition> versions)
     {

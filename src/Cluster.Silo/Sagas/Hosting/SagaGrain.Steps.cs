@@ -13,17 +13,24 @@ internal sealed partial class SagaGrain
     /// <summary>After so many failures of what must succeed an operator is asked for.</summary>
     private const int FailuresUntilStuck = 3;
 
+    /// <summary>The room in a saga's record for the type descriptions of its undelivered messages.</summary>
+    private const int MaxDescriptionBytes = 4 << 10;
+
     private const int LongestError = 500;
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<int, StepRun> _runs = [];
-    private string? _messageProblem;
+    private readonly Dictionary<string, string> _messageErrors = new(StringComparer.Ordinal);
+
+    /// <summary>Why a message that is still in the outbox could not be delivered, or null.</summary>
+    private string? MessageProblem =>
+        Known?.Outbox.Select(message => _messageErrors.GetValueOrDefault(message.Key)).FirstOrDefault(error => error is not null);
 
     private async Task RunAsync(SagaDriver driver, int step, bool isCompensation)
     {
         var defined = _definition!.Steps[step];
         if (driver.Wanted.Steps[step].Signal is { } signal)
-            defined = defined.Receiving(signal.Payload);
+            defined = defined.Receiving(signal);
         var mustSucceed = isCompensation || defined.IsPivot || defined.Stage >= _definition.PointOfNoReturn;
         var operation = isCompensation ? SagaOperation.Compensate : defined.Operation;
         var record = driver.Wanted;
@@ -138,14 +145,20 @@ internal sealed partial class SagaGrain
             return $"The update of the state failed: {e.GetType().Name}: {e.Message}";
         }
 
-        var bytes = TypedValue.LengthOf(data) + end.Messages.Sum(message => message.Content.Length)
-            + driver.Wanted.Outbox.Sum(message => message.Content.Length);
-        if (bytes > MostBytes)
-            return $"The saga's state and messages have at most {MostBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
+        const int MaxBytes = SagaDefinition.MaxStateBytes;
+        List<OutboxMessage> messages = [.. end.Messages.Select(message => new OutboxMessage(message.Key, message.Content))];
+        List<byte[]> pending = [.. driver.Wanted.Outbox.Concat(messages).Select(message => message.Content)];
+        var bytes = TypedValue.LengthOf(data) + pending.Sum(content => TypedValue.LengthOf(content));
+        if (bytes > MaxBytes)
+            return $"The saga's state and messages have at most {MaxBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
+        if (pending.Sum(content => content.Length - TypedValue.LengthOf(content)) > MaxDescriptionBytes)
+        {
+            // Hundreds of small messages are within the limit, but would not fit into the register with their descriptions.
+            messages = messages.ConvertAll(message => message with { Content = message.Content[..TypedValue.LengthOf(message.Content)] });
+        }
+
         var (delta, hasLostChange) = Difference(driver.Wanted, data);
-        driver.Succeeded(
-            step, _ => data, [.. end.Messages.Select(message => new OutboxMessage(message.Key, message.Content))], Now, delta,
-            hasLostChange);
+        driver.Succeeded(step, _ => data, messages, Now, delta, hasLostChange);
         return null;
     }
 
@@ -205,26 +218,25 @@ internal sealed partial class SagaGrain
                 Delay = FirstPause,
                 MaxDelay = TimeSpan.FromSeconds(30),
             },
-            (run, cancellationToken) => driver == _driver // a saga that was terminated has dropped its messages
-                ? HandOverAsync(message, cancellationToken)
+            (run, cancellationToken) => driver == _driver && driver.Wanted.Outbox.Contains(message) // it may have been dropped
+                ? HandOverAsync(driver.Wanted, message, cancellationToken)
                 : Task.FromResult(AttemptResult.Withdrawn),
             static () => { },
             services.Time,
             _stopping.Token);
         if (await Task.Run(run.RunAsync) == AttemptResult.Done && driver == _driver)
         {
-            _messageProblem = null;
             driver.Delivered(message.Key);
             Pump();
         }
     }
 
-    private async Task<AttemptResult> HandOverAsync(OutboxMessage message, CancellationToken cancellationToken)
+    private async Task<AttemptResult> HandOverAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var handing = services.Outbox.DeliverAsync(message.Content, message.Key, deadline.Token);
+            var handing = SendAsync(record, message, deadline.Token);
             await handing.WaitAsync(DeliveryTimeout, services.Time, CancellationToken.None);
             services.Telemetry.Delivered(taken: true);
             return AttemptResult.Done;
@@ -236,7 +248,7 @@ internal sealed partial class SagaGrain
             services.Telemetry.Delivered(taken: false);
             Post(() =>
             {
-                _messageProblem = Short($"A message waits to be taken: {e.Message}");
+                _messageErrors[message.Key] = Short($"A message waits to be taken: {e.Message}");
                 Changed();
             });
             await deadline.CancelAsync();

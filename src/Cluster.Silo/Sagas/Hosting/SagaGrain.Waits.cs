@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cluster.Sagas;
 using Cluster.Silo.Sagas.Protocol;
 
@@ -21,33 +20,25 @@ internal sealed partial class SagaGrain
 
     /// <summary>Until when the saga needs no activation; null when it needs one now.</summary>
     private DateTimeOffset? SleepsUntil =>
-        _driver is { IsIdle: true, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
+        _driver is { IsIdle: true, IsPaused: false, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
 
     public Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken) => DecideAsync(
         record =>
         {
             var step = StepFor(record, signal);
             var accepted = signal with { At = Now };
-            if (_driver is { } driver)
-                return driver.Signal(step, accepted);
 
-            // Without a driver only a repetition succeeds.
-            var (changed, refusal) = SagaWaits.Accept(record, step, accepted, SagaRules.Standard);
-            return ReferenceEquals(changed, record) ? refusal : $"The saga {Id} takes no signal now: {_problem}";
+            // After the end, only a repetition succeeds.
+            return _driver is { } driver
+                ? driver.Signal(step, accepted)
+                : SagaWaits.Accept(record, step, accepted, isUnchecked: false, SagaRules.Standard).Refusal;
         },
         cancellationToken);
 
     public async Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken)
     {
         await DecideAsync(
-            record =>
-            {
-                // The saga's code is gone. This driver has no plan, and needs none because it is terminated before it first advances.
-                if (_driver is null && !record.IsSettled)
-                    CreateDriver(new SagaPlan([], 0), record, isNew: false);
-                return _driver is { } driver ? driver.Terminate(order.By, order.Reason, Now) : record.EndedText;
-            },
-            cancellationToken);
+            record => _driver is { } driver ? driver.Terminate(order.By, order.Reason, Now) : record.EndedText, cancellationToken);
         logger.Intervened(Id, nameof(SagaAction.Terminate), null, order.By, order.Reason);
     }
 
@@ -65,6 +56,11 @@ internal sealed partial class SagaGrain
             await LoadAsync(cancellationToken);
             if (_stopping.IsCancellationRequested)
                 throw new OutcomeUnknownException($"The silo of the saga {Id} is stopping. The request may have taken effect; repeat it.");
+            if (_driver is null && Known is { IsSettled: false } paused)
+            {
+                CreateDriver(SagaPlan.Missing, paused, isNew: false);
+            }
+
             Pump();
             if ((_driver?.Wanted ?? Known) is not { } record)
             {
@@ -98,19 +94,16 @@ internal sealed partial class SagaGrain
             throw new ArgumentException($"The saga {Id} has no signal '{signal.Name}'. It takes {names}.");
         }
 
-        var wait = _definition?.Steps[index].Wait;
-        try
+        // A repetition succeeds even if the payload's type has changed since the step read it.
+        var isRepeated = record.Steps[index].Signal is { } first
+            && first.BaseTypes == signal.BaseTypes && SagaPayload.AreEqual(first.Payload, signal.Payload);
+        if (!isRepeated && _definition?.Steps[index] is { } defined && SagaCatalog.CheckSignal(defined, signal) is { } cause)
         {
-            _ = wait?.Receive!(signal.Payload);
-            return index;
+            var example = defined.Wait!.PayloadExample is { } json ? $" An example: {json}" : "";
+            throw new ArgumentException($"The payload does not fit the signal '{signal.Name}': {cause}{example}");
         }
-        catch (Exception e)
-        {
-            // The constructor of the user's payload may throw anything.
-            var cause = e is JsonException ? e.Message : Text(e);
-            var example = wait!.PayloadExample is { } json ? $" An example: {json}" : "";
-            throw new ArgumentException($"The payload does not fit the signal '{signal.Name}': {Short(cause)}{example}");
-        }
+
+        return index;
     }
 
     /// <summary>An idle driver has written nothing, so it would not notice that a second activation has moved the saga on.</summary>
@@ -129,7 +122,7 @@ internal sealed partial class SagaGrain
     /// <summary>The timer never runs longer than a tick, so it follows a clock that is set.</summary>
     private void SetAlarm()
     {
-        if (_driver?.Wanted.DueAt is not { } due)
+        if (_driver is not { IsPaused: false, Wanted.DueAt: { } due })
             return;
         var never = Timeout.InfiniteTimeSpan;
         _alarm ??= services.Time.CreateTimer(_ => Post(Ring), null, never, never);

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cluster.Registers;
 using Cluster.Registers.Protocol;
-using Cluster.Registers.Typing;
 using Cluster.Sagas;
 using Cluster.Silo.Messaging;
 using Cluster.Silo.Sagas.Protocol;
@@ -19,9 +18,6 @@ namespace Cluster.Silo.Sagas.Hosting;
 [GrainType("saga")]
 internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain> logger) : Grain, ISagaGrain, IDisposable
 {
-    /// <summary>The largest state, as Orleans' serializer writes it.</summary>
-    public const int MostBytes = 32 << 10;
-
     private const string TerminatedRevision = "terminated";
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -74,7 +70,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         _alarm?.Dispose();
     }
 
-    public async Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken)
+    public Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken) => StartAsync(start, null, null, cancellationToken);
+
+    private async Task<bool> StartAsync(SagaStart start, int? version, SagaParent? parent, CancellationToken cancellationToken)
     {
         while (true)
         {
@@ -87,13 +85,18 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                         $"The saga {Id} exists and is a '{known.Kind}'. Choose another ID.", nameof(start));
                 }
 
+                if (parent is not null && known.Parent != parent)
+                {
+                    throw new ArgumentException($"The saga {Id} exists and is not a child of {parent.Id}.", nameof(parent));
+                }
+
                 if (!_isListed && !known.IsSettled)
                     await ListAsync(known).WaitAsync(cancellationToken);
                 return known.Incarnation == start.Request;
             }
 
             if (_driver is null)
-                Accept(start);
+                Accept(start, version, parent);
             if (await DurableAsync(cancellationToken))
                 continue;
         }
@@ -137,7 +140,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         await LoadAsync(cancellationToken);
         if (Known is null && _driver is null)
             throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
-        if (_driver is null)
+        if (_driver is not { IsPaused: false })
             throw new SagaInterventionException(_problem is null
                 ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}."
                 : $"The saga {Id} cannot continue: {_problem}");
@@ -195,7 +198,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                 TakeOver(record);
             else if (_loaded is not null)
             {
-                (_definition, _problem) = (services.Catalog.Find(_loaded).Definition, null);
+                (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
                 _ = ObserveAsync(SettleAsync(_loaded)); // the index may have missed the end, when the silo died between the two writes
             }
         }
@@ -207,20 +210,17 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private void DeactivateIfUnknown() => this.DeactivateSoon(() => _driver is null && _loaded is null);
 
-    private void Accept(SagaStart start)
+    private void Accept(SagaStart start, int? version, SagaParent? parent)
     {
-        var definition = services.Catalog.Latest(start.Kind);
+        var definition = version is { } number ? services.Catalog.Get(start.Kind, number) : services.Catalog.Latest(start.Kind);
         var data = Data(definition, start);
         Drive(definition, new SagaRecord
         {
             Kind = definition.Name,
             Version = definition.Version,
             Incarnation = start.Request,
-            Steps =
-            [
-                .. definition.Steps.Select(step =>
-                    new StepRecord { Name = step.Name, Stage = step.Stage, IsPivot = step.IsPivot, Kind = step.Kind }),
-            ],
+            Steps = [.. definition.Steps.Select(step => new StepRecord { Name = step.Name, Kind = step.Kind })],
+            Parent = parent,
             Data = data,
             StartedAt = Now,
             TraceParent = services.Telemetry.Started(definition.Name),
@@ -231,13 +231,10 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     {
         try
         {
-            var data = start.Serialized ?? definition.FromJson(start.Json!, services.Serializer);
-            definition.Check(data, services.Serializer);
-            var length = TypedValue.LengthOf(data);
-            return length <= MostBytes
-                ? data
-                : throw new ArgumentException(
-                    $"The state of a saga has at most {MostBytes:N0} bytes when it is serialized; this one has {length:N0}.");
+            var given = start.Serialized ?? definition.FromJson(start.Json!, services.Serializer);
+            var data = definition.FromCaller(given, services.Serializer);
+            SagaDefinition.CheckSize(data);
+            return data;
         }
         catch (JsonException e)
         {
@@ -253,14 +250,19 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private void TakeOver(SagaRecord record)
     {
-        (_definition, _problem) = services.Catalog.Find(record);
+        (_definition, _problem) = services.Catalog.Find(record, services.Serializer);
         if (_definition is null)
         {
             // Another silo may know it, or this one after its next start: the shard's watch calls again.
             logger.Blocked(Id, _problem!);
             Note();
-            DelayDeactivation(TimeSpan.Zero);
-            DeactivateOnIdle();
+            this.DeactivateSoon(() => _driver?.Wanted.Outbox is not [{ Purpose: MessagePurpose.ReportToParent }]);
+            if (record.Outbox.Any(message => message.Purpose == MessagePurpose.ReportToParent))
+            {
+                CreateDriver(SagaPlan.Missing, record, isNew: false);
+                Pump();
+            }
+
             return;
         }
 
@@ -299,7 +301,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     {
         if (_stopping.IsCancellationRequested || Known is not { IsSettled: false } record)
             return;
-        var needsAttention = (_problem ?? _messageProblem) is not null || record.Steps.Any(step => step.IsStuck);
+        var needsAttention = (_problem ?? MessageProblem) is not null || record.Steps.Any(record.IsStuck);
         if (_noted == (record.State, needsAttention))
             return;
         _noted = (record.State, needsAttention);
@@ -315,22 +317,23 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             var defined = _definition?.Steps[index];
             return new SagaStepStatus(
                 step.Name,
-                defined?.Stage ?? step.Stage ?? index,
+                step.Stage ?? defined?.Stage ?? index,
                 step.State,
                 run?.LastError ?? step.Error,
                 run?.Attempts ?? record.Runs.LastOrDefault(ended => ended.Step == index)?.Trace.Attempts ?? 0,
                 step.StartedAt,
                 step.EndedAt,
                 run?.NextAttemptAt,
-                step.IsStuck,
-                defined?.CompensateAsync is not null,
-                defined?.IsPivot ?? step.IsPivot)
+                record.IsStuck(step),
+                step.CanCompensate == true || defined?.CompensateAsync is not null,
+                step.Stage is null ? defined is { IsPivot: true } : step.IsPivot)
             {
                 Kind = step.Kind,
                 DueAt = step.DueAt == DefinedWait.Never ? null : step.DueAt,
                 Signal = step.Signal,
                 HasTimedOut = step.HasTimedOut,
                 PayloadExample = defined?.Wait?.PayloadExample,
+                ChildId = SagaChildren.IsStarted(record, index) ? SagaChildren.IdOf(Id, record, index) : null,
             };
         });
         return new SagaStatus(
@@ -339,14 +342,14 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             record.Version,
             record.State,
             record.Failure,
-            record.IsSettled ? null : _problem ?? _messageProblem,
+            record.IsSettled ? null : _problem ?? MessageProblem,
             record.StartedAt,
             record.EndedAt,
             Json(record),
             [.. steps],
             record.Outbox.Count,
             record.Interventions,
-            _driver is null ? null : services.Silo)
+            _driver is { IsPaused: false } ? services.Silo : null)
         {
             Serialized = record.Data,
             Revision = Revision,

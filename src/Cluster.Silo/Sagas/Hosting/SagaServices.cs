@@ -10,6 +10,7 @@ internal sealed class SagaServices(
     SagaCatalog catalog,
     OutboxRoutes outbox,
     ClusterRegisters registers,
+    IGrainFactory grains,
     Serializer serializer,
     SagaTelemetry telemetry,
     IOptions<ClusterSagasOptions> options,
@@ -22,6 +23,8 @@ internal sealed class SagaServices(
     public OutboxRoutes Outbox => outbox;
 
     public ClusterRegisters Registers => registers;
+
+    public IGrainFactory Grains => grains;
 
     public Serializer Serializer => serializer;
 

@@ -1,3 +1,5 @@
+using Cluster.Sagas;
+
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>A step as far as the order of things is concerned.</summary>
@@ -14,4 +16,10 @@ internal sealed record PlannedStep(string Name, int Stage, bool CanCompensate, b
 
     /// <summary>Whether the step runs at the time-out of its signal. Otherwise the saga turns back.</summary>
     public bool HandlesTimeout { get; init; }
+
+    /// <summary>Returns why the step cannot read a signal, or null if it can.</summary>
+    public Func<SagaSignal, string?> CheckSignal { get; init; } = static _ => null;
+
+    /// <summary>The kind of the child saga that the step runs, or null.</summary>
+    public string? ChildKind { get; init; }
 }

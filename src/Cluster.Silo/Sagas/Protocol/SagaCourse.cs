@@ -60,12 +60,12 @@ internal static class SagaCourse
     {
         for (var step = 0; step < record.Steps.Count; step++)
         {
-            if (record.Steps[step].IsAsleep)
+            if (record.Steps[step].IsAsleep && !(record.Steps[step].AwaitsChild && rules.AwaitsChildren))
                 record = record.EndWait(step, SagaStepState.Refused, "The saga turned back while this step waited.", now);
         }
 
         var running = Where(record, state => state == SagaStepState.Running);
-        if (rules.AwaitsAttempts && running.Any(attempts.IsUnderWay))
+        if ((rules.AwaitsAttempts && running.Any(attempts.IsUnderWay)) || record.Steps.Any(step => step.AwaitsChild))
             return record;
 
         // What was begun and is not under way: nobody is left who would tell how it ended.

@@ -16,7 +16,7 @@ internal sealed partial class SagaDriver
         int step, Func<byte[], byte[]> change, IReadOnlyList<OutboxMessage> messages, DateTimeOffset now, StateDelta? delta = null,
         bool hasLostChange = false)
     {
-        if (!_underWay.Remove(step))
+        if (!_underWay.Remove(step) && !_wanted.Steps[step].AwaitsChild)
             return;
         var next = _wanted.Steps[step].State switch
         {
@@ -69,6 +69,20 @@ internal sealed partial class SagaDriver
             && !(_wanted.Steps[step] is { IsStuck: true } noted && noted.Error == error))
             _wanted = _wanted.With(step, old => old with { IsStuck = true, Error = error });
     }
+
+    /// <summary>
+    /// The child saga of a step was compensated or terminated. The step is refused only if the child left nothing in effect and the saga
+    /// can still roll back. Otherwise an operator has to decide.
+    /// </summary>
+    public void ChildFailed(int step, SagaState outcome, string error, DateTimeOffset now) =>
+        _wanted = outcome == SagaState.Compensated && !_plan.MustSucceed(step)
+            ? _wanted.EndWait(step, SagaStepState.Refused, error, now)
+            : _wanted.With(step, old => old with
+            {
+                Child = ChildPhase.Failed,
+                IsStuck = true,
+                Error = $"{error} Finish or undo its work yourself, then skip this step.",
+            });
 
     /// <summary>A message was taken.</summary>
     public void Delivered(string key)

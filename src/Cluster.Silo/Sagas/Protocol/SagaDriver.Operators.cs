@@ -35,7 +35,7 @@ internal sealed partial class SagaDriver
             return missing;
         SagaStepState? next = _wanted.Steps[step].State switch
         {
-            SagaStepState.Running when _wanted.State == SagaState.Running => SagaStepState.Skipped,
+            SagaStepState.Running when _wanted.State == SagaState.Running || _wanted.Steps[step].AwaitsChild => SagaStepState.Skipped,
             SagaStepState.Compensating => SagaStepState.CompensationSkipped,
             _ => null,
         };
@@ -68,7 +68,7 @@ internal sealed partial class SagaDriver
     /// <summary>Takes a signal for a step. Neither answer may be given before <see cref="NextWrite"/> is durable.</summary>
     public string? Signal(int step, SagaSignal signal)
     {
-        (_wanted, var refusal) = SagaWaits.Accept(_wanted, step, signal, _rules);
+        (_wanted, var refusal) = SagaWaits.Accept(_wanted, step, signal, IsPaused, _rules);
         return refusal;
     }
 

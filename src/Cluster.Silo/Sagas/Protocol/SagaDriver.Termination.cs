@@ -12,11 +12,12 @@ internal sealed partial class SagaDriver
     /// <returns>Why that is not possible, or null.</returns>
     public string? Terminate(string by, string reason, DateTimeOffset now)
     {
-        if (_wanted.IsSettled)
+        var messages = _wanted.Outbox.Count(message => message.Purpose == MessagePurpose.User);
+        if (_wanted.IsFinal && messages == 0)
             return _wanted.EndedText;
-        var dropped = _wanted.Outbox.Count == 0 ? "" : $" Messages dropped before a handler confirmed them: {_wanted.Outbox.Count}.";
+        var dropped = messages == 0 ? "" : $" Messages dropped before a handler confirmed them: {messages}.";
         Note("terminate", null, by, _wanted.IsFinal ? Sentence(reason) + dropped : reason, now);
-        _wanted = _wanted with { Outbox = [] };
+        _wanted = _wanted with { Outbox = [.. _wanted.Outbox.Where(message => message.Purpose == MessagePurpose.ReportToParent)] };
         if (!_wanted.IsFinal)
         {
             var order = $"Terminated by {by}: {Sentence(reason)}";
@@ -40,7 +41,8 @@ internal sealed partial class SagaDriver
             var state = _wanted.Steps[step].State;
             if (state is not (SagaStepState.Running or SagaStepState.Compensating))
                 continue;
-            var mayBeInEffect = state == SagaStepState.Compensating || ((IAttempts)this).MayHaveBegun(step);
+            var mayBeInEffect = state == SagaStepState.Compensating || _wanted.Steps[step].AwaitsChild
+                || ((IAttempts)this).MayHaveBegun(step);
             var end = mayBeInEffect && _rules.DoubtsInterruptedSteps ? SagaStepState.Failed : SagaStepState.Refused;
             _wanted = _wanted.End(step, old => old with { State = end, Error = error, IsStuck = false }, now, TraceOf(step, now));
         }
@@ -54,7 +56,8 @@ internal sealed partial class SagaDriver
         return $"Steps that stay done: {(done.Length == 0 ? "none" : done)}."
             + (unknown.Length == 0 ? "" : $" Steps that may be in effect: {unknown}.");
 
-        string Names(params SagaStepState[] states) => string.Join(
-            ", ", _wanted.Steps.Where(step => states.Contains(step.State) && step.Kind == SagaStepKind.Action).Select(step => step.Name));
+        string Names(params SagaStepState[] states) => string.Join(", ", _wanted.Steps
+            .Where(step => states.Contains(step.State) && step.Kind is SagaStepKind.Action or SagaStepKind.Child)
+            .Select(step => step.Name));
     }
 }

@@ -48,6 +48,11 @@ internal sealed partial class SagaDriver : IAttempts
             .Where(step => record.Steps[step] is { State: SagaStepState.Running, Kind: SagaStepKind.Action }));
         if (!_rules.KeepsDueTimes)
             _wanted = record with { Steps = [.. record.Steps.Select(step => step.IsAsleep ? step with { DueAt = null } : step)] };
+        if (!IsPaused && !record.IsFinal)
+        {
+            _wanted = SagaBuilds.Adopt(plan, _wanted);
+        }
+
         _isSettled = !isNew && record.IsSettled;
     }
 
@@ -69,6 +74,9 @@ internal sealed partial class SagaDriver : IAttempts
     /// <summary>The saga only waits, and that is durable: this driver can be dropped and another made later.</summary>
     public bool IsIdle => _saving is null && _underWay.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
 
+    /// <summary>The driver has no plan. It stores signals and terminations and reports to the parent, but runs no step.</summary>
+    public bool IsPaused => _plan.Steps.Count == 0;
+
     private bool NeedsSaving => (_saving ?? Durable) is not { } written || !SameButStamp(written, _wanted);
 
     /// <summary>Moves on, and gives what is to be done.</summary>
@@ -76,7 +84,7 @@ internal sealed partial class SagaDriver : IAttempts
     {
         if (_isFenced || _isSettled)
             return [];
-        _wanted = SagaCourse.Advance(_plan, _wanted, this, now, _rules);
+        _wanted = SagaChildren.Advance(IsPaused ? _wanted : SagaCourse.Advance(_plan, _wanted, this, now, _rules), _rules);
         if (_wanted.State == SagaState.Compensating)
             WithdrawForward();
         if (_saving is null && NeedsSaving)
@@ -120,7 +128,7 @@ internal sealed partial class SagaDriver : IAttempts
         for (var step = 0; step < _wanted.Steps.Count; step++)
         {
             var state = _wanted.Steps[step].State;
-            if (_underWay.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
+            if (IsPaused || _underWay.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
                 continue;
             if (state == SagaStepState.Running && _wanted.State == SagaState.Running)
             {
@@ -135,7 +143,8 @@ internal sealed partial class SagaDriver : IAttempts
             }
         }
 
-        foreach (var message in allowed.Outbox.Where(message => _wanted.Outbox.Contains(message) && _delivering.Add(message.Key)))
+        var deliverable = allowed.Outbox.Where(message => !IsPaused || message.Purpose == MessagePurpose.ReportToParent);
+        foreach (var message in deliverable.Where(message => _wanted.Outbox.Contains(message) && _delivering.Add(message.Key)))
             _effects.Add(new SagaEffect.Deliver(message));
     }
 

@@ -7,6 +7,12 @@ namespace Cluster.Silo.Sagas.Protocol;
 /// </param>
 internal sealed record SagaPlan(IReadOnlyList<PlannedStep> Steps, int PointOfNoReturn)
 {
+    /// <summary>The plan of a silo whose code for the saga is missing or differs. See <see cref="SagaDriver.IsPaused"/>.</summary>
+    public static SagaPlan Missing { get; } = new([], 0);
+
+    /// <summary>Rewrites a state with the description of its type.</summary>
+    public Func<byte[], byte[]> DescribeState { get; init; } = static data => data;
+
     /// <summary>Whether a step comes after the point of no return: it must be brought to success.</summary>
     public bool IsForwardOnly(int step) => Steps[step].Stage >= PointOfNoReturn;
 

@@ -52,6 +52,13 @@ internal sealed record SagaRecord
     [Id(13)]
     public IReadOnlyList<StepRunRecord> Runs { get; init; } = [];
 
+    [Id(14)]
+    public SagaParent? Parent { get; init; }
+
+    /// <summary>Whether the report to the parent is, or was, in the outbox.</summary>
+    [Id(15)]
+    public bool HasReported { get; init; }
+
     public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
     /// <summary>Nothing is left to do, messages included.</summary>
@@ -66,6 +73,9 @@ internal sealed record SagaRecord
 
     /// <summary>The refusal for a request that comes after the end.</summary>
     public string EndedText => $"The saga has ended: it is {State.ToString().ToLowerInvariant()}.";
+
+    /// <summary>Whether a step needs attention. A step that has not begun matters only while the saga goes forward.</summary>
+    public bool IsStuck(StepRecord step) => step.IsStuck && (State == SagaState.Running || step.State != SagaStepState.Waiting);
 
     public SagaRecord With(int step, Func<StepRecord, StepRecord> change)
     {

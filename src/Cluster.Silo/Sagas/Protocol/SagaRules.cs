@@ -41,5 +41,11 @@ internal abstract class SagaRules
     /// <summary>Whether a step that a termination interrupts counts as possibly in effect.</summary>
     public virtual bool DoubtsInterruptedSteps => true;
 
+    /// <summary>Whether a saga that rolls back waits for the outcome of its child sagas.</summary>
+    public virtual bool AwaitsChildren => true;
+
+    /// <summary>Whether a child saga that is terminated still reports to its parent.</summary>
+    public virtual bool ReportsTermination => true;
+
     private sealed class StandardRules : SagaRules;
 }

@@ -101,7 +101,8 @@ internal static class SagaRuns
         (8 * PartBytes) + Bytes(record.Kind) + Bytes(record.Incarnation) + Bytes(record.Failure) + Bytes(record.TraceParent)
             + record.Data.Length
         + record.Steps.Sum(step => PartBytes + Bytes(step.Name) + Bytes(step.Error))
-        + record.Steps.Sum(step => step.Kind == SagaStepKind.Action ? 0 : PartBytes + SagaWaits.Bytes(step.Signal))
+        + record.Steps.Sum(step => step.Kind == SagaStepKind.Action ? 0 : PartBytes + SagaWaits.Bytes(step) + Bytes(step.ChildKind))
+        + (record.Parent is { } parent ? PartBytes + Bytes(parent.Id) : 0)
         + record.Outbox.Sum(message => PartBytes + Bytes(message.Key) + message.Content.Length)
         + record.Interventions.Sum(done => PartBytes + Bytes(done.Action) + Bytes(done.Step) + Bytes(done.By) + Bytes(done.Reason));
 

@@ -17,7 +17,7 @@ internal static class SagaWaits
         {
             if (record.Steps[step] is { IsAsleep: true, DueAt: null })
                 record = SetDueTime(plan, record, step, now);
-            if (record.Steps[step] is { IsAsleep: true, DueAt: { } due } && due <= now)
+            if (record.Steps[step] is { IsAsleep: true, DueAt: { } due } && (due <= now || record.Steps[step].IsOverdue))
                 record = Expire(plan, record, step, now);
         }
 
@@ -25,8 +25,9 @@ internal static class SagaWaits
     }
 
     /// <summary>Stores a signal at its step. A repetition changes nothing and is no error, even after the saga's end.</summary>
-    /// <returns>The new record; or the old one, and why the signal is refused.</returns>
-    public static (SagaRecord Record, string? Refusal) Accept(SagaRecord record, int step, SagaSignal signal, SagaRules rules)
+    /// <returns>The record to store, and why the signal is refused, or null.</returns>
+    public static (SagaRecord Record, string? Refusal) Accept(
+        SagaRecord record, int step, SagaSignal signal, bool isUnchecked, SagaRules rules)
     {
         var waiting = record.Steps[step];
         if (waiting.Signal is { } first && rules.KeepsFirstSignal)
@@ -36,24 +37,36 @@ internal static class SagaWaits
                 : $"The saga already has the signal '{signal.Name}' with another payload, from {first.By}. A wait takes one signal.");
         }
 
-        if (waiting.HasTimedOut && rules.RefusesLateSignals)
+        // A paused saga stores no timeouts, but its due times hold.
+        if (waiting is { IsAsleep: true, IsOverdue: false } && waiting.DueAt <= signal.At)
+        {
+            record = record.With(step, old => old with { IsOverdue = true });
+        }
+
+        if ((waiting.HasTimedOut || record.Steps[step].IsOverdue) && rules.RefusesLateSignals)
             return (record, $"The signal '{signal.Name}' comes too late: its wait timed out at {Text(waiting.DueAt!.Value)}.");
         if (record.State != SagaState.Running)
             return (record, record.IsFinal ? record.EndedText : $"The saga is turning back and takes no more signals. {record.Failure}");
         if (waiting.State == SagaStepState.Skipped)
             return (record, $"The saga does not wait for '{signal.Name}' any more: an operator skipped that step.");
-        if (record.Steps.Sum(other => Bytes(other.Signal)) + Bytes(signal) is > SagaPayload.MaxBytes and var bytes)
+        var changed = record.With(step, old => old.WithSignal(signal, isUnchecked));
+        if (changed.Steps.Sum(Bytes) is > SagaPayload.MaxBytes and var bytes)
             return (record, $"The signals of a saga have at most {SagaPayload.MaxBytes:N0} bytes together; this one makes it {bytes:N0}.");
         var isKept = rules.KeepsEarlySignals || waiting.State != SagaStepState.Waiting;
-        return (isKept ? record.With(step, old => old with { Signal = signal }) : record, null);
+        return (isKept ? changed : record, null);
     }
+
+    public static StepRecord WithSignal(this StepRecord step, SagaSignal signal, bool isUnchecked) =>
+        step with { Signal = signal, IsSignalUnchecked = isUnchecked, UnreadableSignal = null, IsStuck = false, Error = null };
 
     /// <summary>Ends a wait that ran none of the user's code.</summary>
     public static SagaRecord EndWait(this SagaRecord record, int step, SagaStepState state, string? error, DateTimeOffset now) =>
         record.End(step, old => old with { State = state, Error = error, IsStuck = false }, now, new StepTrace(0, [], record.LastRun()));
 
-    public static int Bytes(SagaSignal? signal) =>
-        signal is null ? 0 : signal.Name.Length + Encoding.UTF8.GetByteCount(signal.Payload) + Encoding.UTF8.GetByteCount(signal.By);
+    /// <summary>The size of the step's signal.</summary>
+    public static int Bytes(StepRecord step) => (step.Signal ?? step.UnreadableSignal) is { } signal
+        ? Encoding.UTF8.GetByteCount(signal.Name + signal.Payload + signal.By + signal.BaseTypes)
+        : 0;
 
     private static SagaRecord SetDueTime(SagaPlan plan, SagaRecord record, int step, DateTimeOffset now)
     {
@@ -65,7 +78,8 @@ internal static class SagaWaits
         catch (Exception e)
         {
             // The user's function may throw anything. It is the step's error; after the pivot an operator has to skip the step.
-            var error = $"Its time cannot be computed: {e.GetType().Name}: {e.Message[..Math.Min(e.Message.Length, 400)]}";
+            var subject = record.Steps[step].Kind == SagaStepKind.Child ? "The child saga's state" : "Its time";
+            var error = $"{subject} cannot be computed: {e.GetType().Name}: {e.Message[..Math.Min(e.Message.Length, 400)]}";
             if (!plan.MustSucceed(step))
                 return record.EndWait(step, SagaStepState.Refused, error, now);
             return record.Steps[step].IsStuck ? record : record.With(step, old => old with { IsStuck = true, Error = error });

@@ -50,6 +50,35 @@ internal sealed record StepRecord
     [Id(11)]
     public bool HasTimedOut { get; init; }
 
-    /// <summary>It has begun, and waits for its due time or its signal.</summary>
+    /// <summary>Whether the step had a compensation when the saga started; null in records that 0.3.0 or earlier wrote.</summary>
+    [Id(12)]
+    public bool? CanCompensate { get; init; }
+
+    /// <summary>Whether the wait had a function for its timeout when the saga started.</summary>
+    [Id(13)]
+    public bool HandlesTimeout { get; init; }
+
+    /// <summary>The signal was stored while the saga was paused, so no silo has checked its payload.</summary>
+    [Id(14)]
+    public bool IsSignalUnchecked { get; init; }
+
+    /// <summary>An unchecked signal that turned out to be unreadable. It is kept until another signal replaces it.</summary>
+    [Id(15)]
+    public SagaSignal? UnreadableSignal { get; init; }
+
+    /// <summary>A signal was refused as late before the timeout was stored. The wait must time out, whatever another clock says.</summary>
+    [Id(16)]
+    public bool IsOverdue { get; init; }
+
+    [Id(17)]
+    public string? ChildKind { get; init; }
+
+    [Id(18)]
+    public ChildPhase Child { get; init; }
+
+    /// <summary>Its child saga may have started, so only the child's outcome or an operator can end the step.</summary>
+    public bool AwaitsChild => State == SagaStepState.Running && Child != ChildPhase.None;
+
+    /// <summary>It has begun, and waits for its due time, its signal or its child saga.</summary>
     public bool IsAsleep => State == SagaStepState.Running && Kind != SagaStepKind.Action && Signal is null && !HasTimedOut;
 }

@@ -23,12 +23,14 @@ internal sealed record DefinedStep
     /// <summary>What it waits for; null for an action.</summary>
     public DefinedWait? Wait { get; init; }
 
+    public DefinedChild? Child { get; init; }
+
     public SagaStepKind Kind => Wait?.Kind ?? SagaStepKind.Action;
 
-    /// <summary>The step with the body for a signal. Each attempt reads the payload, so one that does not fit fails the attempt.</summary>
-    public DefinedStep Receiving(string payload) => this with
+    /// <summary>The step with the body for a signal. Each attempt gets its own copy of the payload.</summary>
+    public DefinedStep Receiving(SagaSignal signal) => this with
     {
         RunAsync = (identity, attempt, services, serializer, data, cancellationToken) =>
-            Wait!.Receive!(payload)(identity, attempt, services, serializer, data, cancellationToken),
+            Wait!.Receive!(signal)(identity, attempt, services, serializer, data, cancellationToken),
     };
 }

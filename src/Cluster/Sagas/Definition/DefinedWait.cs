@@ -17,7 +17,7 @@ internal sealed record DefinedWait
     public bool HandlesTimeout { get; init; }
 
     /// <summary>Reads a signal's payload, and returns the body that applies it. Throws when the payload has the wrong shape.</summary>
-    public Func<string, StepBody>? Receive { get; init; }
+    public Func<SagaSignal, StepBody>? Receive { get; init; }
 
     /// <summary>A payload as JSON, to be filled in; null for a signal without one.</summary>
     public string? PayloadExample { get; init; }

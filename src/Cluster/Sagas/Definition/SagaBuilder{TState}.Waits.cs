@@ -6,6 +6,8 @@ namespace Cluster.Sagas;
 // Delays, and waits for signals.
 public sealed partial class SagaBuilder<TState>
 {
+    private const int MaxWaitDays = 36_525;
+
     /// <summary>Adds a step that waits for a fixed duration.</summary>
     /// <remarks>
     /// The due time is stored when the step begins, so a restart does not reset it. A waiting saga holds no activation. Canceling the saga
@@ -23,14 +25,14 @@ public sealed partial class SagaBuilder<TState>
     /// <summary>Adds a step that waits for a duration computed from the state.</summary>
     /// <param name="name">A unique step name.</param>
     /// <param name="duration">
-    /// Computes the duration when the step begins, and must not block. The step fails if the function throws, or returns a negative
-    /// duration or more than 100 years.
+    /// Computes the duration when the step begins, and must not block. With a negative duration the step does not wait, and with more
+    /// than 100 years it has no due time. The step fails if the function throws.
     /// </param>
     /// <exception cref="ArgumentException">The name is invalid or already used.</exception>
     public SagaBuilder<TState> Delay(string name, Func<TState, TimeSpan> duration)
     {
         ArgumentNullException.ThrowIfNull(duration);
-        AddWait(_stages++, name, NewWait(SagaStepKind.Delay, (state, now) => now + CheckDuration(name, duration(state))), null);
+        AddWait(_stages++, name, NewWait(SagaStepKind.Delay, (state, now) => DueAfter(now, duration(state))), null);
         return this;
     }
 
@@ -73,6 +75,7 @@ public sealed partial class SagaBuilder<TState>
 
     /// <summary>
     /// Adds a step that waits for the signal with the same name. The timeout is computed from the state when the step begins.
+    /// A negative timeout is already over. <see cref="Timeout.InfiniteTimeSpan"/> or more than 100 years means no timeout.
     /// </summary>
     /// <inheritdoc cref="WaitForSignal{TPayload}(string, TimeSpan, Func{TState, TPayload, TState}, Func{TState, TState})"/>
     public SagaBuilder<TState> WaitForSignal<TPayload>(
@@ -106,9 +109,9 @@ public sealed partial class SagaBuilder<TState>
         ArgumentNullException.ThrowIfNull(received);
         AddWait(stage, name, SignalWait(name, timeout, timedOut) with
         {
-            Receive = json =>
+            Receive = signal =>
             {
-                var payload = SagaPayload.Read<TPayload>(json);
+                var payload = SagaPayload.Read<TPayload>(signal);
                 return Body(Updating(state => received(state, payload)));
             },
             PayloadExample = SagaStateForm.Of(typeof(TPayload)).Example ?? "{}",
@@ -118,8 +121,16 @@ public sealed partial class SagaBuilder<TState>
     internal void AddSignal(int stage, string name, Func<TState, TimeSpan>? timeout, Func<TState, TState>? timedOut) =>
         AddWait(stage, name, SignalWait(name, timeout, timedOut) with
         {
-            Receive = static json => json == SagaPayload.None ? Body(Updating(null)) : throw new JsonException("It takes no payload."),
+            Receive = static signal =>
+                signal.Payload == SagaPayload.None ? Body(Updating(null)) : throw new JsonException("It takes no payload."),
         }, timedOut);
+
+    private static DateTimeOffset DueAfter(DateTimeOffset now, TimeSpan duration) => duration.TotalDays switch
+    {
+        < 0 => now,
+        > MaxWaitDays => DefinedWait.Never,
+        _ => now + duration,
+    };
 
     private static DefinedWait NewWait(SagaStepKind kind, Func<TState, DateTimeOffset, DateTimeOffset> dueAt) =>
         new() { Kind = kind, DueAt = (data, serializer, now) => dueAt(TypedValue.Read<TState>(serializer, data), now) };
@@ -129,7 +140,7 @@ public sealed partial class SagaBuilder<TState>
         try
         {
             if (change is not null)
-                step.Update(state => change(state) ?? throw new InvalidOperationException("The function returned null as the state."));
+                step.Update(state => NotNull(change(state)));
             return Task.CompletedTask;
         }
         catch (SagaStepRefusedException refusal)
@@ -149,14 +160,14 @@ public sealed partial class SagaBuilder<TState>
         }
 
         var wait = NewWait(SagaStepKind.Signal, (state, now) =>
-            timeout?.Invoke(state) is { } time && time != Timeout.InfiniteTimeSpan ? now + CheckDuration(name, time) : DefinedWait.Never);
+            timeout?.Invoke(state) is { } time && time != Timeout.InfiniteTimeSpan ? DueAfter(now, time) : DefinedWait.Never);
         return wait with { HandlesTimeout = timedOut is not null };
     }
 
     private void AddWait(int stage, string name, DefinedWait wait, Func<TState, TState>? timedOut) =>
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, Updating(timedOut), null, null) with { Wait = wait });
 
-    private TimeSpan CheckDuration(string name, TimeSpan duration) => duration >= TimeSpan.Zero && duration.TotalDays <= 36_525
+    private TimeSpan CheckDuration(string name, TimeSpan duration) => duration >= TimeSpan.Zero && duration.TotalDays <= MaxWaitDays
         ? duration
         : throw new ArgumentException($"Saga '{_name}': '{name}' cannot wait for {duration}. A wait is between zero and 100 years.");
 }

@@ -131,8 +131,9 @@ public sealed partial class SagaBuilder<TState>
                 Steps = steps,
                 PointOfNoReturn = confirmAt,
                 State = typeof(TState),
-                Check = static (data, serializer) =>
-                    _ = TypedValue.Read<TState>(serializer, data) ?? throw new ArgumentException("The state is null."),
+                FromCaller = static (data, serializer) => TypedValue.Write(
+                    serializer, TypedValue.Read<TState>(serializer, data) ?? throw new ArgumentException("The state is null.")),
+                Describe = static (data, serializer) => TypedValue.Write(serializer, TypedValue.Read<TState>(serializer, data)),
                 FromJson = static (json, serializer) => TypedValue.Write(serializer, SagaJson.Read<TState>(json)),
                 ToJson = static (data, serializer) => SagaJson.Write(TypedValue.Read<TState>(serializer, data)),
             };

@@ -1,3 +1,4 @@
+using Cluster.Registers.Typing;
 using Orleans.Serialization;
 
 namespace Cluster.Sagas;
@@ -5,6 +6,9 @@ namespace Cluster.Sagas;
 /// <summary>A saga's steps, ready to be carried out.</summary>
 internal sealed record SagaDefinition
 {
+    /// <summary>The largest state, as Orleans' serializer writes it.</summary>
+    public const int MaxStateBytes = 32 << 10;
+
     public required string Name { get; init; }
 
     public required int Version { get; init; }
@@ -16,10 +20,23 @@ internal sealed record SagaDefinition
     /// <summary>The type of its state.</summary>
     public required Type State { get; init; }
 
-    /// <summary>Throws if these bytes are no state of the saga.</summary>
-    public required Action<byte[], Serializer> Check { get; init; }
+    /// <summary>Rewrites a caller's initial state as this build's type. Throws if these bytes are no state of the saga.</summary>
+    public required Func<byte[], Serializer, byte[]> FromCaller { get; init; }
+
+    /// <summary>Rewrites a stored state with this build's description of its type. Throws if it cannot be carried over.</summary>
+    public required Func<byte[], Serializer, byte[]> Describe { get; init; }
 
     public required Func<string, Serializer, byte[]> FromJson { get; init; }
 
     public required Func<byte[], Serializer, string> ToJson { get; init; }
+
+    /// <exception cref="ArgumentException">The state is too large.</exception>
+    public static void CheckSize(byte[] data)
+    {
+        if (TypedValue.LengthOf(data) is > MaxStateBytes and var length)
+        {
+            throw new ArgumentException(
+                $"The state of a saga has at most {MaxStateBytes:N0} bytes when it is serialized; this one has {length:N0}.");
+        }
+    }
 }

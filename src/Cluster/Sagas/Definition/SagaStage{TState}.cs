@@ -55,4 +55,14 @@ public sealed class SagaStage<TState>
         _saga.AddSignal(_stage, name, _saga.FixedTimeout(name, timeout), timedOut);
         return this;
     }
+
+    /// <inheritdoc cref="SagaBuilder{TState}.Child"/>
+    public SagaStage<TState> Child<TChild>(
+        string name, string kind, Func<TState, TChild> start, Func<TState, TChild, TState>? completed = null,
+        SagaStepBody<TState>? compensate = null, Action<SagaStepOptions>? configure = null)
+        where TChild : class
+    {
+        _saga.AddChild(_stage, name, kind, start, completed, compensate, configure);
+        return this;
+    }
 }

@@ -41,6 +41,18 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("Terminate")]
     Task TerminateAsync(SagaOrder order, CancellationToken cancellationToken);
 
+    /// <summary>Starts this saga as a child, unless it exists; returns when that is durable.</summary>
+    [Alias("StartChild"), Idempotent, ResponseTimeout("00:00:30")]
+    Task StartChildAsync(SagaStart start, int version, SagaParent parent, CancellationToken cancellationToken);
+
+    /// <summary>Rolls this child saga back if that is still possible; returns when the decision is durable.</summary>
+    [Alias("CancelChild"), Idempotent]
+    Task CancelChildAsync(CancellationToken cancellationToken);
+
+    /// <summary>Gives this saga the outcome of a child; returns when that is durable or no longer needed.</summary>
+    [Alias("ReportChild"), Idempotent]
+    Task ReportChildAsync(ChildReport report, CancellationToken cancellationToken);
+
     /// <summary>Sees to it that the saga is driven. Does nothing else, and nothing if there is none.</summary>
     /// <returns>Until when it sleeps and needs no other call, or null. Earlier silos return nothing, which Orleans reads as null.</returns>
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:05")]
@@ -55,6 +67,18 @@ internal interface ISagaGrain : IGrainWithStringKey
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaStart")]
 internal sealed record SagaStart(
     [property: Id(0)] string Kind, [property: Id(1)] string Request, [property: Id(2)] byte[]? Serialized, [property: Id(3)] string? Json);
+
+/// <summary>The saga and the step that wait for a child saga.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaParent")]
+internal sealed record SagaParent([property: Id(0)] string Id, [property: Id(1)] string Incarnation, [property: Id(2)] int Step);
+
+/// <summary>The outcome and the final state of a child saga.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Sagas.ChildReport")]
+internal sealed record ChildReport(
+    [property: Id(0)] SagaParent Parent,
+    [property: Id(1)] SagaState Outcome,
+    [property: Id(2)] string? Failure,
+    [property: Id(3)] byte[] Data);
 
 /// <summary>What an operator orders.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaOrder")]

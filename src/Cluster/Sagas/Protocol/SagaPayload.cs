@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace Cluster.Sagas;
 
@@ -57,6 +58,32 @@ internal static class SagaPayload
     public static TPayload Read<TPayload>(string payload) =>
         payload == None ? throw new JsonException("The payload is missing.") : JsonSerializer.Deserialize<TPayload>(payload, Options)!;
 
+    /// <exception cref="JsonException">The payload has another shape, or was sent as a derived type that it would lose.</exception>
+    public static TPayload Read<TPayload>(SagaSignal signal)
+    {
+        var payload = Read<TPayload>(signal.Payload);
+        return payload?.GetType() is { } type && signal.BaseTypes?.Split(' ').Contains(type.ToString()) == true
+            ? throw new JsonException($"It was sent as a type derived from {type.Name}, and would lose that type. {Remedy(type)}")
+            : payload;
+    }
+
+    /// <summary>The names of a payload's base classes, separated by spaces; null if there are none.</summary>
+    public static string? BaseTypesOf(object? payload)
+    {
+        if (payload is null or ValueType || Options.GetTypeInfo(payload.GetType()).Kind != JsonTypeInfoKind.Object)
+        {
+            return null;
+        }
+
+        List<Type> types = [];
+        for (var type = payload.GetType().BaseType; type?.BaseType is not null; type = type.BaseType)
+        {
+            types.Add(type);
+        }
+
+        return types.Count == 0 ? null : string.Join(' ', types);
+    }
+
     public static bool AreEqual(string one, string other) => JsonElement.DeepEquals(JsonElement.Parse(one), JsonElement.Parse(other));
 
     private static JsonSerializerOptions CreateOptions()
@@ -64,10 +91,28 @@ internal static class SagaPayload
         var options = new JsonSerializerOptions(SagaJson.Options)
         {
             IncludeFields = true,
+            TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { RefuseDerivedValues } },
             RespectNullableAnnotations = true,
             RespectRequiredConstructorParameters = true,
         };
         options.Converters.Insert(0, new JsonStringEnumConverter(allowIntegerValues: false));
         return options;
     }
+
+    /// <summary>System.Text.Json writes a member as its declared type, and silently omits what a derived value adds.</summary>
+    private static void RefuseDerivedValues(JsonTypeInfo info)
+    {
+        if (info is { Kind: JsonTypeInfoKind.Object, Type: { IsSealed: false, IsAbstract: false } })
+        {
+            info.OnSerializing += value =>
+            {
+                if (value.GetType() != info.Type)
+                {
+                    throw new JsonException($"A {value.GetType().Name} would become its base type {info.Type.Name}. {Remedy(info.Type)}");
+                }
+            };
+        }
+    }
+
+    private static string Remedy(Type type) => $"Add [JsonDerivedType] with a type discriminator to {type.Name}.";
 }
