@@ -133,7 +133,7 @@ public sealed partial class SagaBuilder<TState>
                 State = typeof(TState),
                 FromCaller = static (data, serializer) => TypedValue.Write(
                     serializer, TypedValue.Read<TState>(serializer, data) ?? throw new ArgumentException("The state is null.")),
-                Describe = static (data, serializer) => TypedValue.Write(serializer, TypedValue.Read<TState>(serializer, data)),
+                Describe = static (data, serializer) => TypedValue.Carry<TState>(serializer, data),
                 FromJson = static (json, serializer) => TypedValue.Write(serializer, SagaJson.Read<TState>(json)),
                 ToJson = static (data, serializer) => SagaJson.Write(TypedValue.Read<TState>(serializer, data)),
             };
