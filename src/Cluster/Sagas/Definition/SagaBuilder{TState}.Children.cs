@@ -43,8 +43,17 @@ public sealed partial class SagaBuilder<TState>
             kind,
             typeof(TChild),
             (data, serializer) => TypedValue.Write(serializer, NotNull(start(TypedValue.Read<TState>(serializer, data)))),
-            (data, result, serializer) => completed is null ? data : TypedValue.Write(
-                serializer, NotNull(completed(TypedValue.Read<TState>(serializer, data), TypedValue.Read<TChild>(serializer, result)))));
+            (data, result, serializer) =>
+            {
+                if (completed is null)
+                {
+                    return data;
+                }
+
+                // Another build may have written the child's state, and a plain read would leave a new property at zero.
+                var final = TypedValue.Read<TChild>(serializer, TypedValue.Carry<TChild>(serializer, result));
+                return TypedValue.Write(serializer, NotNull(completed(TypedValue.Read<TState>(serializer, data), final)));
+            });
 
         // A state that cannot be computed or stored fails the step when it begins, while it is certain that no child exists.
         var wait = new DefinedWait

@@ -91,7 +91,7 @@ public sealed partial class SagaBuildTests : IAsyncDisposable
             return (await Eventually.GivesAsync(async () => (await saga.GetStatusAsync(Token)).Steps[0].ChildId, id => id is not null))!;
         }
 
-        Task ShowsAsync(string id, string text) => Eventually.GivesAsync(
+        Task<SagaStatus> ShowsAsync(string id, string text) => Eventually.GivesAsync(
             () => Sagas.Get(id).GetStatusAsync(Token),
             status => status.NeedsAttention && $"{status.Problem}{status.Steps[0].Error}".Contains(text, StringComparison.Ordinal));
     }
