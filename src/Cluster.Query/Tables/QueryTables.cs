@@ -57,6 +57,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     /// <summary>Sets the types for the next <see cref="Create"/>.</summary>
     public void Retype(Source source, Dictionary<string, TypedColumn> types)
     {
+        _types.Remove(source.Files.Key);
         if (types.Count > 0)
         {
             _types[source.Files.Key] = types;

@@ -7,13 +7,14 @@ using static Cluster.Query.TableUses;
 namespace Cluster.Query;
 
 /// <summary>
-/// Chooses the columns of text files that one query reads by the types of their targets: a table's columns, or casts.
+/// Chooses the columns of text files that one query reads by the types of their targets: a table's columns, casts or decimals.
 /// It warns of each column that must keep its inferred type, if that may change a value.
 /// </summary>
 internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables, string text, List<DuckDBParameter> parameters)
 {
     private readonly Dictionary<string, Table> _found = new(StringComparer.Ordinal);
     private readonly List<(int Place, Func<string, string> Edit)> _edits = [];
+    private bool _mustChooseAgain;
 
     /// <summary>Gives the choices to <see cref="QueryTables"/>. Returns the query's new text, or null if nothing changes.</summary>
     public string? Choose(WorkerRequest request, CheckedQuery query, TableUses uses)
@@ -21,7 +22,8 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var output = request.Output.Length == 0 ? null : JsonSerializer.Deserialize<QueryOutput>(request.Output);
         var targets = output is null or { Into: [] } ? null : ColumnAssignment.Listed(output);
         var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table");
-        if (request.IsTree || query.Tree is null || (targets is null && !uses.HasCast) || !(hidesTables || uses.Sources.Any(IsTextFile)))
+        var hasTargets = targets is not null || uses.HasCast || request.DecimalColumns.Count > 0;
+        if (request.IsTree || query.Tree is null || !hasTargets || !(hidesTables || uses.Sources.Any(IsTextFile)))
         {
             return null;
         }
@@ -31,7 +33,10 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             name => parameters.Exists(parameter => SqlText.IsSameName(parameter.ParameterName, name) && parameter.Value is string),
             targets is null ? null : (name, index) => (output!.Matching == ColumnMatching.ByName
                 ? targets.Find(target => target.Name.Equals(name, StringComparison.OrdinalIgnoreCase))
-                : targets.ElementAtOrDefault(index))?.Type);
+                : targets.ElementAtOrDefault(index))?.Type)
+        {
+            DecimalColumns = request.DecimalColumns,
+        };
         var isFollowed = !hidesTables && QueryTree.IsAnalysable(query.Tree) && flow.Follow(QueryTree.Root(query.Tree));
         if (!isFollowed && targets?.Exists(target => target.Type.Contains(FileColumn.Text, StringComparison.Ordinal)
             || target.Type.Contains("DECIMAL", StringComparison.Ordinal)) == true)
@@ -41,12 +46,23 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             return null;
         }
 
-        foreach (var table in _found.Values)
+        do
         {
-            // An ordinary query does not read a large file once more for this.
-            var mayScan = output is not null || table.Source is { Reading.IsSampled: false };
-            Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan);
+            _edits.Clear();
+            _mustChooseAgain = false;
+            foreach (var table in _found.Values)
+            {
+                // An ordinary query does not read a large file once more for this.
+                var mayScan = output is not null || table.Source is { Reading.IsSampled: false };
+                if (output is not null && table.CanRetype(mayScan))
+                {
+                    KeepShortNumbers(table);
+                }
+
+                Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan);
+            }
         }
+        while (_mustChooseAgain);
 
         return tables.HasTypes || _edits.Count > 0 ? Replace(text, _edits) : null;
     }
@@ -125,6 +141,10 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             tables.Warn($"Column '{column.Name}' of {table.Source?.Files.Files[0] ?? Text(table.Node["function"], "function_name")} "
                 + $"{part.Conversion} Insert it into a table before you compute with it, "
                 + "or give its type to read_csv (types) or read_json (columns).");
+            foreach (var peer in part.Peers.Where(peer => peer is { ExactTarget: not null, NeedsInferredType: false }))
+            {
+                peer.NeedsInferredType = _mustChooseAgain = true;
+            }
         }
 
         var types = table.Columns.Where(column => column.WithParts().Any(chosen.Contains)).ToDictionary(
@@ -160,13 +180,8 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             return ([], []);
         }
 
-        var types = columns.ToDictionary(column => column.Name, column => Typed(column, _ => true, _ => false));
         var inferred = Hashes(table.Rows, (name, _) => name);
-        var exact = Hashes(
-            table.Source is null
-                ? $"{table.Rows[..^1]}, {Table.Option(types)})"
-                : tables.Read(database, table.Source.Files, types)!.Query(false),
-            (name, column) => Restored($"({Stored(name, column.ExactTarget!)})", column));
+        var exact = Hashes(AsText(table, columns), (name, column) => Restored($"({Stored(name, column.ExactTarget!)})", column));
         return ([.. columns.Where((_, i) => inferred[i].Stored == exact[i].Stored)],
             [.. columns.Where((_, i) => inferred[i].Value == exact[i].Value)]);
 
@@ -175,13 +190,41 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             var sums = from column in columns
                        let name = Database.Identifier(column.Name)
                        select $"concat(sum(hash({Stored(name, column.ExactTarget!)}))), concat(sum(hash({value(name, column)})))";
-            using var command = database.CreateCommand();
-            command.CommandText = $"SELECT {string.Join(", ", sums)} FROM ({rows})";
-            ResultColumns.Used(database, rows, parameters).ToList().ForEach(parameter => command.Parameters.Add(parameter));
-            using var reader = command.ExecuteReader();
-            reader.Read();
-            return [.. columns.Select((_, i) => (reader.GetString(2 * i), reader.GetString((2 * i) + 1)))];
+            return [.. Aggregate<string>(sums, rows).Chunk(2).Select(pair => (pair[0], pair[1]))];
         }
+    }
+
+    /// <summary>Silos of release 0.3.0 read no decimal from text, so an export has text only where a double loses digits.</summary>
+    private void KeepShortNumbers(Table table)
+    {
+        var columns = table.Columns.FindAll(column => column is { FillsDecimal: true, Targets.Count: 1 } && table.CanRead(column));
+        var lengths = columns.Select(column =>
+            $@"coalesce(max(length(trim(regexp_replace({Database.Identifier(column.Name)}::VARCHAR, '[eE].*|\D', '', 'g'), '0'))), 0)");
+        foreach (var (column, digits) in columns.Zip(columns.Count == 0 ? [] : Aggregate<long>(lengths, AsText(table, columns))))
+        {
+            if (digits <= FileColumn.DoubleDigits)
+            {
+                column.Targets.Clear();
+            }
+        }
+    }
+
+    private string AsText(Table table, List<FileColumn> columns)
+    {
+        var types = columns.ToDictionary(column => column.Name, column => Typed(column, _ => true, _ => false));
+        return table.Source is null
+            ? $"{table.Rows[..^1]}, {Table.Option(types)})"
+            : tables.Read(database, table.Source.Files, types)!.Query(false);
+    }
+
+    private List<T> Aggregate<T>(IEnumerable<string> aggregates, string rows)
+    {
+        using var command = database.CreateCommand();
+        command.CommandText = $"SELECT {string.Join(", ", aggregates)} FROM ({rows})";
+        ResultColumns.Used(database, rows, parameters).ToList().ForEach(parameter => command.Parameters.Add(parameter));
+        using var reader = command.ExecuteReader();
+        reader.Read();
+        return [.. Enumerable.Range(0, reader.FieldCount).Select(reader.GetFieldValue<T>)];
     }
 
     /// <summary>A table of text files. One without a source is a call that DuckDB's own reader handles.</summary>

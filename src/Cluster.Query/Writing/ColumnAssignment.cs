@@ -33,7 +33,12 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
         var targets = output.Matching is ColumnMatching.ByName or ColumnMatching.KnownNames
             ? Find(output.Into, given.Select(column => column.Name))
             : Listed(output);
-        if (targets.Count != given.Count)
+
+        // Release 0.3.0 gave a table an empty column, such as column2, for each separator at the end of a CSV file's lines.
+        var hasUnnamedRest = targets.Count > given.Count && targets.Index().All(target => target.Index < given.Count
+            ? IsNamed(target.Item, given[target.Index].Name)
+            : IsNamed(target.Item, $"column{target.Index}") || IsNamed(target.Item, $"column0{target.Index}"));
+        if (targets.Count != given.Count && !hasUnnamedRest)
         {
             throw WrongCount(targets.Select(column => column.Name), $"{given.Count}");
         }

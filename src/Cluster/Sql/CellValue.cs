@@ -17,6 +17,7 @@ internal static class CellValue
     }
 
     /// <exception cref="InvalidCastException">The value does not fit.</exception>
+    /// <exception cref="FormatException">The text is not a number.</exception>
     /// <exception cref="OverflowException">The number is too large.</exception>
     /// <exception cref="ArgumentException">The enum has no such name.</exception>
     public static object? As(object? value, Type type)
@@ -51,9 +52,14 @@ internal static class CellValue
             DateOnly date when target == typeof(DateTime) => date.ToDateTime(TimeOnly.MinValue),
             TimeOnly time when target == typeof(TimeSpan) => time.ToTimeSpan(),
             string { Length: 1 } letter when target == typeof(char) => letter[0],
+            string digits when target == typeof(decimal) => ParseDecimal(digits),
             _ => Number(value, target),
         };
     }
+
+    /// <summary>Parses a number. The division drops zeros at the end, as the conversion of a double does.</summary>
+    public static decimal ParseDecimal(ReadOnlySpan<char> digits) =>
+        decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture) / 1.0000000000000000000000000000m;
 
     private static object Number(object value, Type target)
     {

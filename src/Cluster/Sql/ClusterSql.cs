@@ -48,8 +48,8 @@ public sealed class ClusterSql
     /// </exception>
     public async Task<IReadOnlyList<T>> QueryAsync<T>(SqlQuery query, CancellationToken cancellationToken = default)
     {
-        var table = await QueryAsync(query, cancellationToken).ConfigureAwait(false);
-        return RowMapper<T>.Map(table);
+        var (table, _) = await RunAsync(query, asArrow: false, RowMapper<T>.DecimalColumns, cancellationToken).ConfigureAwait(false);
+        return RowMapper<T>.Map(SqlTable.Read(table));
     }
 
     /// <summary>Runs a query whose columns are not known in advance.</summary>
@@ -59,7 +59,7 @@ public sealed class ClusterSql
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<SqlTable> QueryAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
-        var (table, answer) = await RunAsync(query, asArrow: false, cancellationToken).ConfigureAwait(false);
+        var (table, answer) = await RunAsync(query, asArrow: false, decimals: null, cancellationToken).ConfigureAwait(false);
         var result = SqlTable.Read(table, answer.Silo, answer.Duration, answer.Plan);
         result.Warnings = answer.Warnings ?? [];
         return result;
@@ -75,7 +75,7 @@ public sealed class ClusterSql
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<SqlArrowTable> QueryArrowAsync(SqlQuery query, CancellationToken cancellationToken = default)
     {
-        var (table, answer) = await RunAsync(query, asArrow: true, cancellationToken).ConfigureAwait(false);
+        var (table, answer) = await RunAsync(query, asArrow: true, decimals: null, cancellationToken).ConfigureAwait(false);
         return new SqlArrowTable(table, answer.Silo, answer.Duration, answer.Plan) { Warnings = answer.Warnings ?? [] };
     }
 
@@ -92,7 +92,7 @@ public sealed class ClusterSql
     public async Task<SqlStatementResult> ExecuteAsync(SqlQuery statement, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(statement);
-        return (await WriteAsync(statement, StatementPurpose.Execute, cancellationToken).ConfigureAwait(false)).End.Result!;
+        return (await WriteAsync(statement, StatementPurpose.Execute, null, cancellationToken).ConfigureAwait(false)).End.Result!;
     }
 
     /// <summary>Writes a query's result, of any size, to a temporary file that all silos can read.</summary>
@@ -100,7 +100,11 @@ public sealed class ClusterSql
         ExportAsync(query, repeatable: false, cancellationToken);
 
     /// <summary>The same. If <paramref name="repeatable"/>, the rows are sorted by all columns unless the query sorts them.</summary>
-    internal async Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, CancellationToken cancellationToken)
+    internal Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, CancellationToken cancellationToken) =>
+        ExportAsync(query, repeatable, decimals: null, cancellationToken);
+
+    /// <summary>The same, with <see cref="SqlQuestion.DecimalColumns"/>.</summary>
+    internal async Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, string[]? decimals, CancellationToken cancellationToken)
     {
         CheckQuery(query);
         if (query.MaxRows is not null)
@@ -109,15 +113,16 @@ public sealed class ClusterSql
         }
 
         var purpose = repeatable ? StatementPurpose.ExportRepeatably : StatementPurpose.Export;
-        var (grain, end) = await WriteAsync(query, purpose, cancellationToken).ConfigureAwait(false);
+        var (grain, end) = await WriteAsync(query, purpose, decimals, cancellationToken).ConfigureAwait(false);
         return new ExportedRows(grain, end.Attempt, end.Result!);
     }
 
     private async Task<(ISqlStatementGrain Grain, StatementProgress End)> WriteAsync(
-        SqlQuery statement, StatementPurpose purpose, CancellationToken cancellationToken)
+        SqlQuery statement, StatementPurpose purpose, string[]? decimals, CancellationToken cancellationToken)
     {
         var grain = Interlocked.Exchange(ref _idleWriter, null) ?? _grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
-        var order = new StatementOrder(Guid.NewGuid(), Question(statement) with { MaxRows = int.MaxValue }, purpose);
+        var question = Question(statement) with { MaxRows = int.MaxValue, DecimalColumns = decimals };
+        var order = new StatementOrder(Guid.NewGuid(), question, purpose);
         try
         {
             var end = await StatementCall.RunAsync((next, wait) => grain.RunAsync(next, wait, cancellationToken), order, cancellationToken)
@@ -147,7 +152,8 @@ public sealed class ClusterSql
         query.Text, query.ParameterBytes(), query.Folder ?? Environment.CurrentDirectory, query.MaxRows ?? int.MaxValue,
         TakesPieces: true, Number: Interlocked.Increment(ref _queries));
 
-    private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(SqlQuery query, bool asArrow, CancellationToken cancellationToken)
+    private async Task<(byte[] Table, SqlAnswer Answer)> RunAsync(
+        SqlQuery query, bool asArrow, string[]? decimals, CancellationToken cancellationToken)
     {
         CheckQuery(query);
         if (query.MaxRows is { } rows)
@@ -157,7 +163,7 @@ public sealed class ClusterSql
 
         // The number is taken after the grain, so that it is above that of the grain's last query.
         var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
-        var question = Question(query) with { AsArrow = asArrow };
+        var question = Question(query) with { AsArrow = asArrow, DecimalColumns = decimals };
         try
         {
             var answer = await AskAsync(grain, question, cancellationToken).ConfigureAwait(false);

@@ -44,6 +44,10 @@ internal sealed record SqlQuestion(
     [property: Id(4)] bool TakesPieces = false,
     [property: Id(5)] bool AsArrow = false, [property: Id(6)] long Number = 0)
 {
+    /// <summary>See <see cref="Protocol.WorkerRequest.DecimalColumns"/>; null for none.</summary>
+    [Id(7)]
+    public string[]? DecimalColumns { get; init; }
+
     /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. It never travels, so a client cannot make a query write.</summary>
     [field: NonSerialized]
     public string? Output { get; init; }

@@ -1,11 +1,21 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
 /// <summary>Makes a <typeparamref name="T"/> of each row.</summary>
 internal static class RowMapper<T>
 {
+    /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>
+    public static string[] DecimalColumns { get; } =
+    [
+        .. Targets().GroupBy(target => target.Name, target => Nullable.GetUnderlyingType(target.Type) ?? target.Type)
+            .Where(types => types.All(type => type == typeof(decimal))).Select(types => types.Key),
+    ];
+
+    private static bool IsTuple => typeof(ITuple).IsAssignableFrom(typeof(T)) && typeof(T).IsGenericType;
+
     /// <exception cref="SqlFailedException">The columns do not fit <typeparamref name="T"/>, or a value does not.</exception>
     public static IReadOnlyList<T> Map(SqlTable table)
     {
@@ -18,6 +28,12 @@ internal static class RowMapper<T>
 
         return rows;
     }
+
+    private static IEnumerable<(string Name, Type Type)> Targets() => CellValue.IsPlain(typeof(T)) ? [("#0", typeof(T))]
+        : IsTuple ? typeof(T).GetGenericArguments().Select((type, i) => ($"#{i}", type))
+        : typeof(T).GetConstructors().SelectMany(constructor => constructor.GetParameters())
+            .Select(parameter => (FileColumn.Normalize(parameter.Name ?? ""), parameter.ParameterType))
+            .Concat(typeof(T).GetProperties().Select(property => (FileColumn.Normalize(property.Name), property.PropertyType)));
 
     private static Func<Row, object?> Maker(IReadOnlyList<SqlColumn> columns)
     {
@@ -35,7 +51,7 @@ internal static class RowMapper<T>
                     $"The query gives {columns.Count} columns, and {typeof(T).Name} takes one. Use a record, a tuple or a dictionary.");
         }
 
-        return typeof(ITuple).IsAssignableFrom(typeof(T)) && typeof(T).IsGenericType ? TupleMaker(columns) : ObjectMaker(columns);
+        return IsTuple ? TupleMaker(columns) : ObjectMaker(columns);
     }
 
     private static Func<Row, object?> TupleMaker(IReadOnlyList<SqlColumn> columns)
@@ -107,7 +123,7 @@ internal static class RowMapper<T>
             {
                 return CellValue.As(Value(column), type);
             }
-            catch (Exception e) when (e is InvalidCastException or OverflowException or ArgumentException)
+            catch (Exception e) when (e is InvalidCastException or OverflowException or ArgumentException or FormatException)
             {
                 throw new SqlFailedException($"Column {Columns[column].Name}, row {Number}: {e.Message}", e);
             }

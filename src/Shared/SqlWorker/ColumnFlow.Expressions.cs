@@ -44,8 +44,8 @@ internal sealed partial class ColumnFlow
             : Computed(arguments);
 
     /// <summary>COALESCE or CASE. Beside a number, a column stays a number.</summary>
-    private static Value Choice(List<Value> choices) => choices.TrueForAll(choice => choice.Type is FileColumn.Text or "NULL"
-        || (choice.Flows.Length > 0 && Array.TrueForAll(choice.Flows, flow => flow.Route != Route.Computed)))
+    private static Value Choice(List<Value> choices) =>
+        choices.TrueForAll(choice => choice.Type is FileColumn.Text or "NULL" || choice.IsFromFiles)
             ? Strings(choices, "")
             : Computed(choices);
 
@@ -88,6 +88,12 @@ internal sealed partial class ColumnFlow
         return new Value(type, [.. flows]);
     }
 
+    private static void NotePeers(Value left, Value right)
+    {
+        var columns = left.Flows.Concat(right.Flows).SelectMany(flow => flow.Column.WithParts()).ToList();
+        columns.ForEach(column => column.Peers.UnionWith(columns.Where(other => other != column)));
+    }
+
     /// <summary>Notes a test for equality.</summary>
     private void Match(Value left, Value right)
     {
@@ -95,7 +101,7 @@ internal sealed partial class ColumnFlow
         {
             // '2026-01-15' and 'true' mean a date and a boolean, however the file writes them.
             var meansValue = other.Literal is { } literal && (flow.Column.IsTime || bool.TryParse(literal, out _));
-            var isCast = flow.Route == Route.CastToText;
+            var isCast = flow.AsksForText;
             if (meansValue || flow.Route == Route.Computed || flow.Column.Parts.Length > 0 || (targetOf is null && !isCast)
                 || (other.Type != FileColumn.Text && flow.Place is not null))
             {
@@ -103,6 +109,7 @@ internal sealed partial class ColumnFlow
                 continue;
             }
 
+            NotePeers(left, right);
             flow.Column.IsKey = true;
             flow.Column.ComparedWith.Add(other.Type);
             flow.Column.Targets.UnionWith(isCast ? [FileColumn.Text] : []);
@@ -219,6 +226,8 @@ internal sealed partial class ColumnFlow
 
             if ((column ?? result) is { } found)
             {
+                // An alias that is also a table's name may mean the whole row.
+                _isIncomplete |= column is null && found.IsFromFiles && level.Columns.Exists(value => value.IsIn(names[0]));
                 found = names.Skip(qualified is null ? 1 : 2).Aggregate(found, Part);
                 return !scope.KeepsText && found.Flows is [{ Route: Route.Unchanged }]
                     && reference["query_location"]!.AsValue().TryGetValue<int>(out var place) ? found.At(place) : found;

@@ -23,15 +23,25 @@ internal sealed partial class ColumnFlow(
         Computed,
     }
 
+    /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>
+    public IReadOnlyList<string> DecimalColumns { get; init; } = [];
+
     /// <summary>Returns false if the query has a construct that this class cannot follow, so that the notes are incomplete.</summary>
     public bool Follow(JsonObject query)
     {
         foreach (var (index, value) in Query(query, new Scope([], null), ignoresOrder: targetOf is not null).Index())
         {
             var target = targetOf?.Invoke(value.Name ?? "", index);
+            if (value.Type == "DOUBLE" && Array.TrueForAll(value.Flows, flow => flow is { Route: <= Route.Combined, Column.IsKey: false })
+                && (DecimalColumns.Contains($"#{index}") || DecimalColumns.Contains(FileColumn.Normalize(value.Name ?? ""))))
+            {
+                target = "DECIMAL(38,18)";
+                Array.ForEach(value.Flows, flow => flow.Column.FillsDecimal = true);
+            }
+
             foreach (var flow in value.Flows)
             {
-                var type = target ?? (flow.Route == Route.CastToText ? FileColumn.Text : null);
+                var type = target ?? (flow.AsksForText ? FileColumn.Text : null);
                 if (flow.Route == Route.Computed)
                 {
                     flow.Column.ComputeFor(new SqlType(type ?? ""));
@@ -166,7 +176,11 @@ internal sealed partial class ColumnFlow(
             }
 
             // Columns of two files get the same target from here on.
-            if (comparesRows && (left[place].Flows.Length == 0 || value.Flows.Length == 0))
+            if (comparesRows && targetOf is not null && left[place].IsFromFiles && value.IsFromFiles)
+            {
+                NotePeers(left[place], value);
+            }
+            else if (comparesRows)
             {
                 Match(left[place], value);
             }
@@ -273,6 +287,9 @@ internal sealed partial class ColumnFlow(
     /// <summary>A column of a file within a value, and the place where the current expression names it, if a cast can go there.</summary>
     private sealed record Flow(FileColumn Column, Route Route = Route.Unchanged, int? Place = null)
     {
+        /// <summary>The cast of a date or time asks for its ISO form, which sorts and matches however a file writes it.</summary>
+        public bool AsksForText => Route == Route.CastToText && !Column.IsTime;
+
         public Flow Via(Route route) => route > Route ? this with { Route = route } : this;
     }
 
@@ -289,6 +306,8 @@ internal sealed partial class ColumnFlow(
 
         /// <summary>The text of a string literal, or an empty one for a string parameter.</summary>
         public string? Literal { get; init; }
+
+        public bool IsFromFiles => Flows.Length > 0 && Array.TrueForAll(Flows, flow => flow.Route != Route.Computed);
 
         public bool Is(string? name) => Name is not null && SqlText.IsSameName(name, Name);
 

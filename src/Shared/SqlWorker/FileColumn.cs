@@ -25,6 +25,12 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     /// <summary>The types of the values that it is tested for equality with.</summary>
     public HashSet<string> ComparedWith { get; } = [];
 
+    /// <summary>The columns of files that it is tested for equality with. They must all be read in the same way.</summary>
+    public HashSet<FileColumn> Peers { get; } = [];
+
+    /// <summary>Whether a program reads it as a .NET decimal. That has no fixed scale, so the digits travel as text.</summary>
+    public bool FillsDecimal { get; set; }
+
     /// <summary>Where the query's text names the column to compute with it, in bytes. A cast there can restore the inferred type.</summary>
     public HashSet<int> Computations { get; } = [];
 
@@ -58,6 +64,9 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     public static (int Precision, int Scale)? AsDecimal(string type) => type.Split('(', ',', ')') is ["DECIMAL", var all, var places, ""]
         ? (int.Parse(all, CultureInfo.InvariantCulture), int.Parse(places, CultureInfo.InvariantCulture))
         : null;
+
+    /// <summary>A name in the form in which a result's column matches a property.</summary>
+    public static string Normalize(string column) => string.Concat(column.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
     public IEnumerable<FileColumn> WithParts() => Parts.SelectMany(part => part.WithParts()).Prepend(this);
 

@@ -84,6 +84,9 @@ internal sealed record WorkerRequest
     /// <summary>A <see cref="QueryOutput"/> as JSON, if the result goes to files. The table is then <see cref="WrittenRows"/>.</summary>
     public string Output { get; init; } = "";
 
+    /// <summary>The result's columns that fill .NET decimals: by <see cref="FileColumn.Normalize"/>, or by position as in #0.</summary>
+    public IReadOnlyList<string> DecimalColumns { get; init; } = [];
+
     /// <summary>How many rows are wanted, at most.</summary>
     public required int MaxRows { get; init; }
 
@@ -145,6 +148,7 @@ internal sealed record WorkerRequest
         Write(writer, Folders);
         Write(writer, FileFolders);
         Write(writer, Protected);
+        Write(writer, DecimalColumns);
         return stream.ToArray();
     }
 
@@ -183,6 +187,7 @@ internal sealed record WorkerRequest
             Folders = ReadTexts(reader),
             FileFolders = ReadTexts(reader),
             Protected = ReadTexts(reader),
+            DecimalColumns = ReadTexts(reader),
         };
     }
 

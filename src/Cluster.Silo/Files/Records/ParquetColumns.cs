@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Unicode;
 using Cluster.Data.Pipelines;
 using Cluster.Formats;
+using Cluster.Sql;
 using Parquet;
 using Parquet.Schema;
 using Meta = Parquet.Meta;
@@ -234,6 +235,7 @@ internal static class ParquetColumns
             return type == typeof(string) ? (ReadOnlyMemory<char> text) => TextOf(text)
                 : type == typeof(char) ? (ReadOnlyMemory<char> text) => text.Length == 1 ? text.Span[0] : throw new FormatException()
                 : type == typeof(Guid) ? (ReadOnlyMemory<char> text) => Guid.Parse(text.Span)
+                : type == typeof(decimal) ? (ReadOnlyMemory<char> text) => CellValue.ParseDecimal(text.Span)
                 : type.IsEnum ? Make(nameof(AsEnum), type)
                 : null;
         }

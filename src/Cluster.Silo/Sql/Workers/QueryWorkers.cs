@@ -132,6 +132,7 @@ internal sealed class QueryWorkers(
         Parameters = question.Parameters,
         AsArrow = question.AsArrow,
         Output = question.Output ?? "",
+        DecimalColumns = question.DecimalColumns ?? [],
         MaxRows = question.MaxRows,
         MaxResultBytes = question.TakesPieces ? _options.MaxResultBytes : Math.Min(_options.MaxResultBytes, MostInOneMessage),
         MemoryBytes = _options.MemoryBytes,

@@ -16,7 +16,8 @@ internal sealed class QuerySources(ClusterSql sql) : IAsyncDisposable
         {
             if (!_results.TryGetValue(node, out var rows))
             {
-                _results[node] = rows = await sql.ExportAsync(query, cancellationToken).ConfigureAwait(false);
+                rows = await sql.ExportAsync(query, repeatable: false, source.DecimalColumns, cancellationToken).ConfigureAwait(false);
+                _results[node] = rows;
             }
 
             return plan with { Settings = (source.Settings with { Path = rows.Path }).Write() };

@@ -17,6 +17,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     private const string Second = "2,2.50,47,F,2E3,10%,2026-01-06T11:00:00+02:00,0.1000";
     private const string Both = $"{First}; {Second}";
     private const string Day = $"{Names}\n{First}\n{Second}\n";
+    private const string Pairs = "id,v,w,same,day\n1,1.10,1.1,1.10,15.01.2026\n2,3.5,2.5,3.5,02.02.2026\n";
     private const string Columns = "id INT, version TEXT, country TEXT, grade TEXT, sku TEXT, share TEXT, seen TEXT, amount DECIMAL(20,4)";
 
     private readonly string _name = $"t{Guid.NewGuid():N}";
@@ -44,6 +45,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("v BIGINT", "v\n1.0\n9007199254740993\n", "1; 9007199254740993", "")]
     [InlineData("v TEXT, n INT, d DATE", "v,n,d\n05/01/2026,NA,-\n", "05/01/2026,NULL,NULL", "")]
     [InlineData("id INT, v TEXT", "id,v,\n1,Oslo,\n", "1,Oslo", "")]
+    [InlineData("id INT, v TEXT, column2 TEXT", "id,v,\n1,Oslo,\n", "1,Oslo,NULL", "")]
     [InlineData("id INT, v TEXT, w TEXT", "1,1.10,\n2,2.50,\n", "1,1.10,NULL; 2,2.50,NULL", "")]
     [InlineData(
         "v TEXT, t TEXT, n DECIMAL(20,4), d DATE", "Sales\n\nv;t;n;d\n1,10;10:30;12.345.678.901.234,5678;15.01.2026\nNA;9:00;NA;NA\n",
@@ -69,6 +71,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("SELECT max(version) FROM '@'", "2.5", "Column 'version' of")]
     [InlineData("SELECT max(version)::TEXT FROM '@'", "2.5", "")]
     [InlineData("SELECT version FROM query_table('@')", "1.1; 2.5", "Select the columns by name")]
+    [InlineData("SELECT version AS t FROM '@' t WHERE length(t::TEXT) > 9", "1.1; 2.5", "Select the columns by name")]
     [InlineData("SELECT max(id) FROM '@'", "2", "")]
     [InlineData("SELECT COLUMNS('ver') FROM '@'", "1.1; 2.5", "Select the columns by name")]
     [InlineData("SELECT version FROM read_csv('@', types = {id: 'INT'})", "1.1; 2.5", "Column 'version' of read_csv")]
@@ -107,6 +110,51 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     public async Task Cast_OfAFilesColumn_ConvertsItsText(string query, string expected) =>
         Assert.Equal(expected, await cluster.RowsAsync(query.Replace("@", Write("csv", Day), StringComparison.Ordinal)));
 
+    [LongTheory]
+    [InlineData("SELECT day::TEXT AS d FROM '@' ORDER BY d", "2026-01-15; 2026-02-02")]
+    [InlineData("SELECT id FROM '@' JOIN (VALUES ('2026-01-15')) t(d) ON day::TEXT = d", "1")]
+    [InlineData("SELECT v::TEXT FROM (SELECT v FROM '@' EXCEPT SELECT w FROM '@')", "3.5")]
+    [InlineData("SELECT id FROM '@' WHERE v::TEXT = same::TEXT AND same IN (SELECT same FROM '@') ORDER BY id", "1; 2")]
+    public async Task Cast_ToText_KeepsOrderAndMatches(string query, string expected) =>
+        Assert.Equal(expected, await cluster.RowsAsync(query.Replace("@", Write("csv", Pairs), StringComparison.Ordinal)));
+
+    [LongTheory]
+    [InlineData("SELECT v FROM '@' EXCEPT SELECT w + 0 FROM '@'")]
+    [InlineData("SELECT v FROM '@' EXCEPT SELECT v FROM read_csv('@', types = {id: 'INT'}) WHERE id = 1")]
+    public Task Insert_ExceptNumbers_ComparesNumbers(string statement) =>
+        CheckAsync("v TEXT", "csv", Pairs, statement, "3.5", "Column 'v' of");
+
+    [LongTheory]
+    [InlineData("csv", "id,net_amount\n1,12345678901234.5678\n2,9.50\n3,1e-7\n4,\n")]
+    [InlineData("csv", "id;net_amount\n1;12.345.678.901.234,5678\n2;9,50\n3;0,0000001\n4;NA\n")]
+    [InlineData("json", """[{"id":1,"net_amount":12345678901234.5678},{"id":2,"net_amount":9.50},{"id":3,"net_amount":1e-7},{"id":4}]""")]
+    public async Task Query_ForDecimals_GivesAllDigits(string format, string text)
+    {
+        var (sql, rows) = (cluster.Client.Sql, $"FROM '{Write(format, text)}' ORDER BY net_amount DESC");
+        decimal?[] expected = [12345678901234.5678m, 9.5m, 0.0000001m, null];
+
+        var records = await sql.QueryAsync<Payment>(SqlQuery.FromText(rows), Token);
+        var tuples = await sql.QueryAsync<(int, decimal?)>(SqlQuery.FromText(rows), Token);
+
+        Assert.Equal(expected, records.Select(row => row.NetAmount));
+        Assert.Equal(1, records[1].NetAmount!.Value.Scale);
+        Assert.Equal(expected, tuples.Select(row => row.Item2));
+        Assert.Equal(expected, await sql.QueryAsync<decimal?>(SqlQuery.FromText($"SELECT net_amount {rows}"), Token));
+        await Assert.ThrowsAsync<SqlFailedException>(() => sql.QueryAsync<(int, string)>(SqlQuery.FromText(rows), Token));
+    }
+
+    [LongFact]
+    public async Task Export_ForDecimals_HasTextOnlyForLongNumbers()
+    {
+        var query = SqlQuery.FromText($"FROM '{Write("csv", Day)}'");
+
+        await using var rows = await cluster.Client.Sql.ExportAsync(query, repeatable: false, ["VERSION", "AMOUNT"], Token);
+
+        var file = Write("parquet", "");
+        File.Copy(rows.Path.Replace("store://main", cluster.StoreFolder, StringComparison.Ordinal), file, overwrite: true);
+        Assert.Equal("DOUBLE,12345678901234.5678", await cluster.RowsAsync($"SELECT typeof(version), amount FROM '{file}' WHERE id = 1"));
+    }
+
     [LongFact]
     public async Task Cast_OfTheOnlyTable_IsStillDistributed()
     {
@@ -142,4 +190,6 @@ public abstract class TargetTypeTests(SqlCluster cluster)
         await cluster.ExecuteAsync($"DROP TABLE {_name}");
         return (rows, string.Join('\n', inserted.Warnings));
     }
+
+    public sealed record Payment(int Id, decimal? NetAmount);
 }

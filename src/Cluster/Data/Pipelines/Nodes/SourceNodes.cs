@@ -36,6 +36,9 @@ internal interface ISourceNode
 
     /// <summary>The query whose result is read, or null. Only the client knows it: see <see cref="QuerySources"/>.</summary>
     SqlQuery? Query { get; }
+
+    /// <summary>The query's columns that fill decimals.</summary>
+    string[] DecimalColumns { get; }
 }
 
 /// <summary>A dataset that is read from files.</summary>
@@ -44,6 +47,8 @@ internal abstract class SourceNode<T>(NodeParts parts) : Node<T>(parts), ISource
     public SourceSettings Settings { get; } = JsonSerializer.Deserialize<SourceSettings>(parts.Settings!)!;
 
     public SqlQuery? Query { get; init; }
+
+    public string[] DecimalColumns => RowMapper<T>.DecimalColumns;
 
     public override void Connect(Flow flow, Receiver<T> next) => flow.Read(this, next);
 }
