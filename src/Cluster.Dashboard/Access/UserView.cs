@@ -22,7 +22,9 @@ internal sealed partial class UserView(ClaimsPrincipal user)
     /// <summary>The view of a page's user. The server knows the user before it creates any component.</summary>
     public static UserView OfPage(IServiceProvider services) => new(
         services.GetRequiredService<AuthenticationStateProvider>().GetAuthenticationStateAsync() is { IsCompletedSuccessfully: true } state
+#pragma warning disable RS0030 // The task has completed.
             ? state.Result.User
+#pragma warning restore RS0030
             : new ClaimsPrincipal());
 
     public JobStatus Of(JobStatus job) => SeesDetails ? job : Redaction.Of(job);
@@ -47,6 +49,6 @@ internal sealed partial class UserView(ClaimsPrincipal user)
         return found with { Jobs = [.. found.Jobs.Select(Of)] };
     }
 
-    [GeneratedRegex(@"(?<=(with exit code|by signal) -?\d+): .*", RegexOptions.Singleline)]
+    [GeneratedRegex(@"(?<=(with exit code|by signal) -?\d+|crashed): .*", RegexOptions.Singleline)]
     private static partial Regex LastLogLine();
 }
