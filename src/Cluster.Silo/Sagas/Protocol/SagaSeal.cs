@@ -6,7 +6,7 @@ namespace Cluster.Silo.Sagas.Protocol;
 /// Keeps silos of earlier versions from driving a record that they would damage. They would drop due times and signals, and take a
 /// terminated saga for one that has not ended. They leave a saga alone whose step names differ from their code's, and print those names.
 /// So such a record is stored with one more step, whose name no code can have. Release 0.3.0 removes one such step, and would
-/// drop the parent of a child saga, so a child gets two.
+/// drop the parent of a child saga, or roll back over an unchecked signal that it cannot read. Those records get two.
 /// </summary>
 internal static class SagaSeal
 {
@@ -14,7 +14,7 @@ internal static class SagaSeal
 
     /// <summary>The record as it is stored.</summary>
     public static SagaRecord Sealed(this SagaRecord record) =>
-        record is { Parent: not null, IsSettled: false } ? record with { Steps = [.. record.Steps, Seal, Seal] }
+        NeedsTwoSeals(record) ? record with { Steps = [.. record.Steps, Seal, Seal] }
         : record.State == SagaState.Terminated || record.Steps.Any(step => step.Kind != SagaStepKind.Action)
             ? record with { Steps = [.. record.Steps, Seal] }
             : record;
@@ -22,4 +22,7 @@ internal static class SagaSeal
     /// <summary>The record as drivers see it.</summary>
     public static SagaRecord Unsealed(this SagaRecord stored) =>
         stored.Steps[^1].Name == Seal.Name ? stored with { Steps = [.. stored.Steps.Where(step => step.Name != Seal.Name)] } : stored;
+
+    private static bool NeedsTwoSeals(SagaRecord record) => record is { Parent: not null, IsSettled: false }
+        || (record.State == SagaState.Running && record.Steps.Any(step => step.IsSignalUnchecked));
 }
