@@ -65,6 +65,19 @@ public sealed class SagaRunsTests
     }
 
     [Fact]
+    public void Record_WhoseStepsHaveAllEnded_FitsIntoARegister() => Assert.All(Enumerable.Range(100, 150), length =>
+    {
+        var record = Full(32 << 10, 0) with { Interventions = [], Parent = new SagaParent("parent", "cba987654321", 0) };
+        for (var step = 0; step < record.Steps.Count; step++)
+        {
+            record = record.End(
+                step, old => old with { State = SagaStepState.Compensated, CanCompensate = true, Error = new string('世', length) }, Now);
+        }
+
+        Assert.InRange(TypedValue.LengthOf(TypedValue.Write(Serializer, record.Fitted().Sealed())), 1, ClusterRegisters.MaxValueBytes);
+    });
+
+    [Fact]
     public void Runs_ThatFit_AreLeftAlone_AndOfMoreTheLongestTextGoesFirst()
     {
         var record = End(End(Full(100, 10), 0, SagaStepState.Done, "short", null), 1, SagaStepState.Done, "short", null);

@@ -1,6 +1,8 @@
+using Cluster.Sagas;
 using Cluster.Security;
 using Cluster.Silo.Security;
 using Cluster.Tests.Hosting;
+using Cluster.Tests.Sagas;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -95,6 +97,29 @@ public sealed class TicketTests : IAsyncDisposable
         Assert.Contains("This takes the role operator or the rule locks:billing/1", refused.Message, StringComparison.Ordinal);
         Assert.Equal(
             "ada, for grace", (await ada.Locks.BreakAsync("billing/1", "it hangs", by: "grace", cancellationToken: Cancelled))?.By);
+    }
+
+    [LongFact]
+    public async Task Program_ThatMayStartSagas_RunsAParentWithItsChild_ButCannotSendTheirMessages()
+    {
+        await _cluster.StartSiloAsync("one", silo => SagaCluster.Configure(silo), new(_certificates.Issue("silo"))
+        {
+            ["Cluster:Access:shop"] = "sagas",
+            ["Cluster:Registers:Timeout"] = "00:01:00",
+        });
+        var shop = await _cluster.StartClientAsync(settings: _certificates.Issue("shop"));
+        var saga = await shop.Sagas.StartAsync("parent", "guarded", new Play { Script = "guarded" }, Cancelled);
+        var status = await Eventually.GivesAsync(() => saga.GetStatusAsync(Cancelled), found => found.Steps[1].ChildId is not null);
+        var childId = status.Steps[1].ChildId!;
+        var (parent, child) = (shop.Grains.GetGrain<ISagaGrain>(saga.Id), shop.Grains.GetGrain<ISagaGrain>(childId));
+        var step = new SagaParent(saga.Id, childId.Split('.')[^1], 1);
+
+        await Assert.ThrowsAsync<AccessDeniedException>(() => child.StartChildAsync(new("waiting", "1", null, "{}"), 1, step, Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => child.CancelChildAsync(Cancelled));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => parent.ReportChildAsync(new(step, SagaState.Completed, null, []), Cancelled));
+
+        await shop.Sagas.Get(childId).SignalAsync("verdict", new Verdict(false, "Too dear."), cancellationToken: Cancelled);
+        Assert.EndsWith("Too dear.", (await saga.WaitAsync(Cancelled)).Failure, StringComparison.Ordinal);
     }
 
     [LongFact]

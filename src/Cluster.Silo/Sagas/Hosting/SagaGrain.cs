@@ -213,7 +213,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     private void Accept(SagaStart start, int? version, SagaParent? parent)
     {
         var definition = version is { } number ? services.Catalog.Get(start.Kind, number) : services.Catalog.Latest(start.Kind);
-        var data = Data(definition, start);
+        var data = Data(definition, start, isChild: parent is not null);
         Drive(definition, new SagaRecord
         {
             Kind = definition.Name,
@@ -227,12 +227,14 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }, isNew: true);
     }
 
-    private byte[] Data(SagaDefinition definition, SagaStart start)
+    private byte[] Data(SagaDefinition definition, SagaStart start, bool isChild)
     {
         try
         {
             var given = start.Serialized ?? definition.FromJson(start.Json!, services.Serializer);
-            var data = definition.FromCaller(given, services.Serializer);
+
+            // A program may have its own class for the state. A parent has the child's class, so a difference means another build.
+            var data = isChild ? definition.Describe(given, services.Serializer) : definition.FromCaller(given, services.Serializer);
             SagaDefinition.CheckSize(data);
             return data;
         }
@@ -242,9 +244,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
         catch (Exception e) when (e is not ArgumentException)
         {
-            throw new ArgumentException(
-                $"The state of the saga '{definition.Name}' cannot be read: "
-                + $"{e.Message} Start it with the type of state that the saga has.");
+            var remedy = isChild ? "Deploy the same build to all silos." : "Start it with the type of state that the saga has.";
+            throw new ArgumentException($"The state of the saga '{definition.Name}' cannot be read: {e.Message} {remedy}");
         }
     }
 
