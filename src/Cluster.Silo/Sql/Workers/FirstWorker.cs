@@ -18,9 +18,17 @@ internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<Cluster
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var question = new SqlQuestion(Query, SqlQuery.FromText(Query).ParameterBytes(), AppContext.BaseDirectory, int.MaxValue);
-        if (options.Value.KeepWorker && await workers.RunAsync(question, stoppingToken).ConfigureAwait(false) is { Error: { } error })
+        try
         {
-            LogNotStarted(logger, error);
+            if (options.Value.KeepWorker && await workers.RunAsync(question, stoppingToken).ConfigureAwait(false) is { Error: { } error })
+            {
+                LogNotStarted(logger, error);
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A background service that throws stops the silo, which can serve without this worker.
+            LogNotStarted(logger, e.Message);
         }
     }
 
