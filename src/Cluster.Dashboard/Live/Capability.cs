@@ -29,6 +29,9 @@ internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClie
         new("learning", Often, LearningAsync),
     ];
 
+    /// <summary>Whether its calls need a quorum of replicas. Its statistics do not, so they cannot show that one is lost.</summary>
+    public bool NeedsQuorum => Href is "locks" or "registers" or "transactions" or "sagas";
+
     private static async Task<State> LocksAsync(ClusterClient cluster, CancellationToken cancellationToken)
     {
         var locks = await cluster.Locks.StatisticsAsync(cancellationToken);
