@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -35,7 +36,7 @@ internal sealed class MockKafka : IDisposable
         Address = Describe().Brokers.Select(one => $"{one.Host}:{one.Port}").Single();
     }
 
-    public string Address { get; }
+    public string Address { get; private set; }
 
     /// <summary>Clients for which this broker is the connection string <c>kafka</c>.</summary>
     public KafkaClients Clients(params (string Key, string Value)[] settings) => new(
@@ -69,9 +70,18 @@ internal sealed class MockKafka : IDisposable
         return read.FindAll(one => !one.IsPartitionEOF);
     }
 
-    public void Stop() => Assert.Equal(0, SetDown(_cluster, 1));
-
-    public void Start() => Assert.Equal(0, SetUp(_cluster, 1));
+    /// <summary>Sends clients that are created from now on through a relay, which the test can stop.</summary>
+    /// <remarks>
+    /// Do not use <c>rd_kafka_mock_broker_set_down</c>. It binds the port again, and aborts the test process if that fails. It does fail
+    /// while another thread starts a process, because the child holds the old listener until it calls exec.
+    /// </remarks>
+    public TcpRelay UseRelay()
+    {
+        var relay = new TcpRelay(IPEndPoint.Parse(Address));
+        Advertise(_cluster, 1, Encoding.UTF8.GetBytes($"{relay.EndPoint.Address}\0"), relay.EndPoint.Port);
+        Address = relay.EndPoint.ToString();
+        return relay;
+    }
 
     /// <summary>Delays all answers.</summary>
     public void Delay(TimeSpan delay) => Assert.Equal(0, SetRoundTrip(_cluster, 1, (int)delay.TotalMilliseconds));
@@ -90,11 +100,8 @@ internal sealed class MockKafka : IDisposable
     [DllImport(Library, EntryPoint = "rd_kafka_mock_topic_create")]
     private static extern int CreateTopic(nint cluster, byte[] topic, int partitions, int replicas);
 
-    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_down")]
-    private static extern int SetDown(nint cluster, int broker);
-
-    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_up")]
-    private static extern int SetUp(nint cluster, int broker);
+    [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_host_port")]
+    private static extern void Advertise(nint cluster, int broker, byte[] host, int port);
 
     [DllImport(Library, EntryPoint = "rd_kafka_mock_broker_set_rtt")]
     private static extern int SetRoundTrip(nint cluster, int broker, int milliseconds);

@@ -39,22 +39,31 @@ public sealed class KafkaSourceTests : IDisposable
     [InlineData(false)]
     public async Task Broker_DownOrSilent_IsWaitedForUntilItAnswers(bool isDown)
     {
+        await using var relay = _kafka.UseRelay();
         await using var reader = await Source("sales").OpenAsync("0", null, Ended);
         await ReadUntilAsync(reader, hasMore => !hasMore);
 
-        (isDown ? (Action)_kafka.Stop : () => _kafka.Delay(TimeSpan.FromMinutes(10)))();
+        if (isDown)
+        {
+            await relay.StopAsync();
+        }
+        else
+        {
+            _kafka.Delay(TimeSpan.FromMinutes(10));
+        }
+
         await ReadUntilAsync(reader, _ => reader.Waiting is not null);
         Assert.Contains("ConnectionStrings:kafka", reader.Waiting);
 
-        _kafka.Stop();
         _kafka.Delay(TimeSpan.Zero);
-        _kafka.Start();
+        await relay.RestartAsync();
         await ReadUntilAsync(reader, hasMore => !hasMore && reader.Waiting is null);
     }
 
     [LongFact]
     public async Task Silence_OfAPartition_CountsOnlyWhileItsBrokerAnswers()
     {
+        await using var relay = _kafka.UseRelay();
         var (time, minute) = (new FakeTimeProvider(), TimeSpan.FromMinutes(1));
         await using var reader = await new KafkaSource<Purchase>(new("kafka", "sales"), _kafka.Clients(), time).OpenAsync("0", null, Ended);
         await ReadUntilAsync(reader, hasMore => !hasMore);
@@ -64,9 +73,8 @@ public sealed class KafkaSourceTests : IDisposable
         Assert.False(await reader.ReadAsync(_events, 100, Ended));
         Assert.Equal(minute, reader.CheckStaleness());
 
-        _kafka.Stop();
         _kafka.Delay(TimeSpan.Zero);
-        _kafka.Start();
+        await relay.RestartAsync();
         await ReadUntilAsync(reader, _ =>
         {
             time.Advance(TimeSpan.FromMilliseconds(100));
@@ -77,7 +85,8 @@ public sealed class KafkaSourceTests : IDisposable
     [LongFact]
     public async Task Broker_ThatIsDown_IsNamedWithTheCause()
     {
-        _kafka.Stop();
+        await using var relay = _kafka.UseRelay();
+        await relay.StopAsync();
 
         var error = await Assert.ThrowsAsync<ClusterException>(() => Source("sales").FindPartsAsync(Ended).AsTask());
 
