@@ -16,6 +16,32 @@ internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time)
     /// <summary>Looks once, and takes the lock where it may. True when that ended the waiting.</summary>
     public bool Look()
     {
+        try
+        {
+            return TryTake();
+        }
+        catch (IOException failure)
+        {
+            // This runs on the thread that serves all waiters, where an exception would end the process.
+            Fail(failure);
+            return true;
+        }
+    }
+
+    public void GiveUp()
+    {
+        Leave();
+        TrySetResult(null);
+    }
+
+    public void Fail(Exception why)
+    {
+        Leave();
+        TrySetException(why);
+    }
+
+    private bool TryTake()
+    {
         Holder = protocol.LivingHolder;
         if (Holder != 0)
         {
@@ -30,18 +56,6 @@ internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time)
             return false;
         Leave();
         return TrySetResult(token);
-    }
-
-    public void GiveUp()
-    {
-        Leave();
-        TrySetResult(null);
-    }
-
-    public void Fail(Exception why)
-    {
-        Leave();
-        TrySetException(why);
     }
 
     private void Leave()

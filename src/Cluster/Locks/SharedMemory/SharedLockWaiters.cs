@@ -130,7 +130,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         {
             session.WaitForDeath(holder);
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             return; // the folder is gone; what is left is to look now and then
         }

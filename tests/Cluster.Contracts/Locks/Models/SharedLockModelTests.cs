@@ -84,6 +84,20 @@ public sealed class SharedLockModelTests
             (1L << 40) + 1, new SharedLock(new Words(words, null, isAtomic: true), 9, session => session == 9, floor: 1L << 40).TryTake());
     }
 
+    [Fact]
+    public async Task Waiter_OnAnIoError_FailsItsCallerAndLeavesTheQueue()
+    {
+        var words = new long[SharedLockWord.Page];
+        words[SharedLockWord.Holder] = 3;
+        var protocol = new SharedLock(new Words(words, null, isAtomic: true), 9, _ => throw new IOException("No locks."), floor: 0);
+        var waiter = new SharedLockWaiter(protocol, TimeProvider.System);
+
+        Assert.True(waiter.Look());
+
+        await Assert.ThrowsAsync<IOException>(() => waiter.Task);
+        Assert.Empty(protocol.Waiting());
+    }
+
     private static int Run((int Strand, int Fate, int Dice)[] choices, int killsPerHundred, bool isAtomic)
     {
         var words = new long[SharedLockWord.Page];
