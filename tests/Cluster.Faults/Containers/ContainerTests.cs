@@ -71,6 +71,7 @@ public sealed class ContainerTests
             ["Cluster:Tls:TrustedIssuers"] = "/tls/silo/issuer.pem",
         };
 
+        await using var health = new ContainerHealth(client);
         await StartSilosAsync(first, 1, 2, 3);
         using var host = await ConnectAsync(client);
         var cluster = host.Services.GetRequiredService<ClusterClient>();
@@ -113,6 +114,9 @@ public sealed class ContainerTests
 
         await WorkAsync("three silos of the new image");
         await load.StopAsync();
+
+        // Nothing restarts a container, so a silo that has ended by itself does not settle.
+        await SettleAsync(1, 2, 3);
         Assert.Equal(
             ["silo-1", "silo-2", "silo-3"],
             (await cluster.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken)).Select(member => member.Name));
@@ -146,6 +150,7 @@ public sealed class ContainerTests
             foreach (var name in numbers.Select(number => $"silo-{number}"))
             {
                 var url = $"http://{await podman.AddressAsync(name)}:8080/settled";
+                health.Watch(name, new Uri(url));
                 var said = "";
                 await Eventually.TrueAsync(
                     async () =>

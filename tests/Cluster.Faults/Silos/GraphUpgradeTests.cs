@@ -15,7 +15,7 @@ public sealed class GraphUpgradeTests
         using var folder = new TemporaryFolder();
         var file = folder.Write("edges.csv", "src,dst\n1,2");
         var oldNode = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
-        await using var silos = await SiloProcesses.StartAsync(oldNode, 1, Token);
+        await using var silos = await SiloProcesses.StartShippedAsync(Token, count: 1, nodeAssembly: oldNode);
         await silos.AddAsync(1, Token, NodeAssembly.Path);
         var client = await silos.ConnectAsync(Token);
 

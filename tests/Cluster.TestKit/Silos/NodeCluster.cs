@@ -148,7 +148,7 @@ internal sealed class NodeCluster : IAsyncDisposable
 
         var url = $"http://{address}:{ports[2]}";
         var node = NodeProcess.Start(name, settings, url, _folder.File($"{name}.log"), _checks, Network?.NamespaceOf(name), _program);
-        _checks.WatchHealth(node.Exit, new Uri(url), ports[1], new Dictionary<string, string?>(_settings));
+        _checks.WatchHealth(name, new Uri(url), ports[1], new Dictionary<string, string?>(_settings), node.Exit.Ended);
         return _nodes[name] = node;
     }
 

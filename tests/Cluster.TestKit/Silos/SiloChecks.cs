@@ -22,12 +22,12 @@ internal sealed class SiloChecks
     }
 
     /// <summary>Compares a silo's health with calls through its gateway, until it ends.</summary>
-    public void WatchHealth(SiloExit silo, Uri url, int gatewayPort, IReadOnlyDictionary<string, string?> settings) =>
+    public void WatchHealth(string silo, Uri url, int gatewayPort, IReadOnlyDictionary<string, string?> settings, CancellationToken end) =>
         _probes.Enqueue(Task.Run(async () =>
         {
             var probe = new HealthProbe(url, new IPEndPoint(IPAddress.Parse(url.Host), gatewayPort), settings);
-            await probe.RunAsync(violation => _violations.Enqueue($"{silo.Name} {violation}"), silo.Ended);
-        }));
+            await probe.RunAsync(violation => _violations.Enqueue($"{silo} {violation}"), end);
+        }, CancellationToken.None));
 
     /// <summary>Waits for the probes, once all silos have ended.</summary>
     public Task DrainAsync() => Task.WhenAll(_probes);

@@ -58,7 +58,7 @@ internal sealed class SiloProcess : IDisposable
         start.Environment["Orleans__Endpoints__GatewayPort"] = ports[1].ToString();
         start.Environment["ASPNETCORE_URLS"] = url.ToString();
         var silo = new SiloProcess(name, ports[0], url, start, checks);
-        checks?.WatchHealth(silo._exit!, url, ports[1], SettingsOf(environment));
+        checks?.WatchHealth(name, url, ports[1], SettingsOf(environment), silo._exit!.Ended);
         return silo;
     }
 

@@ -72,9 +72,10 @@ internal sealed class SiloProcesses : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts three silos for a fault test: in the <see cref="ShippedConfiguration"/>, under <see cref="SiloChecks"/>.</summary>
+    /// <summary>Starts silos for a fault test: in the <see cref="ShippedConfiguration"/>, under <see cref="SiloChecks"/>.</summary>
     public static async Task<SiloProcesses> StartShippedAsync(
-        CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null)
+        CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null, int count = 3,
+        string? nodeAssembly = null)
     {
         var shipped = await ShippedConfiguration.StartAsync();
         var silos = new SiloProcesses(NodeAssembly.Path, settings ?? new Dictionary<string, string>());
@@ -88,7 +89,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         silos._environment["Cluster__Registers__Folder"] = Path.Combine(silos.Folder, "registers");
         try
         {
-            await silos.AddAsync(3, cancellationToken);
+            await silos.AddAsync(count, cancellationToken, nodeAssembly);
             return silos;
         }
         catch
