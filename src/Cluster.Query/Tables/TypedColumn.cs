@@ -6,7 +6,7 @@ namespace Cluster.Query;
 /// <summary>How a column of a text file is read for its target, instead of by its inferred type.</summary>
 /// <param name="ReadAs">The type that the reader gives: VARCHAR, or a nested type with VARCHAR in it.</param>
 /// <param name="IsNumber">Whether the text is a number in invariant form, and not what the file has.</param>
-/// <param name="Value">The expression for the table's value, in which <see cref="Read"/> stands for what was read.</param>
+/// <param name="Value">The expression for the table's value, in which <see cref="Read"/> marks the value that was read.</param>
 internal sealed record TypedColumn(string ReadAs, bool IsNumber, string Value)
 {
     public const string Read = "\"cluster read\"";

@@ -7,7 +7,7 @@ internal static class SerializedMembers
 {
     private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>The members that one class declares, with the keys by which they are told apart.</summary>
+    /// <summary>The members that one class declares, with the keys that identify them.</summary>
     public static IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Of(Type type, int layer)
     {
         var members = type.GetProperties(Own).Select(property => (Member: (MemberInfo)property, Type: property.PropertyType))
@@ -35,7 +35,7 @@ internal static class SerializedMembers
             .Select(argument => (bool?)argument.TypedValue.Value).FirstOrDefault()
         ?? type.GetMethod("PrintMembers", Own) is not null;
 
-    /// <summary>With ids that the generator makes of the names, the name stands for the id.</summary>
+    /// <summary>If the generator derives ids from names, the name serves as the id.</summary>
     private static IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Implicit(Type type, int layer) =>
         type.GetProperties(Own).Where(property => property.GetMethod is { IsPublic: true })
             .Select(property => (

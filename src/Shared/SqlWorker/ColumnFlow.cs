@@ -296,7 +296,7 @@ internal sealed partial class ColumnFlow(
     /// <summary>An expression or a column. Its type is empty if it is unknown.</summary>
     private sealed record Value(string Type, Flow[] Flows)
     {
-        /// <summary>Null stands for all columns of a table whose columns are unknown.</summary>
+        /// <summary>Null means all columns of a table whose columns are unknown.</summary>
         public string? Name { get; init; } = "";
 
         public string[] Tables { get; init; } = [];

@@ -3,7 +3,7 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>A job's output: who may write it, and the uploads that lost silos leave open in a store.</summary>
+/// <summary>A job's output: its write permissions, and the uploads that lost silos leave open in a store.</summary>
 internal sealed partial class JobGrain
 {
     /// <exception cref="AccessDeniedException">The calling program may not write the output.</exception>
