@@ -28,7 +28,7 @@ internal sealed class PostgresStatements(PostgresTable table, PostgresColumn[] c
 
     /// <summary>Read as <c>timestamp</c>, a time would lose its offset. The transaction's time zone is UTC.</summary>
     private static string Value(PostgresColumn column, int index) =>
-        $"item.c{index}::{(column.Type == "timestamp without time zone" ? "timestamptz" : column.Type)}";
+        $"item.c{index}::{column.Type.Replace("timestamp without time zone", "timestamptz", StringComparison.Ordinal)}";
 
     private static string Items(PostgresColumn[] some) =>
         $"unnest({string.Join(", ", some.Select((_, i) => $"${i + 1}"))}) AS item({string.Join(", ", some.Select((_, i) => $"c{i}"))})";

@@ -36,9 +36,14 @@ internal sealed class PostgresText
         _ => value.ToString(),
     };
 
-    /// <summary>A <c>timestamp</c> inside an array or a composite value would drop the offset.</summary>
+    /// <summary>
+    /// A <c>timestamp</c> inside an array or a composite value would drop the offset. The sources read infinity as the maximum, which the
+    /// server would round up to the year 10000.
+    /// </summary>
     private static string? OfTimestamp(object value) => Of(value switch
     {
+        DateTime moment when moment == DateTime.MaxValue => "infinity",
+        DateTimeOffset moment when moment == DateTimeOffset.MaxValue => "infinity",
         DateTimeOffset moment => moment.UtcDateTime,
         DateTime { Kind: DateTimeKind.Local } moment => moment.ToUniversalTime(),
         _ => value,
@@ -59,7 +64,7 @@ internal sealed class PostgresText
 
         if (CsvLine.IsValue(source) || source == typeof(BigInteger))
         {
-            return type.Name == "timestamp without time zone" ? OfTimestamp : Of;
+            return type.Name is "timestamp without time zone" or "timestamp with time zone" ? OfTimestamp : Of;
         }
 
         return type switch

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cluster.Silo.Streams.Inputs;
 using Cluster.Silo.Streams.Inputs.Changes;
+using Cluster.Silo.Streams.Inputs.Postgres;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 using Cluster.Tests.Streams.Outputs;
@@ -108,6 +109,16 @@ public sealed partial class PostgresChangeTests
             await replay.StopAsync();
             replay.Restore((at with { RejectedBy = ReplicatedTable.Hash(["System.Int32", "System.Int32", "System.String"]) }).Write());
         }
+    }
+
+    [Fact]
+    public void JsonFields_OfNestedRecords_SayWhichAreRequired()
+    {
+        var documents = new PostgresType("jsonb[]", 'A', new("jsonb", 'U', null, [], []), [], []);
+
+        Assert.Equal(
+            ["Doc?", "States?", "StreetName?", "Zip?", "Id", "N?", "Numbers?", "Spans?", "State?"],
+            ValueReader.Of("v", documents, typeof(Narrow[])).JsonFields);
     }
 
     private sealed record Place(string? StreetName, int? Zip, Progress[]? States);

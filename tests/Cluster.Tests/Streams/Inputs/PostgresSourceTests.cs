@@ -17,6 +17,14 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
     private const string Parts = "CREATE TABLE p (id serial, n int) PARTITION BY LIST (n); CREATE TABLE t PARTITION OF p DEFAULT;";
     private readonly FakeTimeProvider _time = new();
 
+    private enum Label
+    {
+        _1,
+        A,
+        Mb,
+        MB,
+    }
+
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => await ExecuteAsync("DROP SCHEMA public CASCADE; CREATE SCHEMA public");
@@ -286,6 +294,45 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         Assert.Equal([new(0.5m, 1e40, BigInteger.Pow(10, 40)), new(1, double.NaN, null)], events);
     }
 
+    [LongFact]
+    public async Task Array_ThatIsWidenedWhileItIsRead_IsNotRounded()
+    {
+        await ExecuteAsync("CREATE TABLE t (id serial PRIMARY KEY, v int[]); INSERT INTO t (v) VALUES ('{1}')");
+        var reader = await OpenAsync<Cell<decimal[]>>();
+        var events = new List<Cell<decimal[]>>();
+        await reader.ReadAsync(events, 10, Ended);
+
+        await ExecuteAsync("ALTER TABLE t ALTER v TYPE numeric[]; INSERT INTO t (v) VALUES ('{1.5,2.4}')");
+        await reader.ReadAsync(events, 10, Ended);
+
+        Assert.Equal([1, 1.5m, 2.4m], events.SelectMany(row => row.V));
+    }
+
+    [LongFact]
+    public async Task Xml_IsReadAsTheServerPrintsIt()
+    {
+        await ExecuteAsync("CREATE TABLE t (id serial PRIMARY KEY, v xml)");
+        await ExecuteAsync("""INSERT INTO t (v) VALUES ('<?xml version="1.0" encoding="UTF-8"?><a/>')""");
+        var events = new List<Cell<string>>();
+
+        await (await OpenAsync<Cell<string>>()).ReadAsync(events, 10, Ended);
+
+        Assert.Equal("<a/>", Assert.Single(events).V);
+    }
+
+    [LongFact]
+    public async Task Label_ThatResemblesAnotherMember_IsNotTakenForIt()
+    {
+        await ExecuteAsync("CREATE TABLE t (id serial PRIMARY KEY, v text); INSERT INTO t (v) VALUES ('1'), ('MB'), ('a'), ('A-')");
+        var reader = await OpenAsync<Cell<Label>>();
+        var events = new List<Cell<Label>>();
+
+        await reader.ReadAsync(events, 10, Ended);
+
+        Assert.Equal([Label._1, Label.MB, Label.A], events.Select(row => row.V));
+        Assert.Contains("no member for 'A-'", reader.Bad?.Error);
+    }
+
     private static async Task<List<int>> ReadAsync(IStreamReader<Row> reader)
     {
         var events = new List<Row>();
@@ -299,6 +346,8 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
     private ValueTask<IStreamReader<T>> OpenAsync<T>(string? position = null, string database = "shop") =>
         new PostgresRowSource<T>(new PostgresRows<T>(database, "t"), Configuration, NullLogger<PostgresRowSource<T>>.Instance, _time)
             .OpenAsync("rows", position, Ended);
+
+    private sealed record Cell<T>(T V);
 
     private sealed record Row(int N);
 

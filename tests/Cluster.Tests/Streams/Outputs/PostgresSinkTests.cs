@@ -182,6 +182,16 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
         Assert.Equal(["monday", "friday 2024-01-02 10:00:00"], await QueryAsync("SELECT concat_ws(' ', days[1], times[1]) FROM t"));
     }
 
+    [LongFact]
+    public async Task Timestamps_KeepInfinity_AndTheOffsetsOfStrings()
+    {
+        await ExecuteAsync("CREATE TABLE t (until timestamp, expires timestamptz, times timestamp[])");
+
+        await Sink<Validity>(Output()).PublishAsync(1, [new(DateTime.MaxValue, DateTimeOffset.MaxValue, ["2024-01-02 12:00+02"])]);
+
+        Assert.Equal(["infinity infinity 2024-01-02 10:00:00"], await QueryAsync("SELECT concat_ws(' ', until, expires, times[1]) FROM t"));
+    }
+
     private static StreamOutput Output(int format = 1) => new("s", 0, Guid.NewGuid(), format);
 
     private PostgresSink<T> Sink<T>(StreamOutput output, params string[] keys) => new(new("shop", "t", keys), output, Configuration);
@@ -193,6 +203,8 @@ public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestB
     private sealed record Basket(int UserId, string? Order, string[] Tags, Row Last);
 
     private sealed record Schedule(DayOfWeek[] Days, DateTimeOffset[] Times);
+
+    private sealed record Validity(DateTime Until, DateTimeOffset Expires, string[] Times);
 
     private sealed record Timed(DateTimeOffset At, int N);
 }

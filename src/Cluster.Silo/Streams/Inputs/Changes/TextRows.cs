@@ -23,7 +23,8 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
     /// <summary>A hash of what decides whether a row fits. With basic readers alone, it is the hash that release 0.3.0 stored.</summary>
     public string Form { get; } = ReplicatedTable.Hash(shape.Members.Zip(maker.Readers)
         .OrderBy(pair => pair.First.Name, StringComparer.Ordinal).Select(pair => pair.Second)
-        .SelectMany(reader => reader.IsBasic ? NamesOf(reader.Target) : NestedNamesOf(reader.Target, []).Prepend("nested")));
+        .SelectMany(reader =>
+            reader.IsBasic ? NamesOf(reader.Target) : ["nested", .. NestedNamesOf(reader.Target, []), .. reader.JsonFields]));
 
     public string[] KeyOf(string?[] row) => Array.ConvertAll(row[.._keys.Length], value => value!);
 

@@ -47,9 +47,10 @@ internal sealed record PostgresType(string Name, char Category, PostgresType? El
         : type.IsAssignableTo(typeof(IEnumerable)) && type.GenericTypeArguments is [var element] ? element
         : null;
 
-    /// <summary>Finds the one enum label or member that equals a name but for case, spaces, underscores and hyphens.</summary>
+    /// <summary>Finds the one enum label or member that equals a name but for case, spaces, underscores and inner hyphens.</summary>
     public static string? FindLabel(string name, string[] labels) =>
         ColumnNames.Find(name, labels, out var rival) is >= 0 and var index && rival < 0
+        && name.Trim('-') == name && labels[index].Trim('-') == labels[index]
         && ColumnNames.Match(name, labels[index]) >= NameMatch.Words ? labels[index] : null;
 
     /// <summary>Returns the field that a property means.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Linq.Expressions;
 using System.Numerics;
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using Cluster.Data.Pipelines;
 using Cluster.Silo.Files.Records;
 using Cluster.Sql;
@@ -18,21 +19,32 @@ namespace Cluster.Silo.Streams.Inputs.Postgres;
 /// <param name="IsBasic">Whether release 0.3.0 accepted the same values.</param>
 internal sealed record ValueReader(string Selected, Type Target, Func<object, object?> Convert, bool IsBasic = false)
 {
+    /// <summary>The fields of the JSON inside the value, and which of them are required. They decide whether a row fits.</summary>
+    public string[] JsonFields { get; private init; } = [];
+
     /// <exception cref="ClusterException">A composite type has no field for a property.</exception>
     public static ValueReader Of(string value, PostgresType type, Type target, int depth = 0)
     {
         var wanted = Nullable.GetUnderlyingType(target) ?? target;
         if (wanted == typeof(string))
         {
-            // A cast to text would trim a char(n), and add a netmask to an address.
-            var text = type.Name == "bpchar" ? $"{value}::bpchar" : type.Name == "inet" ? $"abbrev({value})" : $"{value}::text";
+            // A cast to text would trim a char(n), add a netmask to an address, and keep an XML declaration that the log omits.
+            var text = type.Name switch
+            {
+                "bpchar" or "xml" => $"{value}::{type.Name}",
+                "inet" => $"abbrev({value})",
+                _ => $"{value}::text",
+            };
             return new(text, target, read => read, type.Category is 'S' or 'E' || type.IsJson || type.Name is "numeric" or "xml");
         }
 
         if (type.IsJson)
         {
             var json = new JsonRecord(target, JsonOrigin.Input);
-            return new($"{value}::text", target, read => json.Parse(Encoding.UTF8.GetBytes((string)read)));
+            return new($"{value}::text", target, read => json.Parse(Encoding.UTF8.GetBytes((string)read)))
+            {
+                JsonFields = [.. FieldsOf(json.TypeInfo, [])],
+            };
         }
 
         return type switch
@@ -44,7 +56,9 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
 
             // A numeric may have more digits than a decimal.
             { Name: "numeric" } => new($"{value}::text", target, read => Fit(Number((string)read, wanted), type, wanted), IsBasic: true),
-            _ => new(depth == 0 ? value : $"{value}::{type.Name}", target, read => Fit(read, type, wanted), IsBasic: true),
+
+            // COALESCE strips a domain. A cast would also round the values of a column that has been widened since.
+            _ => new(depth == 0 ? value : $"coalesce({value}, NULL)", target, read => Fit(read, type, wanted), IsBasic: true),
         };
     }
 
@@ -66,7 +80,10 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
         target,
         read => ((object[])read)[0] is int dimensions and > 1
             ? throw new InvalidCastException($"the array has {dimensions} dimensions. Read it as a string.")
-            : CellValue.As(((object[][])((object[])read)[1]).Select(row => element.Read(row[0])).ToList(), target));
+            : CellValue.As(((object[][])((object[])read)[1]).Select(row => element.Read(row[0])).ToList(), target))
+    {
+        JsonFields = element.JsonFields,
+    };
 
     private static ValueReader OfComposite(string value, PostgresType type, RecordShape shape, Type target, int depth)
     {
@@ -77,14 +94,27 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
         var make = Compile<object>(shape);
         return new(
             Row(value, string.Join(", ", fields.Select(field => field.Selected))), target,
-            read => make([.. fields.Zip((object[])read, (field, part) => field.Read(part))]));
+            read => make([.. fields.Zip((object[])read, (field, part) => field.Read(part))]))
+        {
+            JsonFields = [.. fields.SelectMany(field => field.JsonFields)],
+        };
     }
+
+    private static IEnumerable<string> FieldsOf(JsonTypeInfo type, HashSet<Type> seen) => !seen.Add(type.Type) ? []
+        : (Nullable.GetUnderlyingType(type.Type) ?? type.ElementType) is { } inner ? FieldsOf(type.Options.GetTypeInfo(inner), seen)
+        : type.Properties.Where(property => property.Set is not null || property.AssociatedParameter is not null)
+            .OrderBy(property => property.Name, StringComparer.Ordinal)
+            .SelectMany(property =>
+                FieldsOf(type.Options.GetTypeInfo(property.PropertyType), seen).Prepend(property.Name + (property.IsRequired ? "" : "?")));
 
     /// <summary>IS NULL would also be true of a composite value whose fields are all NULL.</summary>
     private static string Row(string value, string fields) => $"CASE WHEN num_nulls({value}) = 0 THEN ROW({fields}) END";
 
+    /// <summary>The label '1' means the member <c>_1</c> before it means the number 1.</summary>
     private static object Member(string label, Type type) =>
-        Enum.TryParse(type, label, ignoreCase: true, out var member) ? member
+        Enum.IsDefined(type, label) ? Enum.Parse(type, label)
+        : label is [>= '0' and <= '9', ..] && Enum.IsDefined(type, $"_{label}") ? Enum.Parse(type, $"_{label}")
+        : Enum.TryParse(type, label, ignoreCase: true, out var member) ? member
         : PostgresType.FindLabel(label, Enum.GetNames(type)) is { } name ? Enum.Parse(type, name)
         : throw new InvalidCastException($"{type.Name} has no member for '{label}'. Add one, or read it as a string.");
 
