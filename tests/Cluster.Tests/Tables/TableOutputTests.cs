@@ -64,7 +64,7 @@ public sealed class TableOutputTests(TableSilos silos) : TableTest
         Array.ForEach(files, file => File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddDays(-8)));
         File.SetLastWriteTimeUtc(merged[1], DateTime.UtcNow.AddDays(-6));
 
-        time.Advance(TimeSpan.FromDays(1));
+        time.Advance(TimeSpan.FromMinutes(10));
         await sink.PublishAsync(3, [new(3)], Token);
 
         await Eventually.TrueAsync(() => !File.Exists(merged[0]), "the expired file is deleted");

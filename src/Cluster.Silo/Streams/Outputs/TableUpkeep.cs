@@ -11,10 +11,15 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
 
     private const long SmallBytes = 8 << 20;
     private static readonly TimeSpan VacuumInterval = TimeSpan.FromHours(6);
+
+    /// <summary>Shorter than the interval, so that a stream that often restarts or moves still deletes its files.</summary>
+    private static readonly TimeSpan FirstVacuumDelay = TimeSpan.FromMinutes(10);
+
     private readonly CancellationTokenSource _stopping = new();
     private Task _merging = Task.CompletedTask;
     private Task _vacuuming = Task.CompletedTask;
     private long _vacuumed = time.GetTimestamp();
+    private TimeSpan _vacuumDelay = FirstVacuumDelay;
     private long _mergedVersion;
 
     /// <summary>Call it after each commit.</summary>
@@ -26,8 +31,9 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
             _merging = RunAsync(write.Name, token => maintenance.MergeAsync(table, GroupsOf(table), DataFileWriter.MergeAsync, token));
         }
 
-        if (_vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= VacuumInterval)
+        if (_vacuuming.IsCompleted && time.GetElapsedTime(_vacuumed) >= _vacuumDelay)
         {
+            _vacuumDelay = VacuumInterval;
             _vacuumed = time.GetTimestamp();
             _vacuuming = RunAsync(write.Name, token =>
                 write.IsManaged ? maintenance.VacuumAsync(write.Name, null, token) : maintenance.DeleteMergedAsync(write.Name, token));
