@@ -146,7 +146,9 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
             return length >= MinBlockIdBytes
                 ? await StageAsync(SHA512.HashData(id)[..length]).ConfigureAwait(false)
                 : throw new RequestFailedException(
-                    e.Status, "another tool left blocks with short IDs there. Upload an empty file to the path to discard them", e);
+                    e.Status,
+                    "another tool left blocks with short IDs there. To discard them and the file's content, upload an empty file first",
+                    e);
         }
 
         async Task<string> StageAsync(byte[] bytes)

@@ -51,7 +51,7 @@ public sealed class AzuriteStoreTests(StoreFixture stores) : ServerStoreContract
         if (idBytes < 8)
         {
             Assert.Contains("empty file", (await Assert.ThrowsAsync<StoreException>(() => SendAsync(1))).Message);
-            return;
+            await store.PutAsync("a", Array.Empty<byte>(), Ended);
         }
 
         var file = await store.CompleteAsync("a", id, [await SendAsync(1), await SendAsync(2)], Ended);
