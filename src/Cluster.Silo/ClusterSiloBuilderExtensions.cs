@@ -195,6 +195,7 @@ public static class ClusterSiloBuilderExtensions
 
     private static void AddHealth(this ISiloBuilder builder)
     {
+        builder.Services.AddSingleton<StorageStatus>();
         builder.Services.AddSingleton<MembershipStoreWatch>();
         builder.Services.AddHostedService(provider => provider.GetRequiredService<MembershipStoreWatch>());
         builder.Services.AddHealthChecks()

@@ -115,10 +115,10 @@ internal sealed class StatusCommand : CliCommand
         }
 
         rows.Add(status.Silos is { } silos ? SiloTable.Create(silos, now) : new Text($"The silos could not be asked: {status.SilosError}"));
-        if (status.Silos?.FirstOrDefault(silo => silo.QuorumProblem is not null) is { } stalled)
+        if (status.Silos?.FirstOrDefault(silo => (silo.StorageProblem ?? silo.QuorumProblem) is not null) is { } stalled)
         {
             rows.Add(new Text(""));
-            rows.Add(new Text($"{stalled.Name} reports: {stalled.QuorumProblem}", new Style(Color.Red)));
+            rows.Add(new Text($"{stalled.Name} reports: {stalled.StorageProblem ?? stalled.QuorumProblem}", new Style(Color.Red)));
         }
 
         return new Rows(rows);

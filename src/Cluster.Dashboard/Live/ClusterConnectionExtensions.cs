@@ -13,6 +13,6 @@ internal static class ClusterConnectionExtensions
         builder.Services.AddCluster(builder.Configuration, client => client.ConnectTimeout = TimeSpan.FromHours(1));
         builder.UseOrleansClient(client => client.AddDashboard());
         builder.Services.Configure<HostOptions>(host => host.ServicesStartConcurrently = true);
-        builder.Services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster").AddCheck<QuorumHealthCheck>("quorum");
+        builder.Services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster").AddCheck<SiloReportsHealthCheck>("silos");
     }
 }

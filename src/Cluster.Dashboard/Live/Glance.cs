@@ -27,7 +27,7 @@ internal sealed record Glance(
         List<string> problems =
         [
             .. silos.Problem is { } cluster ? [$"The cluster cannot be reached. {cluster}"] : Array.Empty<string>(),
-            .. silos.Problem is null && silos.Value?.QuorumProblem() is { } quorum ? [quorum] : Array.Empty<string>(),
+            .. silos is { Problem: null, Value: { } members } ? members.Problems() : [],
             .. resources.Problem is { } engine ? [engine] : Array.Empty<string>(),
             .. ResourceProblems(resources.Value ?? [], live.SettledRestarts),
             .. SiloProblems(silos.Value ?? [], resources.Value, live, now),

@@ -33,6 +33,7 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
             measured?.MemoryBytes)
         {
             QuorumProblem = measured?.QuorumProblem,
+            StorageProblem = measured?.StorageProblem,
         };
     }
 

@@ -1,3 +1,4 @@
+using Cluster.Silo.Health;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Runtime;
@@ -7,12 +8,13 @@ namespace Cluster.Silo.Membership;
 [Reentrant]
 internal sealed class SiloFigures(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails local, ProcessorUse processor,
-    IQuorumStatus quorum)
+    IQuorumStatus quorum, StorageStatus storage)
     : GrainService(id, silo, loggers), ISiloFigures
 {
     public async Task<SiloMeasurement> MeasureAsync()
     {
+        var problem = storage.GetProblemAsync();
         var statistics = await grains.GetGrain<IManagementGrain>(0).GetRuntimeStatistics([local.SiloAddress]);
-        return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem);
+        return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem, await problem);
     }
 }

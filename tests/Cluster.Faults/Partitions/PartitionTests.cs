@@ -77,6 +77,10 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         async cut =>
         {
             await Task.WhenAll(cut.Cluster.Nodes.Select(silo => SaysAsync(silo, "Grain storage 'Default'")));
+            var client = await cut.Cluster.ConnectAsync();
+            await Eventually.GivesAsync(
+                () => client.Silos.ListAsync(cancellationToken: Token),
+                silos => silos.All(silo => silo.StorageProblem?.Contains("Grain storage 'Default'", StringComparison.Ordinal) == true));
             await Task.WhenAll(cut.Load.WorksAsync(RegisterLoad.Now(), Everything), Task.Delay(CutFor, Token));
         });
 

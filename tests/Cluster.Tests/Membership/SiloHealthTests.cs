@@ -58,8 +58,9 @@ public sealed class SiloHealthTests : IAsyncLifetime
         var report = await CheckAsync(silo);
         Assert.Contains("The store is broken.", report.Entries["membership-store"].Description, StringComparison.Ordinal);
         Assert.Equal(HealthStatus.Healthy, report.Entries["silo"].Status);
-        Assert.Equal(["silo-1"], (await client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken))
-            .Select(known => known.Name));
+        await Eventually.GivesAsync(
+            () => client.Silos.ListAsync(cancellationToken: TestContext.Current.CancellationToken),
+            silos => silos is [{ Name: "silo-1", StorageProblem: "The membership store does not answer: The store is broken." }]);
 
         table.IsBroken = false;
         await Eventually.TrueAsync(

@@ -7,7 +7,10 @@ internal static class SiloInfoExtensions
     /// <summary>True for an incarnation that will never come back; the silo itself may, under the same name.</summary>
     public static bool IsGone(this SiloInfo silo) => silo.State == "Dead";
 
-    /// <summary>The report of the first silo that has no quorum, or null. The others usually report the same.</summary>
-    public static string? QuorumProblem(this IEnumerable<SiloInfo> silos) =>
-        silos.FirstOrDefault(silo => silo.QuorumProblem is not null) is { } first ? $"{first.Name} reports: {first.QuorumProblem}" : null;
+    /// <summary>The first report of a lost quorum, and the first of a storage outage. The other silos usually report the same.</summary>
+    public static IEnumerable<string> Problems(this IReadOnlyList<SiloInfo> silos) =>
+        FirstReport(silos, silo => silo.QuorumProblem).Concat(FirstReport(silos, silo => silo.StorageProblem));
+
+    private static IEnumerable<string> FirstReport(IEnumerable<SiloInfo> silos, Func<SiloInfo, string?> problemOf) =>
+        silos.Where(silo => problemOf(silo) is not null).Take(1).Select(silo => $"{silo.Name} reports: {problemOf(silo)}");
 }
