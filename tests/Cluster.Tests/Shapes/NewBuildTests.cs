@@ -19,6 +19,12 @@ public sealed class NewBuildTests(StreamSilos cluster)
     public Task ViewRows_UnderTheNextBuild_AreCarriedOverOrRefused() => Task.WhenAll(
         TypeChanges.All.Values.Select((change, number) => (Task)change.Run(this, nameof(UpgradeViewAsync), $"retyped{number}")!));
 
+    /// <summary>The test above reads waiting events under the changes that a view accepts. These are the other changes.</summary>
+    [LongFact]
+    public Task PushedEvents_UnderTheNextBuild_AreCarriedOverOrWait() => Task.WhenAll(
+        TypeChanges.All.Values.Where(change => change.Carried is null).Select((change, number) =>
+            (Task)change.For(StoredAs.PushedEvent).Run(this, nameof(UpgradeEventAsync), $"waiting{number}")!));
+
     [LongFact]
     public async Task Groups_ThatVersion03Stored_KeepTheirEnumNames()
     {
@@ -157,6 +163,24 @@ public sealed class NewBuildTests(StreamSilos cluster)
 
         await stream.PushAsync(events, null, Ended);
         await cluster.ShowsAsync(name, "new", refusal is null ? "new" : "old");
+        await stream.StopAsync(Ended);
+    }
+
+    private async Task UpgradeEventAsync<TOld, TNew>(TypeChange change, string name)
+    {
+        var old = cluster.Streams.From(new PushedEvents<TOld>()).Select(item => $"{item}").ToView(name);
+        var stream = await old.StartAsync(name, Ended);
+        await stream.StopAsync(Ended);
+        await stream.PushAsync([(TOld)change.Old], null, Ended);
+
+        await cluster.Streams.From(new PushedEvents<TNew>()).Select(item => $"{item}").ToView(name).StartAsync(name, Ended);
+        if (change.Carried is null)
+        {
+            await Eventually.GivesAsync(() => stream.GetStatusAsync(Ended), status => status.HeldAt is not null);
+            await old.StartAsync(name, Ended);
+        }
+
+        await cluster.ShowsAsync(name, $"{change.Carried ?? change.Old}");
         await stream.StopAsync(Ended);
     }
 

@@ -10,6 +10,7 @@ internal enum StoredAs
     SagaState,
     Register,
     Json,
+    PushedEvent,
 }
 
 /// <summary>A value of one build, and what the next build must read of it, or the words with which it must refuse.</summary>
@@ -68,9 +69,10 @@ public static class TypeChanges
         ["enum member renamed"] = new(new Box<Phase>(Phase.Paid), typeof(Box<PhaseUnpaid>), null, "Paid") { InJson = "$.value" },
         ["property of another type"] = new(Paid, typeof(PayDated), null, "Net"),
         ["parameter without a default"] = Refused("Fee", new PayWithFee(100, 19, 0), StoredAs.Register),
-        ["property removed"] = Refused("Tax", new PayUntaxed(100), StoredAs.Register),
+        ["property removed"] = Refused("Tax", new PayUntaxed(100), StoredAs.Register, StoredAs.PushedEvent),
         ["property renamed"] = Refused("Tax", new PayRenamed(100, 19), StoredAs.Register),
-        ["number widened"] = Refused("Net", new PayWide(100, 19), StoredAs.Register, StoredAs.SagaState, StoredAs.Json),
+        ["number widened"] =
+            Refused("Net", new PayWide(100, 19), StoredAs.Register, StoredAs.SagaState, StoredAs.Json, StoredAs.PushedEvent),
         ["property computed from others"] = new(Paid, typeof(PayWithGross), null, "Gross")
         {
             Allowed = { [StoredAs.Register] = new PayWithGross(100, 19) { Gross = 0 }, [StoredAs.Json] = new PayWithGross(100, 19) },
