@@ -147,7 +147,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
                 ? await StageAsync(SHA512.HashData(id)[..length]).ConfigureAwait(false)
                 : throw new RequestFailedException(
                     e.Status,
-                    "another tool left blocks with short IDs there. To discard them and the file's content, upload an empty file first",
+                    "another tool left blocks with short IDs there. To discard them, upload an empty file over it and delete that file",
                     e);
         }
 

@@ -52,6 +52,7 @@ public sealed class AzuriteStoreTests(StoreFixture stores) : ServerStoreContract
         {
             Assert.Contains("empty file", (await Assert.ThrowsAsync<StoreException>(() => SendAsync(1))).Message);
             await store.PutAsync("a", Array.Empty<byte>(), Ended);
+            await store.DeleteAsync("a", Ended);
         }
 
         var file = await store.CompleteAsync("a", id, [await SendAsync(1), await SendAsync(2)], Ended);
