@@ -44,7 +44,7 @@ public sealed class RefereedCluster : IAsyncLifetime
             silo.AddMemoryGrainStorage("Default");
             silo.AddClusterStore("main", store => store.Url = StoreFolder);
             silo.AddClusterData(options => options.JobAssemblies = _jobs);
-            silo.AddClusterSql(options => options.Worker = Path.GetFullPath(worker));
+            silo.AddClusterSql(options => (options.Worker, options.SplitBytes) = (Path.GetFullPath(worker), 16 << 20));
             silo.AddClusterLearning();
             silo.AddOnnxModels().AddMedia();
         });

@@ -159,6 +159,35 @@ public sealed class SqlWritingTests(RefereedCluster cluster)
             """);
     }
 
+    [Fact]
+    public async Task TableAndFile_ThatPartsWrote_AreRead()
+    {
+        await ExecuteAsync("""
+            COPY (SELECT range AS id, id % 3 AS p, sha256(id::VARCHAR) AS s FROM range(500000)) TO 'store://main/sql_parts.csv'
+            """);
+        const string Query = "SELECT *, [p, id] AS list FROM 'store://main/sql_parts.csv'";
+        string[] statements =
+        [
+            $"CREATE TABLE sql_parts PARTITIONED BY (p) AS {Query}",
+            $"COPY ({Query}) TO 'store://main/sql_parts.parquet' (ROW_GROUP_SIZE 10000)",
+        ];
+
+        foreach (var statement in statements)
+        {
+            var result = await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), TestContext.Current.CancellationToken);
+            Assert.True(result.Plan!.IsSplit, result.Plan.Reason);
+        }
+
+        await PythonAsync("""
+            rows, table = pl.read_csv('sql_parts.csv').with_columns(list=pl.concat_list('p', 'id')), DeltaTable('tables/sql_parts')
+            assert (table.version(), len(table.file_uris())) == (0, 6)
+            assert pl.from_arrow(table.to_pyarrow_table()).sort('id').equals(rows)
+            assert table.to_pyarrow_dataset().count_rows(filter=pc.field('id') >= 499990) == 10
+            assert pl.from_arrow(pq.read_table('sql_parts.parquet')).equals(rows) and pl.read_parquet('sql_parts.parquet').equals(rows)
+            assert pq.read_metadata('sql_parts.parquet').num_rows == 500000
+            """);
+    }
+
     // Exiting directly keeps the shutdown of the readers' native threads out of the test.
     private Task<JsonElement> PythonAsync(string script) => Python.RunAsync($"{Prelude}\n{script}\nos._exit(0)", cluster.StoreFolder);
 

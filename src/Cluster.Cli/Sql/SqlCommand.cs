@@ -172,6 +172,10 @@ internal sealed class SqlCommand : CliCommand
         }
 
         WriteWarnings(context, result.Warnings);
+        foreach (var line in context.Arguments.GetValue(_plan) && result.Plan is { } plan ? PlanText.Lines(plan) : [])
+        {
+            context.Terminal.Error.WriteLine(line);
+        }
     }
 
     private static void WriteWarnings(CommandContext context, IEnumerable<string> warnings)

@@ -3,11 +3,13 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that comes before, at many
+/// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that it passes, at many
 /// times the speed of DuckDB, and refuses what could be read in two ways.
 /// </summary>
 internal sealed class LineScanner(FileStream file, CsvLines? csv)
 {
+    private const int LookBackBytes = 256 << 10;
+
     private readonly char? _quote = csv is { HasQuotes: true } ? csv.Quote : null;
     private readonly byte[] _buffer = new byte[1 << 20];
     private int _index;
@@ -40,6 +42,28 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
             left -= first[0] is (byte)'\r' or (byte)'\n' || first[0] == csv!.Comment ? 0 : 1;
             Next(_last + 1);
         }
+    }
+
+    /// <summary>
+    /// Like <see cref="Next"/>, but trusts the quotes before the position, which the earlier slices check. A quote that follows a letter
+    /// cannot open a field then, so reading can begin at the last such quote.
+    /// </summary>
+    public long JumpTo(long position)
+    {
+        if (_quote is { } quote && position - LookBackBytes - 1 is var from && from > _last)
+        {
+            var before = new byte[LookBackBytes];
+            for (var at = RandomAccess.Read(file.SafeFileHandle, before, from) - 1; at > 0; at--)
+            {
+                if (before[at] == quote && before[at - 1] is not (byte)'\n' and var letter && letter != quote && letter != csv!.Delimiter)
+                {
+                    (file.Position, _index, _count, _place) = (from + at, 0, 0, Place.Quoted);
+                    break;
+                }
+            }
+        }
+
+        return Next(position);
     }
 
     /// <summary>The first beginning of a line at a position or behind it. Positions must not decrease.</summary>

@@ -65,7 +65,7 @@ internal static partial class SliceTable
         var csv = slice.Groups[0].Csv;
         var lines = new LineScanner(file, csv);
         lines.PassPreamble();
-        var start = slice.From == 0 ? 0 : lines.Next(slice.From!.Value);
+        var start = slice.From == 0 ? 0 : lines.JumpTo(slice.From!.Value);
         var end = slice.To is { } to ? lines.Next(to) : file.Length;
         if (end - start > maxBytes)
         {

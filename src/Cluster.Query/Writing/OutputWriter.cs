@@ -80,7 +80,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
 
         var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
         return new WrittenRows(
-            new TableFileWriter(database, command, targets, partitions, folder).Write($"SELECT {values} {rows}"),
+            new TableFileWriter(database, command, targets, partitions, folder, output.FileBytes).Write($"SELECT {values} {rows}"),
             isNew ? targets.ConvertAll(column => StoredTypes.Describe(column.Name, new SqlType(column.Type))) : [],
             [.. _warnings.Union(_changes.Warnings())]);
     }

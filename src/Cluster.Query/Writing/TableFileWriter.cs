@@ -4,27 +4,46 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Writes rows as a table's data files: one for each partition, or files of a fixed size if there are no partitions.</summary>
+/// <summary>Writes rows as a table's data files, of a bounded size.</summary>
 internal sealed class TableFileWriter(
-    DuckDBConnection database, DuckDBCommand command, List<TargetColumn> columns, List<TargetColumn> partitions, string folder)
+    DuckDBConnection database, DuckDBCommand command, List<TargetColumn> columns, List<TargetColumn> partitions, string folder,
+    long fileBytes)
 {
     /// <summary>With more partitions, DuckDB closes files and begins new ones all the time.</summary>
     public const int MostOpen = 1000;
 
-    private const int MostPartitions = 10_000;
+    /// <summary>A partition's file may have this many times the usual size, because dividing it means writing it again.</summary>
+    private const int MaxOversize = 4;
+
     private const int PartitionsABatch = 32;
     private const string SortedTable = "\"cluster sorted\"";
     private const string TooManyFiles = "The rows have too many partitions for one pass.";
 
     private readonly string _keys = string.Join(", ", partitions.Select(column => Database.Identifier(column.Name)));
 
-    public List<WrittenFile> Write(string query)
+    public List<WrittenFile> Write(string query) =>
+        partitions.Count == 0 ? Copy(query, "all") : [.. WritePartitions(query).SelectMany(DivideIfLarge)];
+
+    /// <summary>DuckDB cannot limit the size of files while it partitions rows.</summary>
+    private List<WrittenFile> DivideIfLarge(WrittenFile file, int index)
     {
-        if (partitions.Count == 0)
+        var large = new FileInfo(Path.Combine(folder, file.Path));
+        if (large.Length <= MaxOversize * fileBytes)
         {
-            return Copy(query, "all");
+            return [file];
         }
 
+        // Outside the folder, its rows do not count twice against the statement's limit.
+        large.MoveTo($"{folder}.parquet");
+        command.Parameters.Clear();
+        var pieces = new TableFileWriter(database, command, [.. columns.Except(partitions)], [], folder, fileBytes)
+            .Copy($"FROM read_parquet({Database.Quoted(large.FullName)}, hive_partitioning = false)", $"divided-{index}");
+        large.Delete();
+        return pieces.ConvertAll(piece => piece with { Partition = file.Partition });
+    }
+
+    private List<WrittenFile> WritePartitions(string query)
+    {
         try
         {
             var limit = new FolderLimit(folder, MostOpen, TimeSpan.FromSeconds(1), TooManyFiles) { SizeOf = _ => 1 };
@@ -46,10 +65,10 @@ internal sealed class TableFileWriter(
         command.ExecuteNonQuery();
         command.Parameters.Clear();
         var count = Database.Rows(database, $"SELECT coalesce(max({rank}), 0) FROM {SortedTable}", row => row.GetInt64(0))[0];
-        if (count > MostPartitions)
+        if (count > QueryOutput.MaxPartitions)
         {
             throw new QueryException(string.Create(CultureInfo.InvariantCulture,
-                $"The rows have {count:N0} partitions, and a statement writes at most {MostPartitions:N0}. "
+                $"The rows have {count:N0} partitions, and a statement writes at most {QueryOutput.MaxPartitions:N0}. "
                 + $"Partition by columns with fewer values, such as a day."));
         }
 
@@ -60,7 +79,7 @@ internal sealed class TableFileWriter(
     private List<WrittenFile> Copy(string query, string subfolder)
     {
         var target = Path.Combine(folder, subfolder);
-        var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys})" : "FILE_SIZE_BYTES '128MB'";
+        var layout = partitions.Count > 0 ? $"PARTITION_BY ({_keys})" : $"FILE_SIZE_BYTES {fileBytes}";
 
         // Random file names, because different partition values can share a folder, such as 'a' and 'A' on Windows.
         command.CommandText = $"COPY ({query}) TO {Database.Quoted(target)} "

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo;
 
@@ -72,6 +73,12 @@ public sealed class ClusterSqlOptions
 
     /// <summary>How many rows one silo merges alone, at about 160 bytes of its memory for each.</summary>
     internal long FewRows => MergeBytes / 160;
+
+    /// <summary>Up to this size, one silo merges the data files that the parts of a statement have written.</summary>
+    internal long SmallOutputBytes => MergeBytes / 4;
+
+    /// <summary>See <see cref="QueryOutput.FileBytes"/>. Tests make it small.</summary>
+    internal long FileBytes { get; set; } = QueryOutput.DefaultFileBytes;
 
     /// <summary>Gets or sets the time limit for a query. 1 s to 1 day; the default is 5 minutes.</summary>
     [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00", ErrorMessage = OutOfRange)]

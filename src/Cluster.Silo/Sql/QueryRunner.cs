@@ -5,6 +5,7 @@ using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Inputs;
 using Cluster.Silo.Sql.Parts;
 using Cluster.Silo.Sql.Splitting;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Sql;
@@ -29,10 +30,14 @@ internal sealed class QueryRunner(
     private const string Whole = "One silo ran the query: ";
 
     /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops.</exception>
-    public async Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken)
+    public Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken) =>
+        RunAsync(question, write: null, cancellationToken);
+
+    /// <summary>Runs the query of a statement, whose parts may write its rows.</summary>
+    public async Task<SqlAnswer> RunAsync(SqlQuestion question, SharedWrite? write, CancellationToken cancellationToken)
     {
         var start = time.GetTimestamp();
-        var answer = await AnswerAsync(question, cancellationToken).ConfigureAwait(false);
+        var answer = await AnswerAsync(question, write, cancellationToken).ConfigureAwait(false);
         var duration = time.GetElapsedTime(start);
         var plan = answer.Plan! is { Parts.Count: 0 } whole
             ? whole with { Parts = [new SqlPlanPart(silo.Name, "all", duration)] }
@@ -40,7 +45,7 @@ internal sealed class QueryRunner(
         return answer with { Silo = silo.Name, Duration = duration, Plan = plan };
     }
 
-    private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, CancellationToken cancellationToken)
+    private async Task<SqlAnswer> AnswerAsync(SqlQuestion question, SharedWrite? write, CancellationToken cancellationToken)
     {
         var silos = hosts.ActiveMembers;
         var from = DivideFrom(silos, question).Bytes;
@@ -48,7 +53,7 @@ internal sealed class QueryRunner(
             .ConfigureAwait(false);
         if (frame.Kind != WorkerFrameKind.Names)
         {
-            return await AnswerAsync(question, frame, silos, cancellationToken).ConfigureAwait(false);
+            return await AnswerAsync(question, write, frame, silos, cancellationToken).ConfigureAwait(false);
         }
 
         BoundQuery bound;
@@ -64,7 +69,7 @@ internal sealed class QueryRunner(
 
         var answer = bound.StreamViews.Count > 0
             ? Answer(await AskWithViewsAsync(bound, cancellationToken).ConfigureAwait(false), $"{Whole}it reads a stream's view.")
-            : await AnswerAsync(bound.Question, null, silos, cancellationToken).ConfigureAwait(false);
+            : await AnswerAsync(bound.Question, write, null, silos, cancellationToken).ConfigureAwait(false);
         return answer with
         {
             Plan = answer.Plan! with { Reason = answer.Plan.Reason + bound.Notes },
@@ -78,7 +83,8 @@ internal sealed class QueryRunner(
 
     /// <summary>Answers a query whose names are resolved, from the worker's first reply if there has been one.</summary>
     private async Task<SqlAnswer> AnswerAsync(
-        SqlQuestion question, WorkerFrame? reply, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+        SqlQuestion question, SharedWrite? write, WorkerFrame? reply, IReadOnlyList<ClusterMember> silos,
+        CancellationToken cancellationToken)
     {
         var (from, undivided) = DivideFrom(silos, question);
         var frame = reply
@@ -90,19 +96,20 @@ internal sealed class QueryRunner(
 
         var query = QueryAnalysis.Read(frame.Content);
         PresentTime.Fix(query, time.GetUtcNow());
+        write?.NoteInputs(query);
 
         // Shuffling Parquet rows costs more than reading them again. Only an operator who divides even small tables wants that.
         var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: from < WorthDividing);
         var split = SplitQuery.Create(query, sharing, out var obstacle)
             ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
-        if (question.Output is not null && split is { SharedSteps: [.., { GivesResult: true }] })
+        if (split is { SharedSteps: [.., { GivesResult: true } last] } && write?.CanWrite(last, split.Merge) == false)
         {
-            obstacle = "its parts would write every row, and this silo would write it again";
+            obstacle = "it sorts, limits or deduplicates the rows that it writes, or its file cannot be made of pieces";
         }
         else if (split is not null)
         {
             split = await ChooseAsync(split, question, cancellationToken).ConfigureAwait(false);
-            (var answer, obstacle) = await RunAsync(split, question, silos, cancellationToken).ConfigureAwait(false);
+            (var answer, obstacle) = await RunAsync(split, question, write, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
                 // The parts have read slices, and the analysis has seen the files.
@@ -172,11 +179,11 @@ internal sealed class QueryRunner(
 
     /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>
     private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
-        SplitQuery split, SqlQuestion question, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
+        SplitQuery split, SqlQuestion question, SharedWrite? write, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         while (true)
         {
-            var run = new SplitRun(split, question, hosts, fetcher, workers, options.Value, time);
+            var run = new SplitRun(split, question, hosts, fetcher, workers, options.Value, time, write);
             var end = await run.RunAsync(silos, cancellationToken).ConfigureAwait(false);
             if (run.Lost is not { } lost)
             {

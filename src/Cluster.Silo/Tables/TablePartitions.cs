@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
@@ -43,9 +44,15 @@ internal static partial class TablePartitions
     };
 
     /// <summary>A path that no other writer uses.</summary>
-    public static string NewPath(TableSchema schema, IReadOnlyDictionary<string, string?> values, string stem = BatchStem) =>
+    public static string NewPath(
+        TableSchema schema, IReadOnlyDictionary<string, string?> values, string stem = BatchStem, string? tag = null) =>
         string.Concat(schema.PartitionColumns.Select(name => $"{EscapeName(name)}={EscapeValue(values[name] ?? Null)}/"))
-            + $"{stem}-{Guid.NewGuid():N}.parquet";
+            + $"{stem}-{tag ?? NewTag()}{NewTag()}.parquet";
+
+    /// <summary>Half of a file's random name. A write that gives all its files the same first half can find them in a listing.</summary>
+    public static string NewTag() => RandomNumberGenerator.GetHexString(16, lowercase: true);
+
+    public static bool HasTag(string path, string tag) => Path.GetFileName(path).StartsWith($"{BatchStem}-{tag}", StringComparison.Ordinal);
 
     /// <summary>The stem of a path that <see cref="NewPath"/> made, or null.</summary>
     public static string? StemOf(string path) => OwnPath().Match(path) is { Success: true } match ? match.Groups[1].Value : null;

@@ -34,4 +34,8 @@ public sealed record SqlStatementResult
     /// <summary>Gets how long the statement took on that silo.</summary>
     [Id(6)]
     public TimeSpan Duration { get; init; }
+
+    /// <summary>Gets how the silos shared the statement's query. Null if no query ran, or if the silo has an older version.</summary>
+    [Id(7)]
+    public SqlPlan? Plan { get; init; }
 }

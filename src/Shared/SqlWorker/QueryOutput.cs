@@ -4,6 +4,8 @@ namespace Cluster.Sql.Protocol;
 internal sealed record QueryOutput
 {
     public const string Parquet = "parquet";
+    public const int MaxPartitions = 10_000;
+    public const long DefaultFileBytes = 128_000_000;
 
     /// <summary>The folder that the worker creates, with the complete files. It is on the file system of the worker's own folder.</summary>
     public string Folder { get; init; } = "";
@@ -26,6 +28,9 @@ internal sealed record QueryOutput
     public ColumnMatching Matching { get; init; }
 
     public IReadOnlyList<string> PartitionBy { get; init; } = [];
+
+    /// <summary>The size after which a table's next data file begins.</summary>
+    public long FileBytes { get; init; } = DefaultFileBytes;
 }
 
 /// <summary>How the columns of a query are assigned to those of an existing table.</summary>
@@ -52,7 +57,7 @@ internal sealed record WrittenRows(IReadOnlyList<WrittenFile> Files, IReadOnlyLi
 /// <summary>A column, or a part of a nested one. Its type is one of Delta Lake's, or array, map or struct with children.</summary>
 internal sealed record WrittenColumn(string Name, string Type, IReadOnlyList<WrittenColumn> Children);
 
-/// <summary>A file, by its path below <see cref="QueryOutput.Folder"/>. Values are in DuckDB's notation, by column name.</summary>
+/// <summary>A file, by its path from <see cref="QueryOutput.Folder"/>. Values are in DuckDB's notation, by column name.</summary>
 internal sealed record WrittenFile(string Path, long Rows)
 {
     public IReadOnlyDictionary<string, string?> Partition { get; init; } = new Dictionary<string, string?>();

@@ -38,6 +38,7 @@ public class SqlCluster : IAsyncLifetime
         builder.ConfigureSilo((_, silo) => silo.AddMemoryGrainStorageAsDefault()
             .AddClusterStore("main", store => store.Url = StoreFolder)
             .AddClusterStore("data", store => (store.Url, store.ReadOnly) = (QueryFiles.Folder, true)));
+        builder.ConfigureSilo((_, silo) => Configure(silo));
         if (LosesASilo)
         {
             builder.ConfigureSilo((_, silo) => silo.Configure<ClusterMembershipOptions>(membership =>
@@ -65,6 +66,10 @@ public class SqlCluster : IAsyncLifetime
     private protected virtual TimeProvider Time => TimeProvider.System;
 
     private protected virtual void Configure(ClusterSqlOptions options)
+    {
+    }
+
+    private protected virtual void Configure(ISiloBuilder silo)
     {
     }
 

@@ -60,6 +60,10 @@ internal sealed record SqlPart(
     [Id(10)]
     public string? Tree { get; init; }
 
+    /// <summary>A <see cref="Statements.PartWrite"/> as JSON, if the part writes its rows for a statement.</summary>
+    [Id(11)]
+    public string? Write { get; init; }
+
     /// <summary>The part as it is sent.</summary>
     public SqlPart Pack() => Question.Inputs is { } inputs
         ? this with { Inputs = inputs.ToBytes(), Tree = Question.Text, Question = Question with { Text = "", Inputs = null } }

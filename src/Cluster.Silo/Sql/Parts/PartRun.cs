@@ -67,6 +67,7 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
                 var asked = new SqlPart(
                     Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, TakesPieces = true, AsArrow = false },
                     part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult).Pack();
+                asked = asked with { Write = part.Write };
                 if (await AskAsync(silo.SiloAddress, asked, ending.Token).ConfigureAwait(false) is not { } answer)
                 {
                     _open.Writer.TryWrite(number);

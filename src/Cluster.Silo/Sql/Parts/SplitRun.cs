@@ -1,6 +1,8 @@
 using System.Text;
+using System.Text.Json;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Splitting;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
@@ -10,7 +12,7 @@ namespace Cluster.Silo.Sql.Parts;
 /// <summary>Runs a query that is split: its steps one after the other on all silos, and the last one here.</summary>
 internal sealed class SplitRun(
     SplitQuery split, SqlQuestion question, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, QueryWorkers workers,
-    ClusterSqlOptions options, TimeProvider time)
+    ClusterSqlOptions options, TimeProvider time, SharedWrite? write)
 {
     private static readonly TimeSpan Keeping = TimeSpan.FromSeconds(4);
 
@@ -30,6 +32,11 @@ internal sealed class SplitRun(
         {
             return await RunStepsAsync(silos, cancellationToken).ConfigureAwait(false);
         }
+        catch (RowsLostException lost)
+        {
+            Lost = lost.Silo;
+            return (null, lost.Message);
+        }
         finally
         {
             await ending.CancelAsync().ConfigureAwait(false);
@@ -44,6 +51,11 @@ internal sealed class SplitRun(
         IReadOnlyList<SqlPartRows> rows = [];
         foreach (var step in split.SharedSteps)
         {
+            if (write?.CanWrite(step, split.Merge) == true)
+            {
+                return await WriteAsync(step, split.Merge, split.How, rows, silos, cancellationToken).ConfigureAwait(false);
+            }
+
             (rows, var obstacle) = await RunAsync(step, rows, silos, cancellationToken).ConfigureAwait(false);
             if (obstacle is not null)
             {
@@ -55,6 +67,11 @@ internal sealed class SplitRun(
         if (split.Regroup is { } regroup && rows.Sum(part => part.Bytes.Sum()) > options.MergeBytes)
         {
             (merge, how) = (regroup.Merge, regroup.How);
+            if (write?.CanWrite(regroup.Step, merge) == true)
+            {
+                return await WriteAsync(regroup.Step, merge, how, rows, silos, cancellationToken).ConfigureAwait(false);
+            }
+
             (rows, var obstacle) = await RunAsync(regroup.Step, rows, silos, cancellationToken).ConfigureAwait(false);
             if (obstacle is not null)
             {
@@ -62,22 +79,31 @@ internal sealed class SplitRun(
             }
         }
 
-        try
+        var frame = await workers.UseAsync(
+            question,
+            (worker, request, stop) => MergeAsync(merge, rows, worker, request, stop),
+            QueryWorkers.Failure,
+            cancellationToken).ConfigureAwait(false);
+        return frame.Kind == WorkerFrameKind.Table
+            ? (QueryWorkers.Answer(frame) with { Plan = new SqlPlan($"{split.What}: {how}.", _plan) }, null)
+            : (null, Encoding.UTF8.GetString(frame.Content));
+    }
+
+    /// <summary>Runs the last shared step with parts that write the statement's rows.</summary>
+    private async Task<(SqlAnswer? Answer, string? Obstacle)> WriteAsync(
+        SplitStep step, string merge, string how, IReadOnlyList<SqlPartRows> reads, IReadOnlyList<ClusterMember> silos,
+        CancellationToken stop)
+    {
+        var (parts, obstacle) = await RunAsync(write!.Plan(step, merge, split.Types), reads, silos, stop).ConfigureAwait(false);
+        if (obstacle is not null || parts.Sum(part => part.Bytes.Sum()) > options.SpillBytes)
         {
-            var frame = await workers.UseAsync(
-                question,
-                (worker, request, stop) => MergeAsync(merge, rows, worker, request, stop),
-                QueryWorkers.Failure,
-                cancellationToken).ConfigureAwait(false);
-            return frame.Kind == WorkerFrameKind.Table
-                ? (QueryWorkers.Answer(frame) with { Plan = new SqlPlan($"{split.What}: {how}.", _plan) }, null)
-                : (null, Encoding.UTF8.GetString(frame.Content));
+            return (null, obstacle ?? "they wrote more than Cluster:Sql:SpillBytes");
         }
-        catch (RowsLostException lost)
-        {
-            Lost = lost.Silo;
-            return (null, lost.Message);
-        }
+
+        var files = await fetcher.FetchAsync(parts, -1, write.Staging.CreateSubfolder(), stop).ConfigureAwait(false);
+        (var rows, obstacle) = await write.CombineAsync([.. files.Select(file => file.Path)], stop).ConfigureAwait(false);
+        var plan = new SqlPlan($"{split.What}: {how}. The parts wrote the result.", _plan);
+        return (rows is null ? null : new SqlAnswer(JsonSerializer.SerializeToUtf8Bytes(rows), null, Plan: plan), obstacle);
     }
 
     private async Task<(IReadOnlyList<SqlPartRows> Rows, string? Obstacle)> RunAsync(

@@ -1,6 +1,9 @@
 using System.Text;
+using System.Text.Json;
 using Cluster.Silo.Compute;
+using Cluster.Silo.Sql.Statements;
 using Cluster.Silo.Sql.Workers;
+using Cluster.Silo.Stores;
 using Cluster.Sql.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -11,7 +14,8 @@ namespace Cluster.Silo.Sql.Parts;
 /// own scheduler alone.
 /// </summary>
 internal sealed class SqlPartHost(
-    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, QueryWorkers workers, RowsFetcher fetcher, TimeProvider time)
+    GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, QueryWorkers workers, RowsFetcher fetcher, FileStores stores,
+    TimeProvider time)
     : GrainService(id, silo, loggers), ISqlPartHost
 {
     /// <summary>Rows of this size travel with the answer.</summary>
@@ -116,8 +120,9 @@ internal sealed class SqlPartHost(
         var start = time.GetTimestamp();
         try
         {
-            var (rows, error) = await workers.UseAsync(
-                part.Unpack(), (worker, request, ending) => StoreAsync(part, worker, request, ending), message => (null, message), stop);
+            var (rows, error) = part.Write is { } write
+                ? await JsonSerializer.Deserialize<PartWrite>(write)!.RunAsync(WriteAsync, part.Question.Folder, stores, stop)
+                : await workers.UseAsync(part.Unpack(), StoreAsync, message => (null, message), stop);
             var few = rows is { Bytes: [<= FewBytes] } ? await rows.ReadAsync(0, 0) : null;
             return new Outcome(new SqlPartAnswer(rows?.Bytes ?? [], few, error, null, time.GetElapsedTime(start)), rows);
         }
@@ -125,17 +130,26 @@ internal sealed class SqlPartHost(
         {
             return new Outcome(new SqlPartAnswer([], null, lost.Message, lost.Silo, time.GetElapsedTime(start)), null);
         }
+
+        Task<WorkerFrame> WriteAsync(Func<WorkerRequest, WorkerRequest> adapt) => workers.UseAsync(
+            part.Unpack(), (worker, request, ending) => AskAsync(part, worker, adapt(request), ending), QueryWorkers.Failure, stop);
+
+        async Task<(HeldRows? Rows, string? Error)> StoreAsync(QueryWorker worker, WorkerRequest request, CancellationToken ending)
+        {
+            var frame = await AskAsync(part, worker, request with { StoreAs = part.Columns }, ending);
+            return frame.Kind == WorkerFrameKind.Stored
+                ? (HeldRows.Take(frame.Content), null)
+                : (null, Encoding.UTF8.GetString(frame.Content));
+        }
     }
 
-    private async Task<(HeldRows? Rows, string? Error)> StoreAsync(
-        SqlPart part, QueryWorker worker, WorkerRequest request, CancellationToken stop)
+    private async Task<WorkerFrame> AskAsync(SqlPart part, QueryWorker worker, WorkerRequest request, CancellationToken stop)
     {
         var stored = await fetcher.FetchAsync(part.Reads, part.OnlyBucket, worker.Folder, stop);
-        var frame = await worker.AskAsync(
+        return await worker.AskAsync(
             request with
             {
                 IsTree = true,
-                StoreAs = part.Columns,
                 StoreBytes = part.GivesResult ? Math.Min(request.MaxResultBytes, request.SpillBytes) : request.SpillBytes,
                 Slice = part.Slice,
                 Threads = Math.Max(1, request.Threads / part.Neighbours),
@@ -144,7 +158,6 @@ internal sealed class SqlPartHost(
                 OnlyBucket = part.OnlyBucket,
             },
             stop);
-        return frame.Kind == WorkerFrameKind.Stored ? (HeldRows.Take(frame.Content), null) : (null, Encoding.UTF8.GetString(frame.Content));
     }
 
     /// <summary>A part that runs, or whose rows are kept.</summary>

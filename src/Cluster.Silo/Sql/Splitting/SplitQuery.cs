@@ -160,4 +160,7 @@ internal sealed record QueryPart(string Query, IReadOnlyList<string> Columns, st
 
     /// <summary>As which table the next step reads its rows.</summary>
     public string Table { get; init; } = WorkerRequest.StoredTable;
+
+    /// <summary>See <see cref="Parts.SqlPart.Write"/>.</summary>
+    public string? Write { get; init; }
 }

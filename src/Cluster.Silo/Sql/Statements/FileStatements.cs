@@ -35,10 +35,10 @@ internal sealed class FileStatements(
             await store.DeleteAsync(expired.Key, cancellationToken).ConfigureAwait(false);
         }
 
-        using var staging = new StagingFolder(attempt);
+        using var staging = new StagingFolder();
         var isRepeatable = attempt.Order.Purpose == StatementPurpose.ExportRepeatably;
         var output = new QueryOutput { Format = QueryOutput.Parquet, IsRepeatable = isRepeatable };
-        var file = (await staging.WriteAsync(queries.RunAsync, query, output, cancellationToken).ConfigureAwait(false)).Files[0];
+        var file = await StageAsync(staging, query, output, attempt, cancellationToken).ConfigureAwait(false);
         await store.PutFileAsync(key, staging.PathOf(file), cancellationToken).ConfigureAwait(false);
         return new SqlStatementResult { Rows = file.Rows };
     }
@@ -105,10 +105,18 @@ internal sealed class FileStatements(
 
     private async Task<long> WriteAsync(CopyRows copy, StatementAttempt attempt, Stream target, CancellationToken stop)
     {
-        using var staging = new StagingFolder(attempt);
-        var file = (await staging.WriteAsync(queries.RunAsync, copy.Query, copy.Output, stop).ConfigureAwait(false)).Files[0];
+        using var staging = new StagingFolder();
+        var file = await StageAsync(staging, copy.Query, copy.Output, attempt, stop).ConfigureAwait(false);
         using var source = File.OpenRead(staging.PathOf(file));
         await source.CopyToAsync(target, stop).ConfigureAwait(false);
         return file.Rows;
+    }
+
+    private async Task<WrittenFile> StageAsync(
+        StagingFolder staging, SqlQuestion query, QueryOutput output, StatementAttempt attempt, CancellationToken stop)
+    {
+        var shared = new SharedFileWrite(output, staging);
+        var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, stop), query, output, attempt).ConfigureAwait(false);
+        return rows.Files[0];
     }
 }

@@ -6,20 +6,24 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Holds the files that a worker has written until the silo has uploaded them. The worker is free meanwhile.</summary>
-internal sealed class StagingFolder(StatementAttempt attempt) : IDisposable
+internal sealed class StagingFolder : IDisposable
 {
     /// <summary>With the workers' prefix, no query can read the folder.</summary>
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory(QueryWorker.FolderPrefix);
 
-    private string Files => Path.Combine(_root.FullName, "files");
+    /// <summary>See <see cref="QueryOutput.Folder"/>.</summary>
+    public string Files => Path.Combine(_root.FullName, "files");
+
+    /// <summary>Creates a folder beside <see cref="Files"/>, for what parts have written.</summary>
+    public string CreateSubfolder() => _root.CreateSubdirectory($"{Guid.NewGuid():N}").FullName;
 
     /// <summary>Lets <paramref name="run"/> write the rows of a query to this folder.</summary>
     /// <exception cref="SqlFailedException">The query has failed.</exception>
     public async Task<WrittenRows> WriteAsync(
-        Func<SqlQuestion, CancellationToken, Task<SqlAnswer>> run, SqlQuestion query, QueryOutput output, CancellationToken stop)
+        Func<SqlQuestion, Task<SqlAnswer>> run, SqlQuestion query, QueryOutput output, StatementAttempt attempt)
     {
         query = query with { Output = JsonSerializer.Serialize(output with { Folder = Files }) };
-        var rows = JsonSerializer.Deserialize<WrittenRows>(attempt.TableOf(await run(query, stop).ConfigureAwait(false)))!;
+        var rows = JsonSerializer.Deserialize<WrittenRows>(attempt.TableOf(await run(query).ConfigureAwait(false)))!;
         attempt.Warnings.AddRange(rows.Warnings);
         return rows;
     }

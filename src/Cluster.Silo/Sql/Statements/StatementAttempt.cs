@@ -23,6 +23,8 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
 
     public bool ReadsTables { get; private set; }
 
+    public SqlPlan? Plan { get; private set; }
+
     /// <summary>Completes, with the message for the client, when the attempt asks for its permit.</summary>
     public Task<StatementProgress> Prepared => _prepared.Task;
 
@@ -43,6 +45,7 @@ internal sealed class StatementAttempt(StatementOrder order, string? program)
     {
         Warnings.AddRange(answer.Warnings ?? []);
         ReadsTables |= answer.ReadsTables;
+        Plan ??= answer.Plan;
         return answer.Table ?? throw new SqlFailedException(MarkedPlace.Move(answer.Error!, order.Question.Text));
     }
 }

@@ -24,9 +24,10 @@ internal sealed class StatementRunner(
             var result = attempt.Order.Purpose == StatementPurpose.Execute
                 ? await ExecuteAsync(attempt, cancellationToken).ConfigureAwait(false)
                 : await files.ExportAsync(attempt, cancellationToken).ConfigureAwait(false);
+            var duration = time.GetElapsedTime(start);
             return new StatementProgress(attempt.Id)
             {
-                Result = result with { Warnings = attempt.Warnings, Silo = silo.Name, Duration = time.GetElapsedTime(start) },
+                Result = result with { Warnings = attempt.Warnings, Plan = attempt.Plan, Silo = silo.Name, Duration = duration },
             };
         }
         catch (Exception e) when (e is SqlFailedException or TableException or ResultException)

@@ -1,24 +1,26 @@
+using System.Text.Json;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Stores;
 using Cluster.Silo.Tables;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
+using Microsoft.Extensions.Options;
 using static Cluster.Silo.Sql.Statements.StatementRunner;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>Runs the statements that write or delete a table's data files. A worker writes them; this silo uploads and commits.</summary>
+/// <summary>Runs the statements that write or delete a table's data files. Any silo may upload them; this one commits.</summary>
 internal sealed class TableStatements(
     QueryRunner queries, QueryWorkers workers, TableCatalog catalog, TableWrites writes, TableMaintenance maintenance, FileStores stores,
-    CatalogStatements names)
+    CatalogStatements names, IOptions<ClusterSqlOptions> options)
 {
     public async Task<SqlStatementResult> CreateAsync(CreateTable create, StatementAttempt attempt, CancellationToken stop)
     {
         // The write begins before the query reads, so a replacement that reads its own table cannot miss a concurrent append.
         var mode = create.IfExists == IfExists.Replace ? WriteMode.Replace : WriteMode.Create;
         var write = await writes.BeginAsync(create.Name, mode, attempt.OperationId, create.Location, stop).ConfigureAwait(false);
-        var commit = await WriteAsync(write, create.Query, create.Output, rows => SchemaOf(rows, create), attempt, stop)
-            .ConfigureAwait(false);
+        var table = new TableDestination(write.Location, null) { PartitionBy = create.Output.PartitionBy, NotNull = create.NotNull };
+        var commit = await WriteAsync(write, create.Query, create.Output, table, attempt, stop).ConfigureAwait(false);
         return Result(commit, $"{(commit.Version == 0 ? "Created" : "Replaced")} the table {write.Name} with {Count(commit.Rows, "row")}");
     }
 
@@ -29,7 +31,7 @@ internal sealed class TableStatements(
         var write = await writes.BeginAsync(insert.Name, WriteMode.Append, attempt.OperationId, null, stop).ConfigureAwait(false);
         var schema = write.Schema ?? throw new SqlFailedException($"The table {insert.Name} has just been dropped. Create it again.");
         var output = insert.Output with { Into = Targets(schema.Columns), PartitionBy = schema.PartitionColumns };
-        var commit = await WriteAsync(write, insert.Query, output, _ => schema, attempt, stop).ConfigureAwait(false);
+        var commit = await WriteAsync(write, insert.Query, output, new(write.Location, schema), attempt, stop).ConfigureAwait(false);
         return Result(commit, $"Inserted {Count(commit.Rows, "row")} into {write.Name}");
     }
 
@@ -37,14 +39,20 @@ internal sealed class TableStatements(
     public async Task<SqlStatementResult> OptimizeAsync(OptimizeTable optimize, StatementAttempt attempt, CancellationToken stop)
     {
         names.CheckAccess(optimize.Name, (await catalog.FindAsync(optimize.Name, stop).ConfigureAwait(false))?.Location, attempt);
-        var (removed, added) = await maintenance
-            .CompactAsync(optimize.Name, (table, files, token) => RewriteAsync(table, files, attempt, token), stop).ConfigureAwait(false);
+        var (removed, added) = await maintenance.CompactAsync(optimize.Name, MergeAsync, stop).ConfigureAwait(false);
         return new SqlStatementResult
         {
             Message = removed == 0
                 ? $"{optimize.Name} has no small files to merge."
                 : $"Merged {Count(removed, "file")} of {optimize.Name} into {Count(added, "file")}.",
         };
+
+        async Task<IReadOnlyList<TableFile>> MergeAsync(TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken token)
+        {
+            var stored = await table.LocateAsync(files, token).ConfigureAwait(false);
+            return await RewriteAsync(new(table.Location, table.Schema), files, stored, files[0].PartitionValues, attempt, token)
+                .ConfigureAwait(false);
+        }
     }
 
     public async Task<SqlStatementResult> VacuumAsync(VacuumTable vacuum, StatementAttempt attempt, CancellationToken stop)
@@ -60,25 +68,8 @@ internal sealed class TableStatements(
     private static TargetColumn[] Targets(IEnumerable<TableColumn> columns) =>
         [.. columns.Select(column => new TargetColumn(column.Name, column.SqlType, column.IsNullable))];
 
-    private static TableSchema SchemaOf(WrittenRows rows, CreateTable create)
-    {
-        var columns = rows.Columns.Select(column => new TableColumn(column.Name, TypeOf(column), !create.NotNull.Contains(column.Name)));
-        var schema = new TableSchema([.. columns], create.Output.PartitionBy);
-        schema.Check();
-        return schema with { PartitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)] };
-    }
-
-    private static string TypeOf(WrittenColumn column) => column.Type switch
-    {
-        "array" => TableTypes.Array(TypeOf(column.Children[0])),
-        "map" => TableTypes.Map(TypeOf(column.Children[0]), TypeOf(column.Children[1])),
-        "struct" => TableTypes.Struct([.. column.Children.Select(field => new TableColumn(field.Name, TypeOf(field)))]),
-        var primitive => primitive,
-    };
-
     private async Task<TableCommit> WriteAsync(
-        TableWrite write, SqlQuestion query, QueryOutput output, Func<WrittenRows, TableSchema> schemaOf, StatementAttempt attempt,
-        CancellationToken stop)
+        TableWrite write, SqlQuestion query, QueryOutput output, TableDestination table, StatementAttempt attempt, CancellationToken stop)
     {
         names.CheckAccess(write.Name, write.Location, attempt);
         if (write.Earlier is { } earlier)
@@ -86,25 +77,60 @@ internal sealed class TableStatements(
             return earlier;
         }
 
-        using var staging = new StagingFolder(attempt);
-        var rows = await staging.WriteAsync(queries.RunAsync, query, output, stop).ConfigureAwait(false);
-        var schema = schemaOf(rows);
-        attempt.Warnings.AddRange(write.Mode == WriteMode.Append ? [] : schema.Warnings());
-        var upload = new TableUpload(stores, write.Location, schema, staging, rows.Files, partition: null);
-        await upload.RunAsync(() => attempt.WaitForPermitAsync(isIdempotent: true, stop), stop).ConfigureAwait(false);
-        return await writes.CommitAsync(write with { IsBlind = !attempt.ReadsTables }, schema, upload.Files, stop).ConfigureAwait(false);
+        using var staging = new StagingFolder();
+        output = output with { FileBytes = options.Value.FileBytes };
+        var shared = new SharedTableWrite(output, staging, stores, table);
+        TableSchema schema;
+        IReadOnlyList<TableFile> files;
+        try
+        {
+            var rows = await staging.WriteAsync(asked => queries.RunAsync(asked, shared, stop), query, output, attempt)
+                .ConfigureAwait(false);
+            schema = table.SchemaOf(rows);
+            attempt.Warnings.AddRange(write.Mode == WriteMode.Append ? [] : schema.Warnings());
+            var upload = new TableUpload(stores, table, schema, staging, rows.Files, partition: null);
+            files = shared.HasSmallFiles(options.Value.SmallOutputBytes)
+                ? await MergePartsAsync(table with { Schema = schema }, shared.Files, attempt, stop).ConfigureAwait(false)
+                : [.. shared.Files, .. upload.Files];
+            await shared.DeleteExceptAsync(files).ConfigureAwait(false);
+            await upload.RunAsync(() => attempt.WaitForPermitAsync(isIdempotent: true, stop), stop).ConfigureAwait(false);
+        }
+        catch
+        {
+            await shared.DeleteExceptAsync([]).ConfigureAwait(false);
+            throw;
+        }
+
+        return await writes.CommitAsync(write with { IsBlind = !attempt.ReadsTables }, schema, files, stop).ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<TableFile>> RewriteAsync(
-        TableSnapshot table, IReadOnlyList<TableFile> files, StatementAttempt attempt, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<TableFile>> MergePartsAsync(
+        TableDestination table, IReadOnlyList<TableFile> files, StatementAttempt attempt, CancellationToken stop)
     {
-        var stored = await table.LocateAsync(files, cancellationToken).ConfigureAwait(false);
-        var columns = Targets(table.Schema.Columns.Where(column => !table.Schema.IsPartition(column)));
-        using var staging = new StagingFolder(attempt);
+        var (store, root) = stores.Resolve($"{table.Location}/");
+        var stored = new StoredFile[files.Count];
+        await Parallel.ForAsync(0, files.Count, stop, async (index, token) =>
+            stored[index] = await store.FindWrittenAsync(root + files[index].Path, token).ConfigureAwait(false)).ConfigureAwait(false);
+        return await RewriteAsync(table, files, stored, partition: null, attempt, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Writes the rows of data files to fewer files. Without a <paramref name="partition"/>, they may belong to several.</summary>
+    private async Task<IReadOnlyList<TableFile>> RewriteAsync(
+        TableDestination table, IReadOnlyList<TableFile> files, IReadOnlyList<StoredFile> stored,
+        IReadOnlyDictionary<string, string?>? partition, StatementAttempt attempt, CancellationToken cancellationToken)
+    {
+        var (schema, store) = (table.Schema!, stores.Resolve(table.Location).Store);
+        var output = new QueryOutput
+        {
+            Into = Targets(schema.Columns.Where(column => partition is null || !schema.IsPartition(column))),
+            Matching = ColumnMatching.KnownNames,
+            PartitionBy = partition is null ? schema.PartitionColumns : [],
+        };
+        using var staging = new StagingFolder();
         var rows = await staging.WriteAsync(
-            (query, stop) => workers.UseAsync(query, MergeAsync, error => new SqlAnswer(null, error), stop), attempt.Order.Question,
-            new QueryOutput { Into = columns, Matching = ColumnMatching.KnownNames }, cancellationToken).ConfigureAwait(false);
-        var upload = new TableUpload(stores, table.Location, table.Schema, staging, rows.Files, files[0].PartitionValues);
+            query => workers.UseAsync(query, MergeAsync, error => new SqlAnswer(null, error), cancellationToken), attempt.Order.Question,
+            output, attempt).ConfigureAwait(false);
+        var upload = new TableUpload(stores, table, schema, staging, rows.Files, partition);
         await upload.RunAsync(() => Task.CompletedTask, cancellationToken).ConfigureAwait(false);
         return upload.Files;
 
@@ -114,12 +140,18 @@ internal sealed class TableStatements(
             var folder = Directory.CreateDirectory(Path.Combine(worker.Folder, WorkerRequest.StoredFolder)).FullName;
             await Parallel.ForAsync(0, stored.Count, stop, async (index, token) =>
             {
-                using var source = await table.Store.OpenAsync(stored[index], 0, stored[index].Length, token).ConfigureAwait(false);
+                using var source = await store.OpenAsync(stored[index], 0, stored[index].Length, token).ConfigureAwait(false);
                 using var copy = File.Create(Path.Combine(folder, $"{index:D5}.parquet"));
                 await source.CopyToAsync(copy, token).ConfigureAwait(false);
             }).ConfigureAwait(false);
-            var glob = Path.Combine(folder, "*.parquet");
-            SqlQuery all = $"FROM read_parquet({glob}, union_by_name = true, hive_partitioning = false)";
+            var path = $"path_{table.Tag}";
+            var values = from name in output.PartitionBy
+                         let texts = SqlText.Quoted(JsonSerializer.Serialize(files.Select(file => file.PartitionValues[name])))
+                         select $", ({texts}::JSON::VARCHAR[])[parse_filename({path}, true)::INT + 1]::{schema.Find(name)!.SqlType} "
+                             + $"AS {SqlText.Identifier(name)}";
+            var all = SqlQuery.FromText(
+                $"SELECT *{string.Concat(values)} FROM read_parquet({SqlText.Quoted(Path.Combine(folder, "*.parquet"))}, "
+                + $"union_by_name = true, hive_partitioning = false, filename = '{path}')");
             request = request with { Text = all.Text, Parameters = all.ParameterBytes() };
             return QueryWorkers.Answer(await worker.AskAsync(request, stop).ConfigureAwait(false));
         }

@@ -6,19 +6,20 @@ namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Describes a worker's files for a table's log, and uploads them.</summary>
 /// <param name="stores">The silo's stores.</param>
-/// <param name="location">The table's folder.</param>
+/// <param name="table">Where the files go.</param>
 /// <param name="schema">The table's columns.</param>
 /// <param name="staging">Holds the files.</param>
 /// <param name="written">The files.</param>
 /// <param name="partition">The partition of all files, or null if the worker has partitioned the rows.</param>
 internal sealed class TableUpload(
-    FileStores stores, string location, TableSchema schema, StagingFolder staging, IReadOnlyList<WrittenFile> written,
+    FileStores stores, TableDestination table, TableSchema schema, StagingFolder staging, IReadOnlyList<WrittenFile> written,
     IReadOnlyDictionary<string, string?>? partition)
 {
     /// <summary>Each upload holds one part in memory.</summary>
     private const int Uploads = 4;
 
-    public IReadOnlyList<TableFile> Files { get; } = [.. written.Select(file => Describe(file, staging.PathOf(file), schema, partition))];
+    public IReadOnlyList<TableFile> Files { get; } =
+        [.. written.Select(file => Describe(file, staging.PathOf(file), table.Tag, schema, partition))];
 
     /// <summary>Uploads the files and waits for <paramref name="beforeCommit"/>. If either fails, deletes the files again.</summary>
     public async Task RunAsync(Func<Task> beforeCommit, CancellationToken stop)
@@ -37,14 +38,16 @@ internal sealed class TableUpload(
         }
     }
 
-    private static TableFile Describe(WrittenFile file, string path, TableSchema schema, IReadOnlyDictionary<string, string?>? partition)
+    private static TableFile Describe(
+        WrittenFile file, string path, string tag, TableSchema schema, IReadOnlyDictionary<string, string?>? partition)
     {
         partition ??= schema.PartitionColumns.ToDictionary(
             name => name, name => TablePartitions.Value(schema.Find(name)!, file.Partition[schema.Find(name)!.Name]));
         var ranges = schema.Columns.Where(column => file.Ranges.ContainsKey(column.Name))
             .Select(column => (column, RangeOf(file.Ranges[column.Name], column.Type)));
         return new TableFile(
-            TablePartitions.NewPath(schema, partition), new FileInfo(path).Length, partition, FileStatistics.Write(file.Rows, ranges));
+            TablePartitions.NewPath(schema, partition, tag: tag), new FileInfo(path).Length, partition,
+            FileStatistics.Write(file.Rows, ranges));
     }
 
     private static ColumnRange RangeOf(WrittenRange range, string type) => range is { Min: { } min, Max: { } max }
@@ -54,7 +57,7 @@ internal sealed class TableUpload(
     private Task ForEachAsync(Func<FileStore, string, string, Task> action, CancellationToken stop) => Parallel.ForAsync(
         0, Files.Count, new ParallelOptions { MaxDegreeOfParallelism = Uploads, CancellationToken = stop }, (index, _) =>
         {
-            var (store, key) = stores.Resolve($"{location}/{Files[index].Path}");
+            var (store, key) = stores.Resolve($"{table.Location}/{Files[index].Path}");
             return new ValueTask(action(store, key, staging.PathOf(written[index])));
         });
 }

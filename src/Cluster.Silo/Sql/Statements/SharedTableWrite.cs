@@ -1,0 +1,69 @@
+using Cluster.Silo.Stores;
+using Cluster.Silo.Tables;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>
+/// Collects the data files that parts upload. Each run of a part has its own file names, and only one run's report is collected, so a lost
+/// or repeated part leaves only files that no commit names.
+/// </summary>
+internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging, FileStores stores, TableDestination table)
+    : SharedWrite(output, staging)
+{
+    private bool _hasParts;
+
+    /// <summary>The files with the statement's rows; none if this silo has written the rows itself.</summary>
+    public IReadOnlyList<TableFile> Files { get; private set; } = [];
+
+    protected override bool IsDivisible => Output.Matching != ColumnMatching.Values;
+
+    public override async Task<(WrittenRows? Rows, string? Obstacle)> CombineAsync(IReadOnlyList<string> paths, CancellationToken stop)
+    {
+        var reports = paths.Select(ReadReport).ToList();
+        var files = reports.SelectMany(report => report.Uploaded).ToList();
+        if (CountPartitions(files) > QueryOutput.MaxPartitions)
+        {
+            return (null, "they wrote too many partitions");
+        }
+
+        var (store, root) = stores.Resolve($"{table.Location}/");
+        var lookups = reports.SelectMany(report => report.Uploaded.Take(1)).Select(file => store.FindAsync(root + file.Path, stop));
+        if (Array.Exists(await Task.WhenAll(lookups).ConfigureAwait(false), found => found is null))
+        {
+            return (null, $"the store {store.Name} is not the same on all silos");
+        }
+
+        Files = files;
+        return (new WrittenRows([], reports[0].Rows.Columns, [.. reports.SelectMany(report => report.Rows.Warnings).Distinct()]), null);
+    }
+
+    /// <summary>Whether the files take at most so many bytes together, and one silo would have written fewer.</summary>
+    public bool HasSmallFiles(long maxBytes) => Files.Sum(file => file.Length) <= maxBytes && Files.Count > CountPartitions(Files);
+
+    /// <summary>Deletes the attempt's other files. VACUUM deletes those that arrive later, or that remain after a failure here.</summary>
+    public async Task DeleteExceptAsync(IReadOnlyList<TableFile> kept)
+    {
+        if (_hasParts)
+        {
+            await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task DeleteAsync()
+        {
+            var (store, root) = stores.Resolve($"{table.Location}/");
+            var unused = (await store.ListAsync(root, CancellationToken.None).ConfigureAwait(false)).Select(file => file.Key)
+                .Where(key => TablePartitions.HasTag(key, table.Tag)).Except(kept.Select(file => root + file.Path));
+            await Parallel.ForEachAsync(unused, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
+        }
+    }
+
+    protected override PartWrite Adapt(PartWrite write, int index)
+    {
+        _hasParts = true;
+        return write with { Table = table };
+    }
+
+    private static int CountPartitions(IEnumerable<TableFile> files) =>
+        files.DistinctBy(file => TablePartitions.KeyOf(file.PartitionValues.Values)).Count();
+}

@@ -1,0 +1,51 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cluster.Silo.Sql.Splitting;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>Lets the parts of a split query write a statement's rows, in place of the step that would merge them.</summary>
+internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
+{
+    private InputFile[] _localFiles = [];
+
+    public StagingFolder Staging => staging;
+
+    protected QueryOutput Output => output;
+
+    /// <summary>Whether the output can be made of parts that know nothing of each other.</summary>
+    protected abstract bool IsDivisible { get; }
+
+    /// <summary>Notes the query's files on this silo's disk, which the other silos must have, too.</summary>
+    public void NoteInputs(QueryAnalysis query) => _localFiles =
+    [
+        .. query.Query.Nodes().SelectMany(table => PartitionedTable.At(table)?.Files.Files ?? [])
+            .Where(file => !file.Name.Contains("://", StringComparison.Ordinal)),
+    ];
+
+    /// <summary>Whether the step's rows are the result as they are: the merge would not sort, limit or deduplicate them.</summary>
+    public bool CanWrite(SplitStep step, string merge) =>
+        IsDivisible && step.GivesResult && !QueryTree.Root(merge).Items("modifiers").Any();
+
+    /// <summary>Returns the step with parts that write. They have no query for an older silo, which therefore fails them.</summary>
+    public SplitStep Plan(SplitStep step, string merge, IReadOnlyList<string> types) => step with
+    {
+        Parts = [.. step.Parts.Select((part, index) =>
+        {
+            // The merge gives the columns their names.
+            var query = QueryTree.Root(merge).DeepClone().AsObject();
+            var columns = new JsonArray([.. part.Columns.Select(name => (JsonNode)name)]);
+            query["from_table"] = Tree.Subquery(QueryTree.Root(part.Query).DeepClone(), WorkerRequest.StoredTable, columns);
+            var write = Adapt(new PartWrite(QueryTree.ToStatement(query), types, output, _localFiles), index);
+            return part with { Query = "", Write = JsonSerializer.Serialize(write) };
+        })],
+    };
+
+    /// <summary>Combines what the parts have left, in their order. Returns the statement's rows, or why one silo must write them.</summary>
+    public abstract Task<(WrittenRows? Rows, string? Obstacle)> CombineAsync(IReadOnlyList<string> paths, CancellationToken stop);
+
+    protected abstract PartWrite Adapt(PartWrite write, int index);
+
+    protected static PartReport ReadReport(string path) => JsonSerializer.Deserialize<PartReport>(File.ReadAllBytes(path))!;
+}

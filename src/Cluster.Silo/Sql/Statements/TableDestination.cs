@@ -1,0 +1,40 @@
+using Cluster.Formats;
+using Cluster.Silo.Tables;
+using Cluster.Sql.Protocol;
+
+namespace Cluster.Silo.Sql.Statements;
+
+/// <summary>The table to which one attempt at a statement uploads files, from any silo.</summary>
+/// <param name="Location">The table's folder.</param>
+/// <param name="Schema">Its columns; null if it gets those of the query.</param>
+internal sealed record TableDestination(string Location, TableSchema? Schema)
+{
+    /// <summary>Marks the names of the attempt's files.</summary>
+    public string Tag { get; init; } = TablePartitions.NewTag();
+
+    public IReadOnlyList<string> PartitionBy { get; init; } = [];
+
+    public IReadOnlyList<string> NotNull { get; init; } = [];
+
+    /// <exception cref="TableException">A new table cannot have the columns of these rows.</exception>
+    public TableSchema SchemaOf(WrittenRows rows)
+    {
+        if (Schema is not null)
+        {
+            return Schema;
+        }
+
+        var columns = rows.Columns.Select(column => new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name)));
+        var schema = new TableSchema([.. columns], PartitionBy);
+        schema.Check();
+        return schema with { PartitionColumns = [.. schema.PartitionColumns.Select(name => schema.Find(name)!.Name)] };
+    }
+
+    private static string TypeOf(WrittenColumn column) => column.Type switch
+    {
+        "array" => TableTypes.Array(TypeOf(column.Children[0])),
+        "map" => TableTypes.Map(TypeOf(column.Children[0]), TypeOf(column.Children[1])),
+        "struct" => TableTypes.Struct([.. column.Children.Select(field => new TableColumn(field.Name, TypeOf(field)))]),
+        var primitive => primitive,
+    };
+}

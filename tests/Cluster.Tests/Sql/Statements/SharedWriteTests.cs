@@ -1,0 +1,229 @@
+using Cluster.Silo;
+using Cluster.Silo.Sql.Parts;
+using Cluster.Sql;
+using Orleans.Hosting;
+using static Cluster.Tests.Sql.Statements.SqlSteps;
+
+namespace Cluster.Tests.Sql.Statements;
+
+/// <summary>Statements whose rows the parts write. In a statement, @ is a CSV file and # is the test's table.</summary>
+public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingCluster>
+{
+    private const int Rows = 24_000;
+    private const string Load = "CREATE TABLE # PARTITIONED BY (p) AS FROM @";
+
+    /// <summary>With a limit, one silo writes the rows.</summary>
+    private const string OnOneSilo = " LIMIT 1000000000";
+
+    private readonly WritingCluster _cluster;
+    private readonly string _name = $"t{Guid.NewGuid():N}";
+    private readonly string _input;
+
+    public SharedWriteTests(WritingCluster cluster)
+    {
+        (_cluster, _input, cluster.OnWrite) = (cluster, Path.Combine(cluster.StoreFolder, $"{_name}.csv"), null);
+        string[] partitions = ["a/b", "NULL", "", "it's"];
+
+        // Most line breaks are within quotes, and are followed by what looks like a row.
+        File.WriteAllLines(_input, Enumerable.Range(0, Rows)
+            .Select(n => $"{n},{partitions[n % 4]},{n % 7}.10,{n}.125,\"\"\"{n}\"\",\n1,a,1.1,2.5,\"\"\n2,b,1.1,2.5,x\n\"")
+            .Prepend("id,p,version,amount,note"));
+    }
+
+    private string[] DataFiles => Path.Combine(_cluster.StoreFolder, "tables", _name) is var folder && Directory.Exists(folder)
+        ? Directory.GetFiles(folder, "*.parquet", SearchOption.AllDirectories)
+        : [];
+
+    [Theory]
+    [InlineData(Load, 8)]
+    [InlineData("CREATE TABLE # AS SELECT id, id, id + 1, version::VARCHAR AS v, [id::HUGEINT] AS list FROM @", 2)]
+    [InlineData("CREATE TABLE # (a, b) AS SELECT id // 2, sum(id) FROM @ GROUP BY 1", 2)]
+    [InlineData("CREATE TABLE # AS SELECT a.id, b.note FROM @ a FULL JOIN @ b ON a.id = b.id", 2)]
+    [InlineData("CREATE TABLE # PARTITIONED BY (p, d) AS SELECT id, p, DATE '2026-01-02' AS d FROM @ WHERE id % 1001 = 0", 4)]
+    [InlineData("CREATE TABLE # AS FROM @ WHERE id % 1001 = 0", 1)]
+    [InlineData("CREATE TABLE # AS FROM @ WHERE id < 0", 0)]
+    public async Task Create_ByParts_GivesTheTableOfOneSilo(string statement, int files)
+    {
+        await CompareAsync(statement);
+
+        Assert.Equal(files, DataFiles.Length);
+    }
+
+    [Fact]
+    public async Task Insert_ByParts_ConvertsAndWarnsLikeOneSilo()
+    {
+        const string Columns = "(note TEXT, id INT NOT NULL, p TEXT, version TEXT, amount DECIMAL(9,2), absent DATE) PARTITIONED BY (p)";
+        await RunAsync($"CREATE TABLE # {Columns}");
+        await RunAsync($"CREATE TABLE #_whole {Columns}");
+
+        var result = await CompareAsync("INSERT INTO # BY NAME FROM @");
+        await CompareAsync("INSERT INTO # FROM #");
+
+        Assert.Contains(result.Warnings, warning => warning.Contains("amount is DECIMAL", StringComparison.Ordinal));
+        Assert.Equal("1.10,1.13; 1.10,1.13", await RowsAsync("SELECT version, amount FROM # WHERE id = 1"));
+    }
+
+    [Theory]
+    [InlineData("csv", "", "true", true)]
+    [InlineData("csv", "", "id > 20000", true)]
+    [InlineData("csv", "(HEADER false)", "id > 20000", true)]
+    [InlineData("csv", "", "id < 0", true)]
+    [InlineData("jsonl", "", "true", true)]
+    [InlineData("jsonl", "", "id > 20000", true)]
+    [InlineData("json", "(ARRAY)", "true", false)]
+    [InlineData("csv.zst", "", "id < 9", false)]
+    public async Task Copy_ToText_HasTheBytesOfOneSilo(string format, string options, string filter, bool isShared)
+    {
+        var shared = await RunAsync($"COPY (FROM @ WHERE {filter}) TO '{_input}.a.{format}' {options}");
+        var whole = await RunAsync($"COPY (FROM @ WHERE {filter}{OnOneSilo}) TO '{_input}.b.{format}' {options}");
+
+        Assert.Equal((isShared, whole.Rows), (IsShared(shared), shared.Rows));
+        Assert.Equal(
+            await File.ReadAllBytesAsync($"{_input}.b.{format}", Token), await File.ReadAllBytesAsync($"{_input}.a.{format}", Token));
+    }
+
+    [Theory]
+    [InlineData("true")]
+    [InlineData("id > 20000")]
+    public async Task Copy_ToParquet_HasTheRowsInOrder(string filter)
+    {
+        var result = await RunAsync($"COPY (FROM @ WHERE {filter}) TO '{_input}.parquet' (ROW_GROUP_SIZE 2048)");
+
+        Assert.True(IsShared(result), result.Plan!.Reason);
+        Assert.Equal(await RowsAsync($"FROM @ WHERE {filter} ORDER BY id"), await RowsAsync($"FROM '{_input}.parquet'{OnOneSilo}"));
+
+        // This reads the Bloom filters.
+        Assert.Equal("999", await RowsAsync($"SELECT count(*) FROM '{_input}.parquet' WHERE p = 'a/b' AND id > 20000"));
+    }
+
+    [Fact]
+    public async Task Value_ThatWidensAColumnInTheLastPart_WidensTheTable()
+    {
+        await File.AppendAllTextAsync(_input, "0.5,NULL,1,1,x\n", Token);
+
+        await RunAsync(Load);
+
+        Assert.Equal($"{Rows + 1},0.5", await RowsAsync("SELECT count(*), sum(id % 1) FROM #"));
+    }
+
+    [Fact]
+    public async Task Row_ThatFailsTheLastPart_GivesTheErrorOfOneSilo()
+    {
+        await File.AppendAllTextAsync(_input, "1,2,3,4,5,6,7\n", Token);
+
+        var shared = await Assert.ThrowsAsync<SqlFailedException>(() => RunAsync(Load));
+        var whole = await Assert.ThrowsAsync<SqlFailedException>(() => RunAsync(Load + OnOneSilo));
+
+        Assert.Equal(whole.Message, shared.Message);
+        Assert.Null(await _cluster.FindAsync(_name));
+    }
+
+    [Fact]
+    public async Task Part_ThatIsLostAfterItsUpload_AddsNoRowsOrFiles()
+    {
+        var ended = 0;
+        _cluster.OnWrite = async (call, part) =>
+        {
+            await call.Invoke();
+            if (call.Result is SqlPartAnswer answer && Interlocked.Increment(ref ended) == 1)
+            {
+                await ((ISqlPartHost)call.Grain).DropAsync([part.Id]);
+                call.Result = answer with { Rows = null };
+            }
+        };
+
+        await CompareAsync(Load);
+
+        Assert.Equal((4, 8), (ended, DataFiles.Length));
+    }
+
+    [Theory]
+    [InlineData("older silo", "its parts gave no answer")]
+    [InlineData("other store", "the store main is not the same on all silos")]
+    [InlineData("read-only store", "is read-only")]
+    [InlineData("other input", "has changed, or is not the same on all silos")]
+    public async Task Part_OnASiloThatDiffers_LeavesTheWriteToOneSilo(string difference, string reason)
+    {
+        _cluster.OnWrite = (call, part) =>
+        {
+            var write = difference switch
+            {
+                "older silo" => null,
+                "other store" => part.Write!.Replace("main/tables", "main/elsewhere", StringComparison.Ordinal),
+                "read-only store" => part.Write!.Replace("main/tables", "data/tables", StringComparison.Ordinal),
+                _ => part.Write!.Replace($"\"Bytes\":{new FileInfo(_input).Length}", "\"Bytes\":1", StringComparison.Ordinal),
+            };
+            call.Request.SetArgument(0, part.Slice.Contains("\"To\":null", StringComparison.Ordinal) ? part with { Write = write } : part);
+            return call.Invoke();
+        };
+
+        var result = await RunAsync(Load);
+
+        Assert.Contains(reason, result.Plan!.Reason, StringComparison.Ordinal);
+        Assert.Equal($"{Rows},{Rows}", await RowsAsync("SELECT count(*), count(DISTINCT id) FROM #"));
+    }
+
+    [Fact]
+    public async Task Statement_CanceledAfterItsParts_LeavesNoTableAndNoFiles()
+    {
+        var grain = _cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
+        await StatementRetryTests.AskAsync(grain, StatementRetryTests.Order(Expand(Load)));
+        Assert.Equal(8, DataFiles.Length);
+        var files = DataFiles;
+
+        await grain.CancelAsync(Token);
+
+        await SqlCluster.UntilAsync(() => !Array.Exists(files, File.Exists), Token);
+        Assert.Null(await _cluster.FindAsync(_name));
+    }
+
+    [Fact]
+    public async Task Partition_ThatIsLarge_GetsFilesOfBoundedSize()
+    {
+        await RunAsync("CREATE TABLE # PARTITIONED BY (p) AS SELECT range AS n, hash(n)::DOUBLE AS x, n < 9 AS p FROM range(800000)");
+
+        Assert.All(DataFiles, file => Assert.InRange(new FileInfo(file).Length, 1, 4 * WritingCluster.FileBytes));
+        Assert.Equal("False,799991,9; True,9,0", await RowsAsync("SELECT p, count(DISTINCT x), min(n) FROM # GROUP BY p ORDER BY p"));
+        Assert.Equal("799999", await RowsAsync("SELECT n FROM # WHERE n > 799998"));
+    }
+
+    private static bool IsShared(SqlStatementResult result) => result.Plan!.Reason.Contains("The parts wrote", StringComparison.Ordinal);
+
+    private string Expand(string text) =>
+        text.Replace("#", _name, StringComparison.Ordinal).Replace("@", $"'{_input}'", StringComparison.Ordinal);
+
+    private Task<SqlStatementResult> RunAsync(string statement) => _cluster.ExecuteAsync(Expand(statement));
+
+    private Task<string> RowsAsync(string query) => _cluster.RowsAsync(Expand(query));
+
+    private async Task<SqlStatementResult> CompareAsync(string statement)
+    {
+        var shared = await RunAsync(statement);
+        var whole = await RunAsync(statement.Replace("#", "#_whole", StringComparison.Ordinal) + OnOneSilo);
+
+        Assert.True(IsShared(shared), shared.Plan!.Reason);
+        Assert.False(IsShared(whole));
+        Assert.Equal((whole.Rows, whole.Version), (shared.Rows, shared.Version));
+        Assert.Equal(whole.Warnings, shared.Warnings);
+        Assert.Equal(await RowsAsync("DESCRIBE FROM #_whole"), await RowsAsync("DESCRIBE FROM #"));
+        Assert.Equal("0", await RowsAsync("SELECT count(*) FROM (FROM #_whole EXCEPT ALL FROM #)"));
+        return shared;
+    }
+
+    /// <summary>Silos that split every statement, and let a test interfere with the parts that write.</summary>
+    public sealed class WritingCluster : SqlCluster
+    {
+        internal const long FileBytes = 1 << 20;
+
+        internal Func<IIncomingGrainCallContext, SqlPart, Task>? OnWrite { get; set; }
+
+        private protected override void Configure(ClusterSqlOptions options) =>
+            (options.SplitBytes, options.MergeBytes, options.Threads, options.FileBytes) = (0, 32 << 10, 1, FileBytes);
+
+        private protected override void Configure(ISiloBuilder silo) => silo.AddIncomingGrainCallFilter(call =>
+            OnWrite is { } interfere && call.Request.GetArgumentCount() > 0
+            && call.Request.GetArgument(0) is SqlPart { Write: not null } part
+                ? interfere(call, part)
+                : call.Invoke());
+    }
+}
