@@ -7,6 +7,7 @@ using Cluster.Benchmarks.Measuring;
 using Cluster.Benchmarks.Pipelines;
 using Cluster.Benchmarks.Registers;
 using Cluster.Benchmarks.Registers.Akka;
+using Cluster.Benchmarks.Scale;
 using Cluster.Benchmarks.Sql;
 using Cluster.Benchmarks.Streams;
 using Cluster.Benchmarks.Transactions;
@@ -33,4 +34,5 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     StreamsBenchmarkCommand.Create(),
     LearningBenchmarkCommand.Create(),
     GraphsCommand.Create(),
-}.Parse(args).InvokeAsync();
+    ScaleCommand.Create(),
+}.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(20) });

@@ -84,7 +84,7 @@ internal static class GraphsCommand
     }
 
     // R-MAT with Graph500's probabilities. Vertices are numbered as they appear, because igraph takes gaps for lone vertices.
-    private static int Write(string file, int edges)
+    public static int Write(string file, int edges)
     {
         var (random, numbers, bits) = (new Random(1), new Dictionary<int, int>(), int.Log2(edges / 16) + 1);
         using var text = File.CreateText(file);

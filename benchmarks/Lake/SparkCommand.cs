@@ -8,7 +8,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Lake;
 
-/// <summary>Everyday jobs on clusters of several sizes, beside Spark in local mode. Each job gets new processes.</summary>
+/// <summary>Everyday jobs on one silo, beside Spark in local mode. Each job gets new processes.</summary>
 internal static partial class SparkCommand
 {
     private static readonly string[] Jobs = ["words", "tpch", "table"];
@@ -20,15 +20,9 @@ internal static partial class SparkCommand
         var runs = new Option<int>("--runs") { Description = "Measured runs of each contender.", DefaultValueFactory = _ => 5 };
         var alone = new Option<bool>("--alone") { Description = "Measure Cluster without Spark." };
         var only = new Option<string>("--only") { Description = "One of the jobs." }.AcceptOnlyFromAmong(Jobs);
-        var silos = new Option<int[]>("--silos")
-        {
-            Description = "The sizes of the clusters.",
-            DefaultValueFactory = _ => [1],
-            AllowMultipleArgumentsPerToken = true,
-        };
         var command = new Command("spark", "Word count, TPC-H, and CSV to a partitioned table, beside Spark.")
         {
-            megabytes, scale, runs, alone, only, silos,
+            megabytes, scale, runs, alone, only,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -45,7 +39,7 @@ internal static partial class SparkCommand
 
                 // TPC-H exhausts Spark's default heap of 1 GB.
                 await using var spark = arguments.GetValue(alone) ? null : new SparkProcess(folder.Path, name == "tpch" ? 2 : 1);
-                var measurements = await RunAsync(job, spark, arguments.GetValue(silos)!, arguments.GetValue(runs), cancellationToken);
+                var measurements = await RunAsync(job, spark, arguments.GetValue(runs), cancellationToken);
                 Report.Print($"{name}, {bytes / 1e6:F0} MB, {arguments.GetValue(runs)} alternating runs", measurements, bytes);
             }
         });
@@ -53,35 +47,14 @@ internal static partial class SparkCommand
     }
 
     public static async Task<IReadOnlyList<Measurement>> RunAsync(
-        Job job, SparkProcess? spark, int[] sizes, int runs, CancellationToken cancellationToken)
+        Job job, SparkProcess? spark, int runs, CancellationToken cancellationToken)
     {
         List<IContender> contenders = spark is null ? [] : [new LakeContender("Spark", [spark.Id], token => job.OnSpark(spark, token))];
-        List<SiloProcesses> clusters = [];
-        try
-        {
-            foreach (var size in sizes)
-            {
-                // Queries are split as they are on several machines. The silos share this machine's cores.
-                var cores = $"{Math.Max(1, Environment.ProcessorCount / size)}";
-                var settings = new Dictionary<string, string>
-                {
-                    ["Cluster__Sql__SplitBytes"] = $"{64 << 20}",
-                    ["Cluster__Sql__CopyBytes"] = "0",
-                    ["Cluster__Sql__KeepWorker"] = $"{job.UsesSql}",
-                    ["Cluster__Data__Workers"] = cores,
-                };
-                clusters.Add(await SiloProcesses.StartAsync(NodeAssembly.Path, size, cancellationToken, settings));
-                var cluster = await clusters[^1].ConnectAsync(cancellationToken);
-                contenders.Add(new LakeContender(
-                    $"Cluster of {size}", [.. clusters[^1].Silos.Select(silo => silo.Id)], token => job.OnCluster(cluster, token)));
-            }
-
-            return await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
-        }
-        finally
-        {
-            await Task.WhenAll(clusters.Select(silos => silos.DisposeAsync().AsTask()));
-        }
+        Dictionary<string, string> settings = new() { ["Cluster__Sql__CopyBytes"] = "0", ["Cluster__Sql__KeepWorker"] = $"{job.UsesSql}" };
+        await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, 1, cancellationToken, settings);
+        var cluster = await silos.ConnectAsync(cancellationToken);
+        contenders.Add(new LakeContender("Cluster", [silos.Silos[0].Id], token => job.OnCluster(cluster, token)));
+        return await Comparison.RunAsync(contenders, runs, (_, _, _) => { }, cancellationToken);
     }
 
     private static Job Words(string file, long bytes)

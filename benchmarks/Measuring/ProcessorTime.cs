@@ -9,21 +9,21 @@ namespace Cluster.Benchmarks.Measuring;
 /// </summary>
 internal static class ProcessorTime
 {
-    private const int Parent = 1;
+    private const int Parent = 1, EndedChildrenUser = 13, EndedChildrenKernel = 14;
 
     /// <summary>The sum so far, for this process unless others are given; null where there is no <c>/proc</c>.</summary>
-    public static TimeSpan? OfFamily(params IReadOnlyList<int> roots)
+    public static TimeSpan? OfFamily(params IReadOnlyList<int> roots) =>
+        OperatingSystem.IsLinux() ? OfFamilies(roots.DefaultIfEmpty(Environment.ProcessId)).Aggregate((sum, time) => sum + time) : null;
+
+    /// <summary>The time so far of each process with its descendants, including those that have ended.</summary>
+    public static TimeSpan[] OfFamilies(IEnumerable<int> roots)
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            return null;
-        }
+        var all = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent, TimeSpan Ended)>()
+            .ToDictionary(process => process.Id);
+        var children = all.Values.ToLookup(process => process.Parent, process => process.Id);
+        return [.. roots.Select(Sum)];
 
-        var children = Directory.EnumerateDirectories("/proc").Select(Read).OfType<(int Id, int Parent)>()
-            .ToLookup(process => process.Parent, process => process.Id);
-        return roots.DefaultIfEmpty(Environment.ProcessId).Aggregate(TimeSpan.Zero, (sum, root) => sum + Sum(root));
-
-        TimeSpan Sum(int process) => children[process].Aggregate(Of(process), (sum, child) => sum + Sum(child));
+        TimeSpan Sum(int id) => children[id].Aggregate(Of(id) + all.GetValueOrDefault(id).Ended, (sum, child) => sum + Sum(child));
     }
 
     /// <summary>
@@ -35,7 +35,7 @@ internal static class ProcessorTime
             ? TimeSpan.FromSeconds(time.Seconds) + TimeSpan.FromTicks(time.Nanoseconds / TimeSpan.NanosecondsPerTick)
             : TimeSpan.Zero;
 
-    private static (int Id, int Parent)? Read(string folder)
+    private static (int Id, int Parent, TimeSpan Ended)? Read(string folder)
     {
         if (!int.TryParse(Path.GetFileName(folder), out var id))
         {
@@ -47,7 +47,9 @@ internal static class ProcessorTime
             // What stands behind the program's name, which is in parentheses and may have any characters.
             var line = File.ReadAllText(Path.Combine(folder, "stat"));
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
-            return (id, int.Parse(fields[Parent], CultureInfo.InvariantCulture));
+            return (id, (int)Field(Parent), TimeSpan.FromMilliseconds(10 * (Field(EndedChildrenUser) + Field(EndedChildrenKernel))));
+
+            long Field(int index) => long.Parse(fields[index], CultureInfo.InvariantCulture);
         }
         catch (IOException)
         {

@@ -19,7 +19,7 @@ internal static class ContinuousSql
         var job = new SparkCommand.Job(
             async (cluster, token) =>
             {
-                await using var stream = await CreateAsync(cluster, $"AS {Counts(folder)}", token);
+                await using var stream = await CreateAsync(cluster, $"AS {Counts(folder.File("*.jsonl"))}", token);
                 await stream.WaitAsync(status => status.Events == Lines * Files);
                 return await LakeWork.QueryAsync(cluster, Result, token);
             },
@@ -28,7 +28,7 @@ internal static class ContinuousSql
                 await peer.QueryAsync($"FOLLOW {folder.File("*.jsonl")}", token);
                 return LakeWork.Digest(await peer.QueryAsync(Result, token));
             });
-        var measurements = await SparkCommand.RunAsync(job, spark, [1], runs, cancellationToken);
+        var measurements = await SparkCommand.RunAsync(job, spark, runs, cancellationToken);
         Report.Print($"Continuous SQL, {bytes / 1e6:F0} MB, {runs} alternating runs", measurements, bytes);
     }
 
@@ -41,7 +41,7 @@ internal static class ContinuousSql
         var cluster = await silos.ConnectAsync(cancellationToken);
         int[] silo = [.. silos.Silos.Select(one => one.Id)];
         Write(folder.File("0.jsonl"), keys, "range");
-        var top = $"INTO '{folder.File("top.csv")}' CHANGES AS change AS {Counts(folder)} ORDER BY n DESC, page LIMIT 10";
+        var top = $"INTO '{folder.File("top.csv")}' CHANGES AS change AS {Counts(folder.File("*.jsonl"))} ORDER BY n DESC, page LIMIT 10";
         await using var stream = await CreateAsync(cluster, top, cancellationToken);
         var earlier = (await stream.WaitAsync(status => status.Events == keys)).EpochTime;
 
@@ -65,16 +65,16 @@ internal static class ContinuousSql
             + $"({times.Min():F3} to {times.Max():F3}), peak of the silo and its workers {PeakMemory.Total(silo) / 1e6:F0} MB");
     }
 
-    private static string Counts(TemporaryFolder folder) => $"SELECT page, count(*) AS n FROM follow('{folder.File("*.jsonl")}', "
+    public static string Counts(string files) => $"SELECT page, count(*) AS n FROM follow('{files}', "
         + "columns = {page: 'VARCHAR', visitor: 'BIGINT', seen: 'TIMESTAMP'}) GROUP BY page";
 
-    private static async Task<MeasuredStream> CreateAsync(ClusterClient cluster, string rest, CancellationToken cancellationToken)
+    public static async Task<MeasuredStream> CreateAsync(ClusterClient cluster, string rest, CancellationToken cancellationToken)
     {
         await cluster.Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM counts {rest}"), cancellationToken);
         return new MeasuredStream(cluster.Streams.Get("counts"), cancellationToken);
     }
 
-    private static long Write(string file, int lines, string key)
+    public static long Write(string file, int lines, string key)
     {
         LakeWork.Execute($"""
             COPY (SELECT '/page/' || {key} AS page, range AS visitor, TIMESTAMP '2026-01-01' + to_seconds(range) AS seen
