@@ -26,8 +26,8 @@ await using var app = builder.Build();
 app.MapDefaultEndpoints();
 app.MapMetrics();
 
-// Whoever follows the address that is shown for this silo finds how it is.
-app.MapGet("/", () => Results.Redirect("/health"));
+// A RequestDelegate: for any other handler, ASP.NET Core compiles its parameter binding while the silo starts.
+app.MapGet("/", context => Results.Redirect("/health").ExecuteAsync(context));
 try
 {
     await app.StartAsync();
