@@ -6,27 +6,28 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>Three silos of a release are replaced one by one while clients use registers and locks.</summary>
+/// <summary>The silos of a release are replaced one by one while clients use registers and locks.</summary>
 public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
-    private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
-
     /// <summary>The first silo by name manages the register map, so the order decides which version does that while both run.</summary>
+    /// <remarks>With more than three silos, the shards move to copysets after the last upgrade.</remarks>
     [Theory]
     [InlineData("CLUSTER_FIRST_RELEASE", false)]
     [InlineData("CLUSTER_SECOND_RELEASE", false)]
     [InlineData("CLUSTER_SECOND_RELEASE", true)]
     [InlineData("CLUSTER_THIRD_RELEASE", false)]
     [InlineData("CLUSTER_THIRD_RELEASE", true)]
-    public async Task SilosOfARelease_ReplacedAndKilledUnderLoad_WorkBesideNewOnes(string variable, bool isLastFirst)
+    [InlineData("CLUSTER_THIRD_RELEASE", false, 5)]
+    public async Task SilosOfARelease_ReplacedAndKilledUnderLoad_WorkBesideNewOnes(string variable, bool isLastFirst, int silos = 3)
     {
         var release = Environment.GetEnvironmentVariable(variable);
         Assert.SkipWhen(release is null, $"It needs a build of the release in {variable}, as .ci/full makes it.");
         var old = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
-        string[] order = isLastFirst ? [.. Enumerable.Reverse(Names)] : Names;
+        string[] names = [.. Enumerable.Range(1, silos).Select(number => $"silo-{number}")];
+        string[] order = isLastFirst ? [.. Enumerable.Reverse(names)] : names;
         await using var cluster = variable == "CLUSTER_THIRD_RELEASE" ? await NodeCluster.ShippedAsync() : NodeCluster.Embedded();
-        await cluster.Running(old).StartAsync(Names[0]);
-        await Task.WhenAll(Names[1..].Select(cluster.StartAsync));
+        await cluster.Running(old).StartAsync(names[0]);
+        await Task.WhenAll(names[1..].Select(cluster.StartAsync));
         await SettleAsync();
 
         var client = await cluster.ConnectAsync();
@@ -37,13 +38,13 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         using var locks = new LockFaultRun(cluster, resource, folder, 8, 2);
         locks.StartClient(0);
         locks.StartClient(1);
-        await WorkAsync("three old silos");
+        await WorkAsync("the start of the old silos");
 
         await ReplaceAsync(order[0]);
         await KillAsync(order[2], old);
         await KillAsync(order[0], NodeProcess.NodeAssembly());
-        await ReplaceAsync(order[1]);
-        await ReplaceAsync(order[2]);
+        foreach (var name in order[1..])
+            await ReplaceAsync(name);
         await KillAsync(order[1], NodeProcess.NodeAssembly());
 
         await registers.StopAsync();

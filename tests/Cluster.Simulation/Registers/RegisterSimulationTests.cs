@@ -43,7 +43,7 @@ public sealed class RegisterSimulationTests(ITestOutputHelper output)
 
     [LongTheory]
     [InlineData(PlantedFault.TrustsItsDisk, 26)]
-    [InlineData(PlantedFault.IgnoresMark, 1170)]
+    [InlineData(PlantedFault.IgnoresMark, 1323)]
     [InlineData(PlantedFault.IgnoresCutTail, 1625)]
     internal void PlantedFault_OnDisksThatForget_IsFound(PlantedFault fault, int near)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cluster.Registers.Protocol;
+using Cluster.Silo.Registers.Placement;
 using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Configuration;
@@ -16,6 +17,13 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
 
     /// <summary>The zones of silos, for when they are gone for a while.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>
+    /// The silos in the order of the <see cref="CopysetRing"/> that the shards are on, or are moving to. Null while shards are placed by
+    /// rank. A master of 0.3.0 or earlier drops it when it writes the map, so all silos then find homes as that release does.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string[]? Ring { get; init; }
 
     /// <summary>Null as long as only silos of 0.1.0 have looked after the map.</summary>
     [JsonIgnore]
@@ -74,14 +82,39 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
 
     public override string ToString() => JsonSerializer.Serialize(this);
 
-    /// <summary>The map with some shards changed; this map itself when none is.</summary>
-    public RegisterMap With(IReadOnlyDictionary<int, ReplicaConfiguration> changes, IReadOnlyDictionary<string, string> zones) =>
-        changes.Count == 0
-            ? this
-            : new RegisterMap(Revision + 1, [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))])
-            {
-                Zones = zones,
-            };
+    /// <summary>The next revision of the map.</summary>
+    public RegisterMap With(
+        IReadOnlyDictionary<int, ReplicaConfiguration> changes, IReadOnlyDictionary<string, string> zones, string[]? ring = null) =>
+        new(Revision + 1, [.. Shards.Select((configuration, shard) => changes.GetValueOrDefault(shard, configuration))])
+        {
+            Zones = zones,
+            Ring = ring,
+        };
+
+    /// <summary>
+    /// The member that runs a shard's operations; null if none is present. Ranks decide where the ring does not, so the other members
+    /// share the work of an absent home.
+    /// </summary>
+    public string? HomeOf(int shard, IReadOnlySet<string> present)
+    {
+        var members = Shards[shard].Members.Select(member => member.Name).Where(present.Contains).ToList();
+        if (Ring?[CopysetRing.HomeIndex(shard, Ring.Length)] is { } home && members.Contains(home))
+        {
+            return home;
+        }
+
+        var ranked = ReplicaPlacement.Choose($"register shard {shard}", members.Select(name => new ReplicaCandidate(name)), 1);
+        return ranked is [var first] ? first.Name : null;
+    }
+
+    /// <summary>For each member, how far it comes after a silo: on the ring, or else by name.</summary>
+    public Dictionary<string, int> DistancesFrom(string silo)
+    {
+        var names = (Ring ?? []).Union(MemberNames, StringComparer.Ordinal).ToList();
+        var own = names.IndexOf(silo);
+        return names.Index()
+            .ToDictionary(name => name.Item, name => (name.Index - own + names.Count) % names.Count, StringComparer.Ordinal);
+    }
 
     /// <summary>Whether a silo can take part: it holds nothing, or what it holds belongs to this map.</summary>
     /// <param name="isVacant">Whether the silo surely holds no register.</param>

@@ -132,12 +132,12 @@ internal sealed partial class RegisterMaster(
         if (map!.Identity is null)
             eTag = await StoreAsync(map = map.Identify(), eTag);
 
-        var planner = new RegisterPlanner(options.Value.Replicas, present, GoneForLong(map, names), map.Zones);
+        var planner = new RegisterPlanner(options.Value.Replicas, present, GoneForLong(map, names), map.Zones, map);
         var changes = Changes(map, planner);
         _sweeps.Amend(changes, map, planner, names.Count);
-        if (changes.Count > 0)
+        if (changes.Count > 0 || planner.ChangesRing)
         {
-            map = map.With(changes, planner.Zones);
+            map = map.With(changes, planner.Zones, planner.Ring);
             eTag = await StoreAsync(map, eTag);
             Report(changes.Values.Where(configuration => configuration.SweepBefore is null));
         }
@@ -210,7 +210,7 @@ internal sealed partial class RegisterMaster(
         var members = Enumerable.Range(0, RegisterShards.Count).Select(shard => planner.Plan(shard, [])).ToList();
         if (members.Contains(null))
             return true;
-        var map = RegisterMap.Found(members!, planner.Zones, time.GetUtcNow());
+        var map = RegisterMap.Found(members!, planner.Zones, time.GetUtcNow()) with { Ring = planner.Ring };
         await StoreAsync(map, eTag);
         Report(map.Shards);
         await JoinAsync(map, planner);
@@ -230,7 +230,7 @@ internal sealed partial class RegisterMaster(
     {
         var changes = new Dictionary<int, ReplicaConfiguration>();
         var changing = map.Shards.Count(configuration => !configuration.IsActive);
-        for (var shard = 0; shard < map.Shards.Count; shard++)
+        foreach (var shard in planner.ShardsByUrgency(map))
         {
             var configuration = map.Shards[shard];
             if (!configuration.IsActive

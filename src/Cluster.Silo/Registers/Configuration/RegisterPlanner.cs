@@ -5,20 +5,28 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Decides who should hold each shard: the best silos by rank, those that are gone for a short time included. Whoever leaves hands over;
-/// whoever is gone for long, or came back without its disk, is replaced where there is another silo.
+/// Decides who should hold each shard: its copyset on a ring of the silos, those gone for a short time included. A silo that leaves
+/// hands over. One that is gone for long, or came back without its disk, is replaced where there is another silo.
 /// </summary>
 /// <param name="Replicas">How many silos hold each shard.</param>
 /// <param name="Present">The silos that answer.</param>
 /// <param name="GoneForLong">The names of silos that have been gone for so long that they are to be replaced.</param>
 /// <param name="KnownZones">The zones of silos as they were when they were there last.</param>
+/// <param name="Map">The map so far; null when the first one is planned.</param>
 internal sealed record RegisterPlanner(
     int Replicas,
     IReadOnlyList<ReplicaHostStatus> Present,
     IReadOnlySet<string> GoneForLong,
-    IReadOnlyDictionary<string, string> KnownZones)
+    IReadOnlyDictionary<string, string> KnownZones,
+    RegisterMap? Map = null)
 {
     private readonly Dictionary<string, ReplicaHostStatus> _present = Present.ToDictionary(host => host.Name, StringComparer.Ordinal);
+    private readonly CopysetRing? _ring = PlanRing(Present, GoneForLong, KnownZones, Map);
+
+    /// <summary>The <see cref="RegisterMap.Ring"/> that the map should have. It stays as it is when all silos leave.</summary>
+    public string[]? Ring => Present.All(host => host.IsLeaving) ? Map?.Ring : _ring?.Names;
+
+    public bool ChangesRing => !Ring.AsSpan().SequenceEqual(Map?.Ring);
 
     /// <summary>The zones of all silos that have one, as far as is known.</summary>
     public IReadOnlyDictionary<string, string> Zones
@@ -49,7 +57,10 @@ internal sealed record RegisterPlanner(
         var waitedFor = absent.Where(member => !GoneForLong.Contains(member.Name));
         var candidates = staying.Select(host => new ReplicaCandidate(host.Name, host.Zone))
             .Concat(waitedFor.Select(member => new ReplicaCandidate(member.Name, KnownZones.GetValueOrDefault(member.Name))));
-        var chosen = ReplicaPlacement.Choose($"register shard {shard}", candidates, Replicas).Select(candidate => candidate.Name).ToList();
+
+        // An absent silo keeps its place on the ring, but gets no further shards.
+        var chosen = _ring?.Choose(shard, Replicas, name => _present.ContainsKey(name) || absent.Exists(member => member.Name == name))
+            ?? ReplicaPlacement.Choose($"register shard {shard}", candidates, Replicas).Select(candidate => candidate.Name).ToList();
 
         // Fewer members than wanted: a silo that is gone may come back, and as a member it does no harm until then, for its
         // share of a majority is taken by no one else.
@@ -59,6 +70,10 @@ internal sealed record RegisterPlanner(
             : members.First(member => member.Name == name));
         return planned.ToHashSet().SetEquals(members) ? null : planned;
     }
+
+    /// <summary>All shards, first those with a member that is leaving or gone. The others move only to even out the load.</summary>
+    public IEnumerable<int> ShardsByUrgency(RegisterMap map) => Enumerable.Range(0, map.Shards.Count)
+        .OrderBy(shard => map.Shards[shard].Members.All(member => IsThere(member, shard) && !_present[member.Name].IsLeaving));
 
     /// <summary>Whether enough members are there, with the disks that were meant, for a later configuration to catch up from.</summary>
     public bool HasQuorum(int shard, IReadOnlyList<ReplicaMember> members) =>
@@ -87,6 +102,24 @@ internal sealed record RegisterPlanner(
 
     public bool HasCaughtUp(ReplicaMember member, int shard, long epoch) =>
         IsThere(member, shard) && _present[member.Name].Complete[shard] == epoch;
+
+    /// <summary>
+    /// Null while a silo of 0.3.0 or earlier may take part. It finds homes by rank, and as the master it would move all shards back.
+    /// </summary>
+    private static CopysetRing? PlanRing(
+        IReadOnlyList<ReplicaHostStatus> present, IReadOnlySet<string> goneForLong, IReadOnlyDictionary<string, string> zones,
+        RegisterMap? map)
+    {
+        var waitedFor = (map?.Shards ?? []).SelectMany(configuration => configuration.Members).Select(member => member.Name)
+            .Except(present.Select(host => host.Name).Concat(goneForLong)).ToList();
+        if (present.Any(host => host.Voting is null) || (map?.Ring is null && waitedFor.Count > 0))
+        {
+            return null;
+        }
+
+        return new CopysetRing(present.Where(host => !host.IsLeaving).Select(host => new ReplicaCandidate(host.Name, host.Zone))
+            .Concat(waitedFor.Select(name => new ReplicaCandidate(name, zones.GetValueOrDefault(name)))));
+    }
 
     private bool Votes(ReplicaMember member, int shard, long epoch) =>
         HasCaughtUp(member, shard, epoch) && !IsOutdated(member, shard, epoch);

@@ -4,7 +4,7 @@ namespace Cluster.Silo.Registers.Placement;
 
 /// <summary>
 /// Chooses the silos of a shard by rendezvous hashing (Thaler and Ravishankar 1998): each silo has a rank for each shard that depends on
-/// the two names alone. When a silo comes or goes, only the replicas that it takes or leaves move.
+/// the two names alone. Releases up to 0.3.0 place shards this way, so it must not change. See <see cref="CopysetRing"/>.
 /// </summary>
 internal static class ReplicaPlacement
 {
@@ -17,10 +17,15 @@ internal static class ReplicaPlacement
         ArgumentOutOfRangeException.ThrowIfNegative(count);
         var ranked = candidates
             .OrderByDescending(candidate => Rank(shard, candidate.Name))
-            .ThenBy(candidate => candidate.Name, StringComparer.Ordinal)
-            .ToList();
+            .ThenBy(candidate => candidate.Name, StringComparer.Ordinal);
+        return AcrossZones(ranked, count);
+    }
+
+    /// <summary>The first silos of different zones, and then the first of the rest.</summary>
+    public static List<ReplicaCandidate> AcrossZones(IEnumerable<ReplicaCandidate> ranked, int count)
+    {
         var zones = new HashSet<string>(StringComparer.Ordinal);
-        var spread = ranked.Where(candidate => candidate.Zone is null || zones.Add(candidate.Zone)).ToList();
+        var spread = ranked.Where(candidate => candidate.Zone is null || zones.Add(candidate.Zone)).Take(count).ToList();
         return [.. spread.Concat(ranked.Except(spread)).Take(count)];
     }
 

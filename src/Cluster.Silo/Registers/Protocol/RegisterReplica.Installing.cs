@@ -35,8 +35,23 @@ internal sealed partial class RegisterReplica
 
         // The asker must get all weaker values below the origin, so no further ones are made.
         Weak.Raise(request.WeakOrigin ?? 0);
+        if (request.WithCollections && Weak.Bytes > 0)
+            LogWeakChanges();
         var (page, next) = TransferPages.Write(_table, request);
         return new FetchResponse(PageAnswer, Epoch, [], IsLast: next == MerkleTree.Leaves, Recall, page, next, Floor);
+    }
+
+    /// <summary>
+    /// Holds the answer back until all weaker changes are durable. A silo that forgot a change that others have seen would make another
+    /// one of the same name.
+    /// </summary>
+    private void LogWeakChanges()
+    {
+        foreach (var (key, state) in Weak.Unwritten.ToList())
+            Change(new MergedEntry(key, state));
+
+        // Other changes may be in the log, but not synced yet. This entry comes after them.
+        Change(new EpochEntry(Epoch, CompleteEpoch));
     }
 
     /// <summary>Makes this replica hold what the sources hold, and nothing else: what they lack may have been removed.</summary>
@@ -67,6 +82,8 @@ internal sealed partial class RegisterReplica
             Forget(Weak.Values.Where(held => !merged.Weak.ContainsKey(held.Key) && !Weak.HasStrong(held.Key)), merged.Floor.Time);
         foreach (var (key, value) in merged.Weak.Where(sent => !(Weak[sent.Key].Value?.Version >= sent.Value.Version)))
             Change(new MergedEntry(key, ConvergentState.Of(value)));
+        foreach (var (key, state) in merged.Collections)
+            Change(new MergedEntry(key, state));
         SetFloor(merged.Floor);
         var sweep = configuration.SweepBefore is { } before ? new SweepEntry(Epoch, configuration.Origin, before) : SweepEntry.None;
         if (sweep != _sweep)

@@ -79,6 +79,10 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
 
     public IEnumerable<(string Key, LastWriterWins Value)> ValuesIn(int leaf) => Table.HasLeaf(leaf) ? ValuesOf(Table.InLeaf(leaf)) : [];
 
+    /// <summary>The counters, sets and maps of a leaf.</summary>
+    public IEnumerable<(string Key, ConvergentState State)> CollectionsIn(int leaf) =>
+        Table.HasLeaf(leaf) ? Table.InLeaf(leaf).Where(cell => cell.Value.Value is null).Select(cell => (cell.Name, cell.Value)) : [];
+
     /// <summary>Whether the strong replica has a decided value or deletion for a key.</summary>
     public bool HasStrong(string key) => key[0] == strong.Prefix && strong.HasDecided(key.AsSpan(1));
 

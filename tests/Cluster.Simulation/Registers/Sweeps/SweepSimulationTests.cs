@@ -20,7 +20,7 @@ public sealed class SweepSimulationTests(ITestOutputHelper output)
     [InlineData(SweepFault.RemovesBeforeActivation, "version", 147)]
     [InlineData(SweepFault.KeepsWhatSourcesLack, "version")]
     [InlineData(SweepFault.ServesOldEpochs, "version")]
-    [InlineData(SweepFault.TrustsAnyFloor, "twice", 572)]
+    [InlineData(SweepFault.TrustsAnyFloor, "twice", 742)]
     [InlineData(SweepFault.SkipsWeakValues, "lost", 59)]
     [InlineData(SweepFault.MergesBelowFloor, "returned", 35)]
     [InlineData(SweepFault.WritesBelowOrigin, "lost")]

@@ -1,12 +1,11 @@
 using Cluster.Registers.Calling;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
-using Cluster.Silo.Registers.Placement;
 
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Which silo carries out the operations on a shard: by rank the first of its replicas that is there. Silos may differ over it for a while,
+/// Which silo carries out the operations on a shard, see <see cref="RegisterMap.HomeOf"/>. Silos may differ over it for a while,
 /// which costs a round trip and nothing else.
 /// </summary>
 internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations configurations, TimeProvider time)
@@ -26,18 +25,9 @@ internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations c
         var map = configurations.Latest;
         if (_found is { } found && ReferenceEquals(found.Map, map) && found.Present.SetEquals(present))
             return found.Homes;
-        string[] homes = [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => HomeOf(shard, map, present))];
+        string[] homes = [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => map?.HomeOf(shard, present) ?? hosts.Local)];
         _found = new Found(map, present, homes);
         return homes;
-    }
-
-    private string HomeOf(int shard, RegisterMap? map, HashSet<string> present)
-    {
-        if (map is null)
-            return hosts.Local;
-        var members = map.Shards[shard].Members.Where(member => present.Contains(member.Name))
-            .Select(member => new ReplicaCandidate(member.Name));
-        return ReplicaPlacement.Choose($"register shard {shard}", members, 1) is [var first] ? first.Name : hosts.Local;
     }
 
     private bool IsTrusted(string silo) => silo == hosts.Local || !(_silent.IsPassedOver(silo) || hosts.IsUnreachable(silo));

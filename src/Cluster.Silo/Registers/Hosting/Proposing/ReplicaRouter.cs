@@ -10,7 +10,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>Takes proposers' requests to replicas, on this silo or another, and the answers back.</summary>
 internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, ReplicaRanks ranks, ILogger<ReplicaRouter> logger)
 {
-    private static readonly OutboxLimits Limits = new(UnderWay: 4, ItemsPerMessage: 1024, BytesPerMessage: 2 << 20, Kept: 16 * 1024);
+    public static readonly OutboxLimits Limits = new(UnderWay: 4, ItemsPerMessage: 1024, BytesPerMessage: 2 << 20, Kept: 16 * 1024);
 
     /// <summary>Reads have their own: they must not wait behind what waits for a disk.</summary>
     private readonly ConcurrentDictionary<(string Silo, bool Reads), Outbox<OutgoingCall>> _outboxes = new();

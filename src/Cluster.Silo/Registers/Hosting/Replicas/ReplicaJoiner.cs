@@ -12,6 +12,7 @@ namespace Cluster.Silo.Registers.Hosting;
 internal sealed class ReplicaJoiner(
     ReplicaHosts hosts,
     ReplicaStorage storage,
+    ConvergentReplicas convergent,
     RegisterConfigurations configurations,
     IOptions<ClusterRegistersOptions> options,
     TimeProvider time,
@@ -64,6 +65,10 @@ internal sealed class ReplicaJoiner(
             }
 
             configurations.Stall(target.Shard, epoch, reason: null);
+
+            // This silo's next weaker writes must be newer than the ones that it takes over.
+            foreach (var value in transfer.Merged.Weak.Values)
+                convergent.ClockOf(target.Shard).TryWitness(value.Version.At);
             await storage.Replicas.InstallAsync(target.Shard, transfer);
         }
         catch (Exception failure)

@@ -9,6 +9,7 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="Leaf">The first leaf of the page. Null from earlier releases, which use <paramref name="After"/> and the limit.</param>
 /// <param name="Digests">The digests of the asker's leaves, so that equal ones are not sent; null when it has no registers.</param>
 /// <param name="WeakOrigin">Set to ask for weaker values, in place of strong ones: the origin of a sweep, else 0.</param>
+/// <param name="WithCollections">Whether counters, sets and maps come with the weaker values. Silos of 0.3.0 ignore it.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.FetchRequest")]
 internal sealed record FetchRequest(
     [property: Id(0)] long Epoch,
@@ -18,7 +19,8 @@ internal sealed record FetchRequest(
     [property: Id(4)] ulong Incarnation = 0,
     [property: Id(20)] int? Leaf = null,
     [property: Id(21)] ulong[]? Digests = null,
-    [property: Id(22)] long? WeakOrigin = null);
+    [property: Id(22)] long? WeakOrigin = null,
+    [property: Id(23)] bool WithCollections = false);
 
 /// <summary>A page of a sealed replica's registers.</summary>
 /// <param name="Answer">What became of the request.</param>

@@ -40,13 +40,20 @@ internal sealed class StateTransfer
 
     private bool IsSweep => Configuration.SweepBefore is not null;
 
+    /// <summary>
+    /// Whether new members alone can make a quorum. Weaker writes then cannot be left to anti-entropy: a backup or a sweep could come
+    /// first, and would miss them.
+    /// </summary>
+    private bool ReplacesQuorum => Configuration.Members.Except(Configuration.Sources).Count() >= Configuration.Quorum;
+
     /// <summary>Takes the answer to a request; false if it was refused, or answered before.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
         if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !Suits(response))
             return false;
         var floor = response.Floor?.Version ?? default;
-        var weakFollow = response.IsLast && !source.HasGivenStrong && (IsSweep || (floor != default && floor != OwnFloor));
+        var weakFollow = response.IsLast && !source.HasGivenStrong
+            && (IsSweep || (floor != default && floor != OwnFloor) || (ReplacesQuorum && response.Packed is not null));
         if (!Tally.Count(name, weakFollow ? response with { IsLast = false } : response))
             return false;
 
@@ -77,7 +84,8 @@ internal sealed class StateTransfer
         source.Incarnation,
         source.Leaf,
         source.HasGivenStrong ? null : Digests,
-        !source.HasGivenStrong ? null : IsSweep ? Configuration.Origin : 0);
+        !source.HasGivenStrong ? null : IsSweep ? Configuration.Origin : 0,
+        source.HasGivenStrong && ReplacesQuorum);
 
     private sealed class Source(ulong incarnation)
     {

@@ -1,4 +1,5 @@
 using Cluster.Silo.Registers.Convergent;
+using Cluster.Silo.Registers.Durability;
 using Cluster.Silo.Registers.Layout;
 using Cluster.Silo.Registers.Repair;
 
@@ -15,6 +16,7 @@ internal static class TransferPages
         SameLeaf = 1,
         Register = 2,
         WeakValue = 3,
+        Collection = 4,
     }
 
     /// <summary>The digest of each leaf; null for an empty table.</summary>
@@ -39,6 +41,8 @@ internal static class TransferPages
             {
                 foreach (var (key, value) in table.Weak.ValuesIn(leaf))
                     Write(page, key, value);
+                foreach (var (key, state) in request.WithCollections ? table.Weak.CollectionsIn(leaf) : [])
+                    Write(page, key, state);
             }
             else if (request.Digests?[leaf] is { } digest and not 0 && digest == table.DigestOf(leaf, scratch))
             {
@@ -76,6 +80,9 @@ internal static class TransferPages
                     var at = new HybridTime(reader.ReadInt64(), reader.ReadCompactInt32(), reader.ReadInt64());
                     into.Add(key, new LastWriterWins(new WeakVersion(over, at), reader.ReadBytes()));
                     break;
+                case Kind.Collection:
+                    into.Add(reader.ReadString(), ConvergentCodec.DecodeState(reader.ReadBytes()!));
+                    break;
                 case var kind:
                     throw new FormatException($"A page of registers has a part of kind {(byte)kind}, which this version does not know.");
             }
@@ -88,6 +95,13 @@ internal static class TransferPages
         page.Write(register);
         page.WriteCompact(state.Length);
         page.WriteBytes(state);
+    }
+
+    private static void Write(ByteWriter page, string key, ConvergentState collection)
+    {
+        page.Write((byte)Kind.Collection);
+        page.Write(key);
+        page.Write(ConvergentCodec.EncodeState(collection));
     }
 
     private static void Write(ByteWriter page, string key, LastWriterWins value)

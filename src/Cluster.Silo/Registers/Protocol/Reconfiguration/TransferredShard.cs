@@ -11,6 +11,7 @@ internal sealed class TransferredShard
 {
     private readonly Dictionary<string, PackedState> _registers = new(StringComparer.Ordinal);
     private readonly Dictionary<string, LastWriterWins> _weak = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ConvergentState> _collections = new(StringComparer.Ordinal);
     private readonly HashSet<int> _own = [];
     private readonly ByteWriter _scratch = new();
 
@@ -22,6 +23,9 @@ internal sealed class TransferredShard
 
     /// <summary>The weaker values that were sent, by their keys.</summary>
     public IReadOnlyDictionary<string, LastWriterWins> Weak => _weak;
+
+    /// <summary>The counters, sets and maps that were sent, by their keys.</summary>
+    public IReadOnlyDictionary<string, ConvergentState> Collections => _collections;
 
     /// <summary>Whether a source has in this leaf just what the joining replica has, and so did not send it.</summary>
     public bool IsOwn(int leaf) => _own.Contains(leaf);
@@ -45,6 +49,8 @@ internal sealed class TransferredShard
     }
 
     public void Add(string key, LastWriterWins value) => _weak[key] = _weak.GetValueOrDefault(key, value).Merge(value);
+
+    public void Add(string key, ConvergentState state) => _collections[key] = _collections.GetValueOrDefault(key)?.Merge(state) ?? state;
 
     private void Add(string register, RegisterState state) => _registers[register] =
         new PackedState(RegisterState.Merge(_registers.TryGetValue(register, out var known) ? [known.Unpack(), state] : [state])).Pack();
