@@ -34,7 +34,7 @@ internal sealed class LearningCluster : IAsyncDisposable
         builder.ConfigureSilo((_, silo) =>
         {
             silo.WithSmallCaches().AddMemoryGrainStorage("Default");
-            silo.AddClusterLearning(options => options.BlockBytes = 32 << 10);
+            silo.AddClusterLearning(options => (options.BlockBytes, options.SplitBytes) = (32 << 10, 0));
             silo.AddOnnxModels();
             configure?.Invoke(silo);
         });

@@ -10,7 +10,8 @@ internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] La
 /// <param name="settings">The settings.</param>
 /// <param name="plan">The plan that the shards were made with.</param>
 /// <param name="ask">Sends an order to all shards and merges their answers.</param>
-internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask)
+/// <param name="ahead">The share of a tree's remaining splits that an order guesses. More saves orders, and wastes histograms.</param>
+internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask, double ahead = 1.0 / 3)
 {
     private const int NodesAnOrder = 50_000;
 
@@ -36,7 +37,7 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
         var grown = new List<BoostedNode[]>();
         foreach (var largest in _largest)
         {
-            var grower = new LeafGrower(settings, plan, GradientUnits.For(largest, plan.Rows), async wanted =>
+            var grower = new LeafGrower(settings, plan, GradientUnits.For(largest, plan.Rows), ahead, async wanted =>
                 ((ShardHistograms)await AskAsync(grown, wanted).ConfigureAwait(false)).Nodes);
             grown.Add(await grower.GrowAsync().ConfigureAwait(false));
             if (Array.Exists(grown[^1], node => node.IsLeaf && !float.IsFinite((float)node.Value)))

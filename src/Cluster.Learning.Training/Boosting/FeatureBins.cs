@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
@@ -22,7 +23,7 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
     {
         if (weights is null)
         {
-            Array.Sort(sample);
+            Sort(sample);
         }
         else
         {
@@ -58,6 +59,34 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
             for (var row = 0; row < values.Length; row++)
                 bins[row] += (byte)(Unsafe.BitCast<bool, byte>(!(values[row] <= Unsafe.Add(ref middle, bins[row]))) << shift);
         }
+    }
+
+    // A radix sort, with NaN first. All other silos wait while the driver sorts.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void Sort(Span<double> values)
+    {
+        Span<long> keys = MemoryMarshal.Cast<double, long>(values), spare = new long[values.Length];
+        for (var i = 0; i < keys.Length; i++)
+            keys[i] = double.IsNaN(values[i]) ? 0 : keys[i] ^ (keys[i] >> 63 | long.MinValue);
+        for (var shift = 0; shift < 64; shift += 16)
+        {
+            SortByByte(keys, spare, shift);
+            SortByByte(spare, keys, shift + 8);
+        }
+        foreach (ref var key in keys)
+            key ^= ~key >> 63 | long.MinValue;
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
+    private static void SortByByte(Span<long> keys, Span<long> sorted, int shift)
+    {
+        Span<int> starts = stackalloc int[257];
+        foreach (var key in keys)
+            starts[(byte)(key >> shift) + 1]++;
+        for (var i = 1; i < starts.Length; i++)
+            starts[i] += starts[i - 1];
+        foreach (var key in keys)
+            sorted[starts[(byte)(key >> shift)]++] = key;
     }
 
     private static double Middle(double low, double high) => low / 2 + high / 2;

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 /// tree does not depend on how well the grower guesses.
 /// </remarks>
 internal sealed class LeafGrower(
-    BoostingSettings settings, BoostingPlan plan, GradientUnits units, Func<WantedNodes, Task<Histogram[]>> build)
+    BoostingSettings settings, BoostingPlan plan, GradientUnits units, double ahead, Func<WantedNodes, Task<Histogram[]>> build)
 {
     private const int BytesPerRound = 4 << 20;
 
@@ -27,10 +27,7 @@ internal sealed class LeafGrower(
         {
             var (key, leaf) = open.First();
             if (leaf.Children is null)
-            {
-                var likely = open.Values.Take((int)Math.Max(1, Math.Min(splits / 3, BytesPerRound / plan.HistogramBytes)));
-                await DivideAsync(search, [.. likely.Where(next => next.Children is null)], isLast: splits == 1).ConfigureAwait(false);
-            }
+                await DivideAsync(search, Guess(open, splits), isLast: splits == 1).ConfigureAwait(false);
             open.Remove(key);
             tree[key.Node] = leaf.Split!.Node with { Left = tree.Count };
             foreach (var child in leaf.Children!)
@@ -41,6 +38,25 @@ internal sealed class LeafGrower(
             }
         }
         return [.. tree];
+    }
+
+    // The undivided leaves among the next splits, as far as their gains are known. The first is that of the next split.
+    private Leaf[] Guess(SortedDictionary<(double, int), Leaf> open, int splits)
+    {
+        var count = (int)Math.Max(1, Math.Min(splits * ahead, BytesPerRound / plan.HistogramBytes));
+        var queue = new PriorityQueue<Leaf, (double, int)>(open.Take(count).Select(next => (next.Value, next.Key)));
+        var likely = new List<Leaf>();
+        for (; count > 0 && queue.TryDequeue(out var leaf, out _); count--)
+        {
+            if (leaf.Children is null)
+                likely.Add(leaf);
+            foreach (var child in leaf.Children ?? [])
+            {
+                if (child.Split is { } split)
+                    queue.Enqueue(child, (-split.Node.Gain, child.Node));
+            }
+        }
+        return [.. likely];
     }
 
     // Only the smaller child's rows are summed. The other child has the rest of the parent's histogram.

@@ -28,6 +28,8 @@ internal abstract class PackForm
     {
         if (type == typeof(string))
             return new TextForm();
+        if (type == typeof(BinSums[]))
+            return new BinSumsForm();
         if (type.IsArray)
         {
             var element = type.GetElementType()!;

@@ -44,6 +44,9 @@ internal abstract record Pass<TModel> : TrainingStep<TModel>
     /// <summary>This pass without what only <see cref="Complete"/> needs.</summary>
     public virtual Pass<TModel> ForSilos => this;
 
+    /// <summary>About how many passes that read each value once take as long. A costly pass is worth more silos.</summary>
+    public virtual int Cost => 1;
+
     /// <summary>Computes the partial result of one block, which depends on nothing but this pass and the block's rows.</summary>
     public abstract Partial Compute(FeatureBlock block);
 

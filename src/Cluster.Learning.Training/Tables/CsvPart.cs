@@ -30,6 +30,14 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     {
         if (dialect.Warning is not null)
             warnings.Add(dialect.Warning);
+        return Cut(text, path, dialect, start, long.MaxValue, bytes, warnings, cancellationToken).Parts;
+    }
+
+    /// <summary>Cuts the rows that begin before the offset <paramref name="end"/>.</summary>
+    public static CsvSection Cut(
+        Stream text, string path, CsvDialect dialect, CsvStart start, long end, long? bytes, List<string> warnings,
+        CancellationToken cancellationToken)
+    {
         var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path, dialect.Syntax);
         var width = dialect.Names.Length;
         var (hasShortRows, isUtf8) = (false, true);
@@ -37,8 +45,15 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
         var (labelLength, lastLine) = (0, 0L);
         var parts = new List<CsvPart>();
         var part = default(CsvPart);
+        CsvStart? next = null;
         while (reader.Read())
         {
+            if (start.Offset + reader.Start >= end)
+            {
+                next = new CsvStart(start.Offset + reader.Start, reader.Line);
+                break;
+            }
+
             // Some programs leave out the empty fields at the end of a row. A single field is a note.
             if (reader.Count >= width || (reader.Count == 1 && width > 2))
             {
@@ -79,8 +94,8 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
             warnings.Add(RowFaults.Comment(path, comment));
         }
 
-        if (TotalsRow.Is(label[..labelLength]))
+        if (next is null && TotalsRow.Is(label[..labelLength]))
             warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");
-        return parts;
+        return new CsvSection(parts, next);
     }
 }

@@ -10,6 +10,9 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal sealed class SupportBlocks : IProcessLocal
 {
+    /// <summary>All passes that use these blocks state the same cost, so that they run on the same silos.</summary>
+    public const int PassCost = 32;
+
     private readonly ConditionalWeakTable<FeatureBlock, SupportBlock> _blocks = [];
 
     public SupportBlock Of(FeatureBlock block) => _blocks.GetValue(block, key => new SupportBlock(key));

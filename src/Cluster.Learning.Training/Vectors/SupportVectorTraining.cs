@@ -114,6 +114,8 @@ internal abstract record SupportVectorTraining<TModel>
         SupportVectorTraining<TModel> Options, long[] Rows, SupportConditions Conditions, SupportProblem[] Problems, SupportBlocks Blocks)
         : Pass<TModel, Candidates>
     {
+        public override int Cost => SupportBlocks.PassCost;
+
         /// <inheritdoc/>
         public override double? Distance =>
             Problems.Max(problem => problem.IsSolved ? 0 : problem.Violation) is var worst && double.IsFinite(worst) ? worst : null;
@@ -139,6 +141,8 @@ internal abstract record SupportVectorTraining<TModel>
         SupportVectorTraining<TModel> Options, long[] Rows, SupportConditions Conditions, SupportProblem[] Problems, SupportBlocks Blocks)
         : Pass<TModel, Intercepts>
     {
+        public override int Cost => SupportBlocks.PassCost;
+
         protected override Intercepts ComputeBlock(FeatureBlock block)
         {
             var rows = Blocks.Of(block);

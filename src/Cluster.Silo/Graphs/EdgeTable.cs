@@ -29,14 +29,15 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
 
     public DeclaredGraph? Declared { get; init; }
 
-    /// <summary>The least size of a chunk. The sizes of blocks and of small graphs follow from it.</summary>
+    /// <summary>The usual size of a chunk. The sizes of blocks and of small graphs follow from it.</summary>
     public static int ChunkRows(LearningServices services) => Math.Min(services.Options.BlockBytes, MostRows / MostChunks);
 
-    public static EdgeTable Find(ReadGraphTask task, LearningServices services, CancellationToken cancellationToken)
+    public static async Task<EdgeTable> FindAsync(
+        ReadGraphTask task, LearningServices services, TrainingWorkers workers, CancellationToken cancellationToken)
     {
         services.Files.CheckInputs(task.Paths, cancellationToken);
-        var (options, size) = (task.Options, services.Options.BlockBytes);
-        var source = TableSource.Find(new ReadTask(task.Paths, options.Format), services.Stores, size, isEdgeList: true, cancellationToken);
+        var options = task.Options;
+        var source = await TableSource.FindAsync(new(task.Paths, options.Format), services, workers, isEdgeList: true, cancellationToken);
         if (source.Rows > MostRows)
             throw new TableException($"The table has {source.Rows:N0} rows, and a graph can have {MostRows:N0} edges. Filter it first.");
         if (source.Parts.MaxBy(part => part.Range.Rows) is { Range.Rows: > MostTogether } large)
@@ -51,7 +52,11 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         var to = ColumnOf(file, options.To ?? Usual(file, UsualTo, 1));
         if (from == to)
             throw new TableException($"Column '{file.Names[from]}' cannot hold both ends of the edges. Name two columns (--from, --to).");
-        var rows = Math.Max(ChunkRows(services), source.Rows / MostChunks + 1);
+
+        // Each silo gets equally many chunks.
+        var (count, silos) = ((source.Rows - 1) / ChunkRows(services) + 1, Math.Max(1, services.Hosts.Active.Count));
+        count = count <= silos ? count : (Math.Min(count, MostChunks) + silos - 1) / silos * silos;
+        var rows = source.Rows / count + 1;
         var chunks = source.Parts.Index().GroupBy(part => part.Item.FirstRow / rows, part => part.Index).Select(chunk => chunk.ToArray());
         var declared = DeclaredGraph.Of(source);
         return new EdgeTable(

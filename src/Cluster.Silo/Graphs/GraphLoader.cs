@@ -18,7 +18,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         async () =>
         {
             await new GraphFiles(Guid.Empty, services, cancellationToken).PrepareAsync();
-            var table = EdgeTable.Find(task, services, cancellationToken);
+            var table = await EdgeTable.FindAsync(task, services, workers, cancellationToken);
             var files = new GraphFiles(table.Source.Id, services, cancellationToken);
             try
             {

@@ -43,6 +43,8 @@ internal sealed record GraphRun(Guid Graph, GraphLayout Layout, string Algorithm
 /// <summary>Work on the blocks of a graph.</summary>
 internal abstract record GraphWork(GraphRun Run) : Work
 {
+    public sealed override bool IsRelayed => true;
+
     public sealed override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) => Compute(
         unit, new GraphFiles(Run.Graph, memory.Services, cancellationToken), memory, cancellationToken);
 
@@ -76,6 +78,9 @@ internal abstract record GraphWork(GraphRun Run) : Work
 /// <param name="File">The file in the graph's folder that then has them.</param>
 internal sealed record DeliverWork(GraphRun Run, Frontier? Senders, string? File = null) : GraphWork(Run)
 {
+    /// <summary>A third of the blocks' bytes, because each silo also receives the values of all vertices.</summary>
+    public override long Size => Run.Layout.Edges * (Run.Layout.IsUndirected ? 2 : 1) * (Run.Layout.HasWeights ? 5 : 2);
+
     protected override Partial? Compute(int unit, GraphFiles files, TrainingMemory memory, CancellationToken cancellationToken)
     {
         var program = Share(memory, () => Run.CreateProgram(files, memory.Services.Pregel));

@@ -16,6 +16,8 @@ internal abstract record ChunkWork(EdgeTable Table) : Work
 /// <summary>Finds the vertices and their degrees.</summary>
 internal sealed record FindVerticesWork(EdgeTable Table, long MostBytes) : ChunkWork(Table)
 {
+    public override bool IsRelayed => true;
+
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) =>
         FoundVertices.Of(RowsOf(unit, memory, cancellationToken)?.Vertices, MostBytes);
 }
@@ -37,6 +39,8 @@ internal sealed record FoundVertices(VertexTable? Vertices, long MostBytes) : Pa
 /// <summary>Finds out how the weights are written. A unit is a part.</summary>
 internal sealed record ProfileWeightsWork(EdgeTable Table) : Work
 {
+    public override long Size => Table.Source.Size(1);
+
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) => Table.ProfileWeights(unit);
 }
 
@@ -83,6 +87,8 @@ internal sealed record EdgeRuns(EdgeRun[] Runs) : Partial
 /// <summary>Gathers each block from all runs, sorts it and stores it.</summary>
 internal sealed record WriteBlocksWork(Guid Graph, int[] Starts, EdgeRun[] Runs, bool HasWeights) : Work
 {
+    public override long Size => Runs.Sum(run => (long)run.Offsets[^1]);
+
     public override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
         var files = new GraphFiles(Graph, memory.Services, cancellationToken);

@@ -25,6 +25,13 @@ public sealed class ClusterLearningOptions
     public int BlockBytes { get; set; } = 1 << 20;
 
     /// <summary>
+    /// Gets or sets how much of a table each silo of a training gets at least, in bytes. A small table therefore uses few silos. Costly
+    /// estimators and graphs scale this size by their work. 0, which uses all silos, to 1 GiB; the default is 4 MiB.
+    /// </summary>
+    [Range(0, 1 << 30, ErrorMessage = OutOfRange)]
+    public int SplitBytes { get; set; } = 4 << 20;
+
+    /// <summary>
     /// Gets or sets the maximum size of a trained model, in bytes. The silo that drives a training run needs up to ten times the model's
     /// size in memory. 1 MiB to 1 GiB; the default is 1 GiB.
     /// </summary>

@@ -23,6 +23,18 @@ public sealed class PackTests
     }
 
     [Fact]
+    public void Histogram_WithSumsOfAnyWidth_KeepsThem()
+    {
+        long[] edges = [.. Enumerable.Range(0, 64).SelectMany(bit => new[] { 1L << bit, (1L << bit) - 1, -1L << bit, ~(1L << bit) })];
+        BinSums[][] features = [.. edges.SelectMany(one => edges.Select(other => new BinSums[] { new(one, 0, one), new(other, 0, 1) }))];
+
+        var read = Pack.FromBytes<BinSums[][]>(Pack.ToBytes(features));
+
+        Assert.True(features.SelectMany(bins => bins).SequenceEqual(read.SelectMany(bins => bins)));
+        Assert.InRange(Pack.ToBytes(Enumerable.Repeat(new BinSums(-1000, 3L << 40, 100), 256).ToArray()).Length, 3 * 256, 4 * 256);
+    }
+
+    [Fact]
     public void KeptObjects_AreSentOnce_AndMissedWhereTheyWereNot()
     {
         var change = new SupportChange([1], [new double[1000]], [1], [1]);

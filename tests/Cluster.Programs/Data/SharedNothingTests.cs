@@ -41,6 +41,7 @@ public sealed class SharedNothingTests : IDisposable
             ["Cluster__Files__Folders"] = _local.Path,
             ["Cluster__Sql__SplitBytes"] = "0",
             ["Cluster__Learning__BlockBytes"] = "65536",
+            ["Cluster__Learning__SplitBytes"] = "0",
         };
         await using var silos = await SiloProcesses.StartShippedAsync(Token, settings);
         var cluster = await silos.ConnectAsync(Token);

@@ -13,7 +13,7 @@ public sealed class TrainingFaultTests
     public async Task Model_WithASiloKilledInEachPhase_HasTheSameBits()
     {
         await using var silos = await SiloProcesses.StartShippedAsync(
-            Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768" });
+            Token, new Dictionary<string, string> { ["Cluster__Learning__BlockBytes"] = "32768", ["Cluster__Learning__SplitBytes"] = "0" });
         var cluster = await silos.ConnectAsync(Token);
         var table = await cluster.Learning.ReadAsync(
             Path.Combine(ClusterCommand.Repository, "tests", "data", "learning", "digits.csv"), null, Token);

@@ -33,6 +33,7 @@ public sealed class StoreSilos : IAsyncLifetime
         {
             ["Cluster:Sql:Worker"] = QueryFiles.Worker,
             ["Cluster:Learning:BlockBytes"] = "32768",
+            ["Cluster:Learning:SplitBytes"] = "0",
             ["Cluster:Stores:main:Url"] = "s3://bucket/lake",
             ["Cluster:Stores:main:Endpoint"] = "http://127.0.0.1:1",
             ["Cluster:Stores:main:AccessKey"] = "unused",

@@ -50,6 +50,17 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
             .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
     }
 
+    /// <summary>Cuts the file, whose first parts are known.</summary>
+    public IEnumerable<RowRange> Cut(CsvSection known, long bytes, List<string> warnings, CancellationToken cancellationToken)
+    {
+        var ranges = known.Parts.Select(part => new RowRange(part.Offset, part.Line, part.Rows));
+        if (known.Next is { } rest)
+            return ranges.Concat((this with { Start = rest }).Cut(bytes, warnings, cancellationToken));
+        if (Dialect.Warning is { } warning)
+            warnings.Add(warning);
+        return ranges;
+    }
+
     public override (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings)
     {
         using var text = OpenRows(part.Range.Position);

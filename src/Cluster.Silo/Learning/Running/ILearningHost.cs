@@ -68,7 +68,16 @@ internal sealed record HeldNotes([property: Id(0)] Guid Driver, [property: Id(1)
 /// <param name="Units">The numbers of the units.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkOrder")]
 internal sealed record WorkOrder(
-    [property: Id(0)] Guid Training, [property: Id(1)] int Number, [property: Id(2)] byte[]? Work, [property: Id(3)] int[] Units);
+    [property: Id(0)] Guid Training, [property: Id(1)] int Number, [property: Id(2)] byte[]? Work, [property: Id(3)] int[] Units)
+{
+    /// <summary>The silos to relay the order to. A release that lacks this field cannot unpack the work either.</summary>
+    [Id(4)]
+    public WorkShare[]? Others { get; init; }
+}
+
+/// <summary>The units of an order that one silo does.</summary>
+[GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkShare")]
+internal sealed record WorkShare([property: Id(0)] SiloAddress Silo, [property: Id(1)] int[] Units);
 
 /// <summary>How an order stands.</summary>
 /// <param name="State">Whether it is done.</param>
@@ -81,6 +90,10 @@ internal sealed record WorkAnswer(
     /// <summary>The length of a result that the driver must read in pieces; else 0.</summary>
     [Id(3)]
     public int Length { get; init; }
+
+    /// <summary>The units of <see cref="WorkOrder.Others"/> that the result lacks.</summary>
+    [Id(4)]
+    public int[]? Undone { get; init; }
 }
 
 /// <summary>Whether an order is done.</summary>

@@ -11,6 +11,10 @@ namespace Cluster.Learning.Running;
 /// <param name="task">Tells the training apart from others. It is the same for all its drivers.</param>
 internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisposable
 {
+    /// <summary>A training sends no notes before this age. A short one would spend more on them than it can lose.</summary>
+    private readonly TimeSpan _minAge = TimeSpan.FromSeconds(services.Options.SplitBytes == 0 ? 0 : 1);
+
+    private readonly long _began = services.Time.GetTimestamp();
     private readonly Guid _driver = Guid.NewGuid();
     private readonly SortedDictionary<int, NotedStep> _steps = [];
     private readonly HashSet<int> _unsent = [];
@@ -62,7 +66,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     {
         _steps[step.Part] = step;
         _unsent.Add(step.Part);
-        if (_sending.IsCompleted)
+        if (_sending.IsCompleted && services.Time.GetElapsedTime(_began) >= _minAge)
             _sending = SendAsync(step.Rounds);
     }
 

@@ -136,8 +136,12 @@ internal sealed class Learner(
     /// <summary>For each of the selected rows, in the order of the selection, its place among them in the order of the table.</summary>
     public static int[] Places(int[] rows)
     {
-        var sorted = rows.Order().ToArray();
-        return Array.ConvertAll(rows, row => Array.BinarySearch(sorted, row));
+        var counts = new int[rows.Length == 0 ? 0 : rows.Max() + 1];
+        foreach (var row in rows)
+            counts[row]++;
+        for (var row = 1; row < counts.Length; row++)
+            counts[row] += counts[row - 1];
+        return Array.ConvertAll(rows, row => --counts[row]);
     }
 
     /// <summary>Runs one round over all parts of a table.</summary>

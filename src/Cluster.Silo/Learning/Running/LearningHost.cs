@@ -1,5 +1,6 @@
 using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
+using Cluster.Silo.Compute;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Learning.Running;
@@ -56,6 +57,10 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         if (!_trainings.TryGetValue(order.Training, out var training))
             _trainings.Add(order.Training, training = new HostedTraining(order.Training, services));
         training.LastCall = services.Time.GetTimestamp();
+
+        // A relay that the driver has given up must not cancel the driver's next order.
+        if (order.Number < training.Order)
+            return new WorkAnswer(WorkState.Failed, Error: "A later order has replaced this one.");
         if (training.Order != order.Number)
         {
             if (order.Work is null)
@@ -69,7 +74,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         if (!answer.IsCompleted)
             return new WorkAnswer(WorkState.Running);
         var done = await answer;
-        return done.Result?.Length > services.Messages.WholeBytes ? new WorkAnswer(WorkState.Done) { Length = done.Result.Length } : done;
+        return done.Result?.Length > services.Messages.WholeBytes ? done with { Result = null, Length = done.Result.Length } : done;
     }
 
     public async Task<byte[]?> ReadResultAsync(Guid training, int order, int offset)
@@ -140,6 +145,9 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         /// <summary>The driver holds the result in one array.</summary>
         private const int MostBytes = 1 << 30;
 
+        /// <summary>A relay gives up early, because the driver then calls the silo itself.</summary>
+        private static readonly CallRetries Retries = new() { MaxAttempts = 1 };
+
         private readonly TrainingMemory _memory = new(id, services);
         private CancellationTokenSource _stop = new();
 
@@ -156,7 +164,9 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             _stop = new CancellationTokenSource();
             Order = order.Number;
             var stop = _stop.Token;
-            Answer = Task.Run(() => AnswerAsync(order, stop), CancellationToken.None);
+
+            // The cancelled order may still load a block. This one would wait for the same block, and fail with the cancellation.
+            Answer = Answer.ContinueWith(_ => AnswerAsync(order, stop), TaskScheduler.Default).Unwrap();
         }
 
         public void Dispose()
@@ -170,14 +180,15 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             try
             {
                 var work = LearningServices.Packer.FromBytes<Work>(order.Work!, _memory.Local, _memory.Kept);
-                var result = await services.ComputeAsync(work, order.Units, _memory, stop);
+                var (result, undone, _) = await new WorkTree(services.Hosts, Retries, stop)
+                    .GatherAsync(order, services.ComputeAsync(work, order.Units, _memory, stop));
                 var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
                 return packed?.Length > MostBytes
                     ? new WorkAnswer(
                         WorkState.Failed,
                         Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and "
                             + $"{MostBytes >> 20} MB can be sent. Use fewer rows or more silos.")
-                    : new WorkAnswer(WorkState.Done, packed);
+                    : new WorkAnswer(WorkState.Done, packed) { Undone = [.. undone] };
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {

@@ -64,6 +64,11 @@ internal sealed partial class LearningServices(
     /// <summary>How many tasks are driven from this silo.</summary>
     public int Driven => Volatile.Read(ref _driven);
 
+    /// <summary>How many silos pay for work of a <see cref="Work.Size"/>. A silo's share must also fit its cache.</summary>
+    public int SilosFor(long size, int max) => Options.SplitBytes == 0
+        ? max
+        : (int)Math.Max(1, Math.Min(max, size / Math.Min(Options.SplitBytes, Options.MemoryBytes / 8)));
+
     /// <summary>Counts a task until the result is disposed.</summary>
     public IDisposable Drive()
     {

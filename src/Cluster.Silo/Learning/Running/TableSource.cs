@@ -42,10 +42,10 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>Looks for the files, finds out how they are written and cuts them into parts.</summary>
     /// <exception cref="TableException">A file is no table, or the files are different tables.</exception>
     /// <exception cref="InputException">A file is missing or cannot be read.</exception>
-    public static TableSource Find(
-        ReadTask task, CachedStoreInputs cache, long partBytes, bool isEdgeList, CancellationToken cancellationToken)
+    public static async Task<TableSource> FindAsync(
+        ReadTask task, LearningServices services, TrainingWorkers workers, bool isEdgeList, CancellationToken cancellationToken)
     {
-        var options = task.Options;
+        var (options, cache, partBytes) = (task.Options, services.Stores, services.Options.BlockBytes);
         var settings = new CsvSettings(
             (byte?)options.Separator, options.DecimalSign is { } sign ? sign == ',' : null, options.HasHeader, [.. options.MissingValues],
             [.. options.Categories])
@@ -66,13 +66,21 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         {
             var cached = input.ReadWith(cache);
             TableFile file = input.IsParquet ? ParquetTableFile.Open(input) : CsvTableFile.Open(cached, settings, cancellationToken);
-            file = file with { Places = PlacesOf(files.Count > 0 ? files[0] : file, file) };
-            foreach (var range in file.Cut(partBytes, warnings, cancellationToken))
+            files.Add(file with { Places = PlacesOf(files.Count > 0 ? files[0] : file, file) });
+        }
+
+        foreach (var (number, known) in (await CutWork.RunAsync(files, partBytes, workers, cancellationToken)).Index())
+        {
+            var file = files[number];
+            var ranges = known is null
+                ? file.Cut(partBytes, warnings, cancellationToken)
+                : ((CsvTableFile)file).Cut(known, partBytes, warnings, cancellationToken);
+            foreach (var range in ranges)
             {
-                parts.Add(new TablePart(files.Count, range, rows));
+                parts.Add(new TablePart(number, range, rows));
                 rows += range.Rows;
             }
-            files.Add(file with { File = cached });
+            files[number] = file with { File = file.File.ReadWith(cache) };
         }
 
         if (rows == 0)
@@ -88,6 +96,9 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             ? throw new TableException($"The table has no column '{unknown}'. Its columns are {string.Join(", ", source.Names)}.")
             : source;
     }
+
+    /// <summary>The bytes of the files, or of so many columns in memory if that is more.</summary>
+    public long Size(int columns) => Math.Max(Files.Sum(file => file.File.Length), Rows * columns * sizeof(double));
 
     /// <summary>The table with its columns, now that all rows were looked at.</summary>
     /// <exception cref="TableException">A column has no clear meaning.</exception>

@@ -43,10 +43,12 @@ internal sealed class TrainingMemory(Guid training, LearningServices services) :
     /// <remarks>All views of a training have the same selections, or the first ones of them. The last may have two sides.</remarks>
     public int[]? Rows(TableView view) => _rows.GetOrAdd((view.Selections.Length, view.Selections is [.., { IsTest: true }]), _ => new(() =>
     {
-        var rows = RowPart.Select(view.Source.Rows, view.Selections);
-        if (rows is not null)
-            Array.Sort(rows);
-        return rows;
+        if (RowPart.Select(view.Source.Rows, view.Selections) is not { } rows)
+            return null;
+        var (places, sorted) = (Learner.Places(rows), new int[rows.Length]);
+        for (var i = 0; i < rows.Length; i++)
+            sorted[places[i]] = rows[i];
+        return sorted;
     })).Value;
 
     public void Dispose() => services.Blocks.Remove(training);

@@ -1,5 +1,4 @@
 using Cluster.Formats;
-using Cluster.Learning.Protocol;
 using Cluster.Learning.Training;
 using Cluster.Silo.Compute;
 
@@ -17,8 +16,10 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     /// <summary>How often all silos may be lost before the training fails.</summary>
     private const int MostGatherings = 3;
 
+    /// <summary>After relays have missed a healthy silo this often, the driver calls every silo itself.</summary>
+    private const int MaxRelayFailures = 3;
+
     private static readonly Task<Partial?> Nothing = Task.FromResult<Partial?>(null);
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(2);
 
     /// <summary>A silo that is alive but does not answer for so long takes no part any more.</summary>
     private static readonly CallRetries Retries = new() { Within = TimeSpan.FromSeconds(30) };
@@ -27,11 +28,13 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     private TrainingMemory? _here;
     private readonly List<SiloAddress> _silos = [.. services.Hosts.Active];
     private readonly HashSet<SiloAddress> _used = [];
-    private readonly Dictionary<(int Units, int Unit), SiloAddress> _owners = [];
+    private readonly Dictionary<(int Units, int Silos), Dictionary<int, SiloAddress>> _owners = [];
+    private readonly int _maxSilos = Math.Max(1, services.Hosts.Active.Count);
     private readonly KeptNumbers _kept = new();
     private readonly Dictionary<SiloAddress, int> _known = [];
     private int _orders;
     private int _gathered;
+    private int _relayFailures;
 
     /// <summary>What the driver's silo keeps of the work that it does without a message.</summary>
     public TrainingMemory Here => _here ??= new TrainingMemory(Guid.NewGuid(), services);
@@ -46,20 +49,22 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     public async Task<Partial?> ComputeAsync(
         Work work, IReadOnlyList<int> numbers, int units, bool isDirect, CancellationToken cancellationToken)
     {
+        // Packing and merging must not block a grain.
+        if (TaskScheduler.Current != TaskScheduler.Default)
+            return await Task.Run(() => ComputeAsync(work, numbers, units, isDirect, cancellationToken), cancellationToken);
+
         Partial? merged = null;
-        for (List<int> open = [.. numbers], lost = []; open.Count > 0; (open, lost) = (lost, []))
+        var (attempts, silos) = (0, _silos.Count);
+        for (List<int> open = [.. numbers]; open.Count > 0; attempts++)
         {
-            var shares = Share(open, units);
-            var own = shares.Find(share => isDirect && share.Key.Equals(services.Here));
-            shares.Remove(own!);
-            var results = await Task.WhenAll(
-                shares.Count == 0 ? Nothing : SendAsync(work, shares, lost, cancellationToken),
-                own is null ? Nothing : ComputeHereAsync(work, [.. own], cancellationToken));
-            Partial[] parts = [.. results.Prepend(merged).OfType<Partial>()];
-            merged = parts.Length < 2
-                ? parts.FirstOrDefault()
-                : await Task.Run(() => parts.Aggregate((all, part) => all.Merge(part)), cancellationToken);
+            // Only the driver decides that a silo is lost, so it calls the silos that a relay has missed.
+            var isRelayed = work.IsRelayed && attempts == 0 && _relayFailures < MaxRelayFailures;
+            var shares = Share(open, units, services.SilosFor(work.Size, Math.Min(units, _maxSilos)));
+            var gathered = await SendAsync(work, shares, isDirect, isRelayed, cancellationToken);
+            (merged, open) = (WorkTree.Merge(merged, gathered.Result), [.. gathered.Undone.Order()]);
         }
+        if (work.IsRelayed && attempts > 1 && _silos.Count == silos)
+            _relayFailures++;
         return merged;
     }
 
@@ -80,84 +85,48 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     }
 
     // Neighbouring units go to one silo; those of a lost one to whoever has least.
-    private List<IGrouping<SiloAddress, int>> Share(List<int> open, int units)
+    private List<WorkShare> Share(List<int> open, int units, int wanted)
     {
         if (_silos.Count == 0 && _gathered++ < MostGatherings)
             _silos.AddRange(services.Hosts.Active);
         if (_silos.Count == 0)
             throw new TableException("No silo is left that takes part in the training. Run it again when the cluster is healthy.");
-        var isFirst = !_owners.ContainsKey((units, open[0]));
+        if (!_owners.TryGetValue((units, wanted), out var owners))
+            _owners.Add((units, wanted), owners = []);
+
+        // The driver's silo and those after it. Sorted, so that all trainings on a large table find its blocks on the same silos.
+        SiloAddress[] silos = [.. _silos.Skip(_silos.IndexOf(services.Here)).Union(_silos).Take(wanted).Order()];
+        var isFirst = !owners.ContainsKey(open[0]);
         foreach (var unit in open)
         {
-            if (_owners.TryGetValue((units, unit), out var owner) && _silos.Contains(owner))
+            if (owners.TryGetValue(unit, out var owner) && _silos.Contains(owner))
                 continue;
-            _owners[(units, unit)] = isFirst
-                ? _silos[(int)((long)unit * _silos.Count / units)]
-                : _silos.MinBy(silo => _owners.Count(owned => owned.Key.Units == units && owned.Value.Equals(silo)))!;
+            owners[unit] = isFirst ? silos[(long)unit * silos.Length / units] : silos.MinBy(silo => owners.Values.Count(silo.Equals))!;
         }
-        return [.. open.GroupBy(unit => _owners[(units, unit)])];
+        return [.. open.GroupBy(unit => owners[unit], (silo, own) => new WorkShare(silo, [.. own]))];
     }
 
-    // Adds the units of silos that do not answer to the lost ones.
-    private async Task<Partial?> SendAsync(
-        Work work, List<IGrouping<SiloAddress, int>> shares, List<int> lost, CancellationToken cancellationToken)
+    private async Task<GatheredWork> SendAsync(
+        Work work, List<WorkShare> shares, bool isDirect, bool isRelayed, CancellationToken cancellationToken)
     {
-        var known = shares.Min(share => _known.GetValueOrDefault(share.Key));
-        var packed = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept, known), cancellationToken);
-        if (packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
-            return await ComputeHereAsync(work, [.. shares.SelectMany(share => share)], cancellationToken);
+        var own = shares.Find(share => isDirect && share.Silo.Equals(services.Here));
+        WorkShare[] others = [.. shares.Where(share => share != own)];
+        var packed = others.Length == 0
+            ? null
+            : LearningServices.Packer.ToBytes(work, _kept, others.Min(share => _known.GetValueOrDefault(share.Silo)));
+        if (packed is null || packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
+            return new(await ComputeHereAsync(work, [.. shares.SelectMany(share => share.Units)], cancellationToken), [], []);
 
-        var count = _kept.Count;
-        var answers = await Task.WhenAll(shares.Select(share => AskAsync(share.Key, work, packed, [.. share], cancellationToken)));
-        foreach (var (share, answer) in shares.Zip(answers))
-        {
-            if (answer is null)
-            {
-                _silos.Remove(share.Key);
-                lost.AddRange(share);
-            }
-            else
-            {
-                _known[share.Key] = answer.Error is { } error ? throw new TableException(error) : count;
-            }
-        }
-        var results = answers.Select(answer => answer?.Result).OfType<byte[]>()
-            .Select(bytes => LearningServices.Packer.FromBytes<Partial>(bytes));
-        return await Task.Run(() => results.Aggregate(default(Partial), (all, part) => all?.Merge(part) ?? part), cancellationToken);
-    }
+        _used.UnionWith(others.Select(share => share.Silo));
+        var gathered = await new WorkTree(services.Hosts, Retries, cancellationToken).GatherAsync(
+            new WorkOrder(_training, ++_orders, packed, []) { Others = others },
+            own is null ? Nothing : ComputeHereAsync(work, own.Units, cancellationToken),
+            isRelayed);
+        _silos.RemoveAll(gathered.Lost.Contains);
 
-    // Null if the silo is lost.
-    private async Task<WorkAnswer?> AskAsync(SiloAddress silo, Work work, byte[] packed, int[] units, CancellationToken cancellationToken)
-    {
-        _used.Add(silo);
-        var order = new WorkOrder(_training, ++_orders, packed, units);
-        var isKnown = false;
-        while (services.Hosts.IsActive(silo)
-            && await services.Hosts.AskAsync(silo, RunAsync, Retries, cancellationToken) is { Value: var answer })
-        {
-            if (answer.State is WorkState.Done or WorkState.Failed)
-                return answer;
-            if (answer.State == WorkState.OtherVersion)
-                return null;
-            isKnown = answer.State == WorkState.Running;
-            if (answer.State == WorkState.Incomplete)
-            {
-                order = order with
-                {
-                    Number = ++_orders,
-                    Work = await Task.Run(() => LearningServices.Packer.ToBytes(work, _kept), cancellationToken),
-                };
-            }
-        }
-        return null;
-
-        async Task<WorkAnswer> RunAsync(ILearningHost host)
-        {
-            var first = await host.RunAsync(isKnown ? order with { Work = null } : order, Wait);
-            if (first.Length == 0)
-                return first;
-            var result = await Pieces.ReadAsync(first.Length, offset => host.ReadResultAsync(_training, order.Number, offset));
-            return result is null ? new WorkAnswer(WorkState.Unknown) : new WorkAnswer(WorkState.Done, result);
-        }
+        // A silo whose units are undone may lack the objects of earlier orders.
+        foreach (var share in others)
+            _known[share.Silo] = gathered.Undone.Contains(share.Units[0]) ? 0 : _kept.Count;
+        return gathered;
     }
 }

@@ -9,6 +9,12 @@ namespace Cluster.Learning.Running;
 /// </summary>
 internal abstract record Work
 {
+    /// <summary>Decides how many silos take part: the bytes of a table on which a simple pass takes about as long as all units.</summary>
+    public virtual long Size => long.MaxValue;
+
+    /// <summary>Whether silos relay the work and merge each other's results. That pays unless the result grows with the rows.</summary>
+    public virtual bool IsRelayed => false;
+
     /// <summary>Does one unit; null if there is nothing in it.</summary>
     /// <param name="unit">Its number.</param>
     /// <param name="memory">What this silo keeps of the training.</param>
@@ -19,12 +25,21 @@ internal abstract record Work
 /// <summary>Finds out what the columns of a table hold.</summary>
 internal sealed record ProfileWork(TableSource Source) : Work
 {
+    public override long Size => Source.Size(Source.Files[0].Names.Length);
+
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) => Source.Profile(unit);
 }
 
 /// <summary>Does something with the features of each part.</summary>
 internal abstract record ViewWork(TableView View) : Work
 {
+    public sealed override long Size => View.Source.Media is null
+        ? long.CreateSaturating((double)Cost * View.Source.Size(Math.Max(View.Source.Files[0].Names.Length, View.Features.Width)))
+        : long.MaxValue;
+
+    /// <summary>How many simple passes take as long. By default that of applying a model.</summary>
+    protected virtual int Cost => 8;
+
     public sealed override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
         var block = memory.Features(View, unit);
@@ -46,12 +61,16 @@ internal abstract record ViewWork(TableView View) : Work
 /// <summary>One pass of a training.</summary>
 internal sealed record PassWork<TModel>(TableView View, Pass<TModel> Pass) : ViewWork(View)
 {
+    protected override int Cost => Pass.Cost;
+
     protected override Partial Compute(FeatureBlock block) => Pass.Compute(block);
 }
 
 /// <summary>Grows the trees of a forest. Every silo that takes part has the whole table.</summary>
 internal sealed record ForestWork<TModel>(ForestTraining<TModel> Forest, RankedTable Table, uint[] States) : Work
 {
+    public override long Size => (long)sizeof(double) * Table.Rows * Table.Columns.Length * States.Length;
+
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) =>
         new GrownTrees([new GrownTree(unit, Forest.GrowTree(Table, States[unit], cancellationToken))]);
 }

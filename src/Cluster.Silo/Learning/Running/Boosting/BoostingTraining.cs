@@ -11,7 +11,9 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
     /// <summary>The targets and weights of all rows must fit one result.</summary>
     private const int MostRows = 50_000_000;
 
-    private readonly TaskScheduler _grain = TaskScheduler.Current;
+    /// <summary>A round's messages cost about as much as histograms of this size.</summary>
+    private const double RoundBytes = 100_000;
+
     private readonly Learner _learner = trainer.Learner;
     private readonly TableView _view = trainer.View;
 
@@ -41,9 +43,11 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         CheckMemory(Math.Min(leaves, options.MaxLeafNodes ?? leaves) * plan.HistogramBytes, "histograms", "Lower MaxLeafNodes or MaxBins");
 
         var bytes = (plan.Rows + plan.Validation.Length) * BoostingShard.BytesPerRow(plan.Features.Length, plan.Loss.Baseline.Length);
-        var shards = CountShards(plan.Rows, plan.Features.Length, bytes, Services.Hosts.Active.Count, Services.Threads, Services.Options);
-        var table = new ShardedTable(_view, plan, shards);
-        var booster = new Booster(_settings, plan, order => AskAsync(new ShardWork(table, order)));
+        var size = bytes > Services.Options.MemoryBytes ? long.MaxValue : SizeOf(plan);
+        var silos = Services.SilosFor(size, Services.Hosts.Active.Count);
+        var shards = CountShards(plan.Rows, plan.Features.Length, bytes, silos, Services.Threads, Services.Options);
+        var table = new ShardedTable(_view, plan, shards, size);
+        var booster = new Booster(_settings, plan, order => AskAsync(new ShardWork(table, order)), ahead: (silos > 1 ? 2 : 1) / 3.0);
         for (var (number, nodes) = (0, 0L); !booster.IsDone; number++)
         {
             var iteration = await StepAsync($"boosting, {number} of {options.MaxIter}", booster.NextAsync);
@@ -84,6 +88,10 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
             (ColumnPieces)await ComputeAsync(new PassWork<ColumnPieces>(_view, pass), source.Parts.Length));
     }
 
+    // A binned value takes a byte. The larger the histograms, the more values a silo needs to pay for sending them.
+    private static long SizeOf(BoostingPlan plan) =>
+        (long)(2 * RoundBytes / (RoundBytes + plan.HistogramBytes) * (plan.Rows + plan.Validation.Length) * plan.Features.Length);
+
     // A shard has the values of about eight blocks or more: with fewer, its histograms would cost more than its rows.
     // A narrow table of many classes has few values, but its scores may need the memory of all silos.
     internal static int CountShards(int rows, int features, long bytes, int silos, int threads, ClusterLearningOptions limits)
@@ -106,10 +114,7 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         ? Task.FromResult(work.Compute(0, trainer.Workers.Here, trainer.CancellationToken))
         : ComputeAsync(work, work.Table.Shards);
 
-    // The workers' state belongs to the grain's scheduler.
-    private async Task<Partial> ComputeAsync(Work work, int units) => await await Task.Factory.StartNew(
-        () => trainer.Workers.ComputeAsync(work, [.. Enumerable.Range(0, units)], units, isDirect: true, trainer.CancellationToken),
-        trainer.CancellationToken,
-        TaskCreationOptions.None,
-        _grain) ?? throw new TableException("The table has no rows to learn from.");
+    private async Task<Partial> ComputeAsync(Work work, int units) =>
+        await trainer.Workers.ComputeAsync(work, [.. Enumerable.Range(0, units)], units, isDirect: true, trainer.CancellationToken)
+        ?? throw new TableException("The table has no rows to learn from.");
 }

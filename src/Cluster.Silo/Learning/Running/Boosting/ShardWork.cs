@@ -4,7 +4,7 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>A table that is cut into shards of equally many rows.</summary>
-internal sealed record ShardedTable(TableView View, BoostingPlan Plan, int Shards) : IKept
+internal sealed record ShardedTable(TableView View, BoostingPlan Plan, int Shards, long Size) : IKept
 {
     public BoostingShard Load(int shard, TrainingMemory memory, CancellationToken cancellationToken)
     {
@@ -27,6 +27,10 @@ internal sealed record ShardedTable(TableView View, BoostingPlan Plan, int Shard
 /// <summary>One order of gradient boosting. Its units are shards.</summary>
 internal sealed record ShardWork(ShardedTable Table, ShardOrder Order) : Work
 {
+    public override long Size => Table.Size;
+
+    public override bool IsRelayed => true;
+
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
         // Not in the block cache: an evicted shard would apply all trees again in each round.

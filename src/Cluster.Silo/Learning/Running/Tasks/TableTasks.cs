@@ -13,9 +13,7 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
         if (task.Images is not null || task.Sounds is not null)
             return await ReadMediaAsync(task.Paths[0], task.Images is { } images ? ImageFormat.Of(images) : SoundFormat.Of(task.Sounds!));
         var source = await Task.Run(
-            () => TableSource.Find(
-                task, learner.Services.Stores, learner.Services.Options.BlockBytes, isEdgeList: false, cancellationToken),
-            cancellationToken);
+            () => TableSource.FindAsync(task, learner.Services, workers, isEdgeList: false, cancellationToken), cancellationToken);
         var profile = (TableProfile)(await learner.ComputeAsync(workers, new ProfileWork(source), source))!;
         source = await Task.Run(() => source.With(profile), cancellationToken);
         return new ReadResult(LearningServices.Packer.ToBytes(source), source.ToSchema(), source.Rows, ReadResult.Newest);
