@@ -29,6 +29,13 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
 
     private long Offset => file.Position - _count + _index;
 
+    /// <summary>Whether a range that begins with a row also ends with one, and not within quotes.</summary>
+    public static bool HasWholeRows(FileStream file, CsvLines csv, long start, long end)
+    {
+        file.Position = start;
+        return new LineScanner(file, csv) { _last = start }.Next(end) == end;
+    }
+
     /// <summary>
     /// Passes the title and header of a CSV file, so that <see cref="Next"/> finds no line among them. Passing a row more does no harm: it
     /// goes to the first slice.

@@ -14,15 +14,17 @@ internal static partial class SliceTable
     /// <exception cref="QueryException">The file cannot be divided there.</exception>
     public static void Create(DuckDBConnection database, FileSlice slice, UsedColumns columns, string folder, long maxBytes)
     {
-        if (slice.Groups is null)
+        var pieces = slice.Pieces ?? [slice];
+        if (pieces[0].Groups is null)
         {
             throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
         }
 
-        var groups = slice.From is null
-            ? slice.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(group))
-            : [Cut(database, slice, folder, maxBytes)];
-        var rows = columns.Select(database, slice.Groups[0].Function, [.. slice.Groups.SelectMany(group => group.Files)], Reading(groups));
+        var groups = pieces.SelectMany((piece, index) => piece.From is null
+            ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(group))
+            : [Cut(database, piece, Path.Combine(folder, $"piece-{index}"), maxBytes)]);
+        var files = pieces.SelectMany(piece => piece.Groups).SelectMany(group => group.Files);
+        var rows = columns.Select(database, pieces[0].Groups[0].Function, [.. files], Reading(groups));
         Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {rows}");
     }
 
@@ -75,15 +77,11 @@ internal static partial class SliceTable
         using var copy = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
         file.Position = start;
         var buffer = new byte[CopyBytes];
+        var hasLateQuote = false;
         for (var at = start; at < end && file.Read(buffer, 0, (int)Math.Min(buffer.Length, end - at)) is > 0 and var read; at += read)
         {
             var bytes = buffer.AsSpan(0, read);
-
-            // The cuts were made without looking for quotes. They are right if no part has one.
-            if (csv is { HasQuotes: false, Quote: { } quote } && bytes.Contains((byte)quote))
-            {
-                throw new QueryException($"{name} has quotes only after its first rows, so that it cannot be divided.");
-            }
+            hasLateQuote |= csv is { HasQuotes: false, Quote: { } quote } && bytes.Contains((byte)quote);
 
             // DuckDB would drop the mark at the beginning of the copy, and keeps it in the middle of the file.
             if (at == start && start > 0 && bytes.StartsWith(Encoding.UTF8.Preamble))
@@ -92,6 +90,13 @@ internal static partial class SliceTable
             }
 
             copy.Write(bytes);
+        }
+
+        // The cuts were made without looking for quotes. They are right if no slice ends within quotes.
+        if (hasLateQuote && csv! with { HasQuotes = true } is var quoted
+            && !(FileSlice.CanCut(slice.Groups[0] with { Csv = quoted }) && LineScanner.HasWholeRows(file, quoted, start, end)))
+        {
+            throw new QueryException($"{name} has quotes only after its first rows, and cannot be divided at byte {end:N0}.");
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class QueryRunner(
         var start = time.GetTimestamp();
         var answer = await AnswerAsync(question, write, cancellationToken).ConfigureAwait(false);
         var duration = time.GetElapsedTime(start);
-        var plan = answer.Plan! is { Parts.Count: 0 } whole
+        var plan = answer.Plan is { Parts.Count: 0 } whole
             ? whole with { Parts = [new SqlPlanPart(silo.Name, "all", duration)] }
             : answer.Plan;
         return answer with { Silo = silo.Name, Duration = duration, Plan = plan };
@@ -94,7 +94,7 @@ internal sealed class QueryRunner(
             return Answer(frame, $"{Whole}{undivided}.");
         }
 
-        var query = QueryAnalysis.Read(frame.Content);
+        var query = QueryAnalysis.Read(frame.Content) with { IsWritten = write is not null };
         PresentTime.Fix(query, time.GetUtcNow());
         write?.NoteInputs(query);
 

@@ -11,6 +11,12 @@ internal sealed record FileSlice(IReadOnlyList<FileGroup> Groups, long? From = n
     /// <summary>The name under which a query reads the slice of its request.</summary>
     public const string Table = "cluster slice";
 
+    /// <summary>The slices that this one consists of, in their order; null if it has groups of its own.</summary>
+    public IReadOnlyList<FileSlice>? Pieces { get; init; }
+
+    /// <summary>Joins slices. The result has no groups, so that an older worker refuses it.</summary>
+    public static FileSlice Of(IReadOnlyList<FileSlice> pieces) => new(Groups: null!) { Pieces = pieces };
+
     /// <summary>Whether a group is one uncompressed file in which the beginning of a row can be found.</summary>
     public static bool CanCut(FileGroup group) =>
         group.Files is [var file] && Path.GetExtension(file).ToUpperInvariant() is not (".GZ" or ".ZST") && group.Csv switch

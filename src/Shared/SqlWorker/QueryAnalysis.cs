@@ -24,6 +24,9 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
     /// <summary>Whether the whole query decides how its files are read, so that a subquery cannot be analysed alone.</summary>
     public bool HasTargetTypes { get; init; }
 
+    /// <summary>Whether a statement writes the rows. That costs so much that even parts are worth copying lines for.</summary>
+    public bool IsWritten { get; init; }
+
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
 
     public static QueryAnalysis Read(byte[] bytes) => JsonSerializer.Deserialize<QueryAnalysis>(bytes, Options)!;

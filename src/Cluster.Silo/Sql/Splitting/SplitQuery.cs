@@ -48,7 +48,8 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             return null;
         }
 
-        var parts = table is null ? [] : InputPart.Divide(table.Files, silos);
+        var parts = table is null ? []
+            : (query.IsWritten ? EvenParts.Divide(table.Files, silos) : null) ?? InputPart.Divide(table.Files, silos);
         if (join is null && parts.Count < 2)
         {
             obstacle = table!.Files.Files.Count == 1

@@ -50,6 +50,36 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     [Fact]
+    public async Task Files_OfUnequalLength_GiveEachPartHalfOfTheRows()
+    {
+        var folder = Path.Combine(_cluster.StoreFolder, _name);
+        string[] texts = ["id,p,version,amount,note\n-1,a,1,1,x\n", await File.ReadAllTextAsync(_input, Token)];
+        foreach (var (index, text) in texts.Append("p,id,version,amount,note\nb,-2,1,1,y").Index())
+        {
+            await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory($"{folder}/k={index}").FullName, "a.csv"), text, Token);
+        }
+
+        await CompareAsync($"CREATE TABLE # AS FROM 'store://main/{_name}'");
+
+        Assert.Equal(2, DataFiles.Length);
+        Assert.InRange((double)new FileInfo(DataFiles[0]).Length / new FileInfo(DataFiles[1]).Length, 0.8, 1.25);
+    }
+
+    /// <summary>The long value reaches over the middle of the file.</summary>
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(150_000, false)]
+    public async Task Quotes_BeyondTheSample_AreDividedOnlyBetweenRows(int lines, bool isShared)
+    {
+        var rows = Enumerable.Range(0, Rows).Select(n => $"{n},unquoted").Prepend("id,p");
+        await File.WriteAllLinesAsync(_input, [.. rows, "1,\"a", .. Enumerable.Repeat("2,b", lines), "3,c\"", "4,d"], Token);
+
+        var result = await RunAsync("CREATE TABLE # AS FROM @");
+
+        Assert.Equal((Rows + 2, isShared), (result.Rows, IsShared(result)));
+    }
+
+    [Fact]
     public async Task Insert_ByParts_ConvertsAndWarnsLikeOneSilo()
     {
         const string Columns = "(note TEXT, id INT NOT NULL, p TEXT, version TEXT, amount DECIMAL(9,2), absent DATE) PARTITIONED BY (p)";
