@@ -12,6 +12,8 @@ public sealed class SqlStreamFaultTests : IDisposable
 {
     private const string Columns = "columns = {k: 'VARCHAR', g: 'BIGINT', n: 'BIGINT', d: 'DECIMAL(18,2)', t: 'TIMESTAMP'}";
 
+    private const string LongKey = "sha256(k) || sha256(k || 'a') || sha256(k || 'b') || sha256(k || 'c') || sha256(k || 'd')";
+
     /// <summary>Applies a sink's changes in order, and compares the outcome and the view with the query over the whole input.</summary>
     private const string Referee = """
         import collections, duckdb, json, sys
@@ -86,6 +88,40 @@ public sealed class SqlStreamFaultTests : IDisposable
         }
     }
 
+    [Fact(Timeout = 600_000)]
+    public async Task SilosOfTheThirdRelease_WithALargeState_WorkBesideNewOnes()
+    {
+        var release = Environment.GetEnvironmentVariable("CLUSTER_THIRD_RELEASE");
+        Assert.SkipWhen(release is null, "It needs a build of the third release in CLUSTER_THIRD_RELEASE, as .ci/full makes it.");
+        await using var silos = await SiloProcesses.StartAsync(
+            Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll"), 1, Ended);
+        var (cluster, random) = (await silos.ConnectAsync(Ended), new Random(1));
+        var query = $"SELECT {LongKey} AS key, count(*) AS n FROM follow('{_folder.File("in-*.jsonl")}', {Columns}) GROUP BY 1";
+        Grow(random, 1);
+        await cluster.Sql.ExecuteAsync(SqlQuery.FromText($"CREATE STREAM s AS {query}"), Ended);
+        await GrowAndCheckAsync();
+
+        await silos.AddAsync(2, Ended, NodeAssembly.Path);
+        cluster = await silos.ConnectAsync(Ended);
+        await GrowAndCheckAsync();
+        silos.Silos[0].Kill();
+        await GrowAndCheckAsync();
+
+        // The state is spread now, so an old silo must not continue the stream.
+        await silos.ReplaceDeadAsync(Ended);
+        var failed = await Eventually.GivesAsync(() => cluster.Streams.Get("s").GetStatusAsync(Ended), s => s.State == StreamState.Failed);
+        Assert.Contains("Upgrade all silos", failed.Problem);
+
+        async Task GrowAndCheckAsync()
+        {
+            Grow(random, 3000);
+            await ReadAsync(cluster, _events);
+            var rows = await cluster.Streams.ReadViewAsync<JsonElement>("s", Ended);
+            Assert.Distinct(rows.Select(row => row.GetProperty("key").GetString()));
+            Assert.Equal(_events, rows.Sum(row => row.GetProperty("n").GetInt32()));
+        }
+    }
+
     private static Task<IReadOnlyList<StreamStatus>> ReadAsync(ClusterClient cluster, int events) => Eventually.GivesAsync(
         () => cluster.Streams.ListAsync(Ended),
         streams => streams.All(status => status.State == StreamState.Running
@@ -138,6 +174,10 @@ public sealed class SqlStreamFaultTests : IDisposable
             $"SELECT {Key()}, {Values()} FROM EVENTS GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT {random.Next(1, 20)}",
             $"SELECT name, {Values()} FROM EVENTS {Any("", "LEFT")} JOIN '{names}' USING (g) GROUP BY name",
             $"SELECT {Key()}, d, t FROM EVENTS WHERE g = 1 AND {Filter()}",
+
+            // Long keys make the silos share these states.
+            $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 HAVING count(*) % 3 > 0",
+            $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
         ];
 
         string Any(params string[] choices) => choices[random.Next(choices.Length)];

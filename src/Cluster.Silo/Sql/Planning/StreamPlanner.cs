@@ -144,7 +144,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         await BindAsync(steps.Combine, partialColumns, session).ConfigureAwait(false);
         await BindAsync(steps.Merge, stateful.Query.Columns, session).ConfigureAwait(false);
         await BindAsync(final, columns, session).ConfigureAwait(false);
-        return new ContinuousPlan
+        var plan = new ContinuousPlan
         {
             Columns = columns,
             PartialColumns = partialColumns,
@@ -156,6 +156,12 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             Used = used,
             Windows = windows?.Closing,
         };
+        var spread = await SpreadSteps.PlanAsync(
+            whole, levels[levels.IndexOf(stateful)..], steps, final, [.. partialColumns.Select(column => column.Name)], session)
+            .ConfigureAwait(false);
+
+        // A window closes once, so one silo can afford to finish it from all its partial rows.
+        return plan with { Spread = spread ?? (bounds is null ? new([]) : new(steps.Keys, plan.Combine, plan.Final)) };
     }
 
     /// <summary>Whether the last step looks at one key at a time, and has no ties and no rounding.</summary>
@@ -248,7 +254,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         }
     }
 
-    private static void RemoveUnusedQueries(JsonObject root)
+    internal static void RemoveUnusedQueries(JsonObject root)
     {
         while (root.Nodes().SelectMany(node => node["cte_map"]?.Items("map") ?? [])
             .Except(root.Nodes().Select(node => node.NamedQuery())).FirstOrDefault() is { } unused)

@@ -12,27 +12,31 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     : IStreamDocuments
 {
     private const string StateName = "stream-document";
+
+    /// <summary>The storage copies a state about six times. Stored documents rely on this size.</summary>
+    private const int PieceBytes = 4 << 20;
+
     private static readonly GrainType Type = GrainType.Create("streamdocument");
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
-    public Task WriteAsync(string name, byte[] content) => RepeatAsync(async () =>
+    public Task WriteAsync(string name, byte[] content) => WriteAsync(name, new StoredContent { Content = content });
+
+    public async Task WriteInPiecesAsync(string name, byte[] content)
     {
-        var state = new GrainState<StoredContent>(new StoredContent { Content = content });
-        try
+        if (content.Length <= 2 * PieceBytes)
         {
-            await storage.WriteStateAsync(StateName, IdOf(name), state);
-        }
-        catch (InconsistentStateException)
-        {
-            // An attempt that failed has taken effect.
-            await storage.ReadStateAsync(StateName, IdOf(name), state);
-            state.State = new StoredContent { Content = content };
-            await storage.WriteStateAsync(StateName, IdOf(name), state);
+            await WriteAsync(name, content);
+            return;
         }
 
-        return true;
-    });
+        // The head goes first, so that deleting finds the pieces after a crash. Earlier versions fail on its truncated section.
+        await WriteAsync(name, new StoredContent { Content = [0, 1], BytesInPieces = content.Length });
+        for (var at = 0; at < content.Length; at += PieceBytes)
+        {
+            await WriteAsync(PieceOf(name, at), content[at..Math.Min(content.Length, at + PieceBytes)]);
+        }
+    }
 
     public async Task<byte[]> ReadAsync(string name) =>
         await FindAsync(name)
@@ -42,9 +46,24 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     /// <summary>The document, or null when it was deleted.</summary>
     public Task<byte[]?> FindAsync(string name) => RepeatAsync(async () =>
     {
-        var state = new GrainState<StoredContent>(new StoredContent());
-        await storage.ReadStateAsync(StateName, IdOf(name), state);
-        return state.RecordExists ? state.State?.Content : null;
+        var state = await ReadStateAsync(name);
+        if (state.State is not { BytesInPieces: > 0 and var length })
+        {
+            return state.RecordExists ? state.State?.Content : null;
+        }
+
+        var content = new byte[length];
+        for (var at = 0; at < length; at += PieceBytes)
+        {
+            if (await FindAsync(PieceOf(name, at)) is not { } piece)
+            {
+                return null;
+            }
+
+            piece.CopyTo(content, at);
+        }
+
+        return content;
     });
 
     /// <summary>Deletes documents. One that cannot be deleted now stays: it takes room and does no harm.</summary>
@@ -54,13 +73,46 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
         {
             try
             {
-                await storage.ClearStateAsync(StateName, IdOf(name), new GrainState<StoredContent>(new StoredContent()));
+                var state = await ReadStateAsync(name);
+                for (var at = 0; at < state.State?.BytesInPieces; at += PieceBytes)
+                {
+                    await DeleteAsync([PieceOf(name, at)]);
+                }
+
+                await (state.RecordExists ? storage.ClearStateAsync(StateName, IdOf(name), state) : Task.CompletedTask);
             }
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
                 logger.DocumentLeft(e, stream, name);
             }
         }
+    }
+
+    private static string PieceOf(string name, int offset) => $"{name}.{offset / PieceBytes}";
+
+    private Task<bool> WriteAsync(string name, StoredContent content) => RepeatAsync(async () =>
+    {
+        var state = new GrainState<StoredContent>(content);
+        try
+        {
+            await storage.WriteStateAsync(StateName, IdOf(name), state);
+        }
+        catch (InconsistentStateException)
+        {
+            // An attempt that failed has taken effect.
+            state = await ReadStateAsync(name);
+            state.State = content;
+            await storage.WriteStateAsync(StateName, IdOf(name), state);
+        }
+
+        return true;
+    });
+
+    private async Task<GrainState<StoredContent>> ReadStateAsync(string name)
+    {
+        var state = new GrainState<StoredContent>(new StoredContent());
+        await storage.ReadStateAsync(StateName, IdOf(name), state);
+        return state;
     }
 
     private GrainId IdOf(string name) => GrainId.Create(Type, IdSpan.Create($"{stream}/{name}"));
@@ -89,4 +141,8 @@ internal sealed class StoredContent
 {
     [Id(0)]
     public byte[] Content { get; set; } = [];
+
+    /// <summary>The document's length if other states hold its content; otherwise 0.</summary>
+    [Id(1)]
+    public int BytesInPieces { get; set; }
 }

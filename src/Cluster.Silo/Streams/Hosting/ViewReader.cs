@@ -26,8 +26,13 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
 
             if (parts is not null)
             {
+                if (parts.FindAll(part => part.Columns.Length == 0) is [_, ..] shares)
+                {
+                    parts = [await services.SqlPipelines.FinishAsync(await services.CodeOfAsync(stream.Plan), shares, cancellationToken)];
+                }
+
                 ViewRows.ThrowIfTooLarge(name, parts.Sum(part => (long)part.Lines.Length));
-                return parts[0] with { Lines = parts.SelectMany(part => part.Lines).ToArray() };
+                return parts[0] with { Lines = StoredSections.Join(parts.ConvertAll(part => part.Lines)) };
             }
 
             await Task.Delay(Pause, services.Time, cancellationToken);
@@ -75,7 +80,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
     private async Task<List<ViewRows>?> ReadStoredAsync(StreamLocation stream, int view, CancellationToken cancellationToken)
     {
         var (code, documents) = (await services.CodeOfAsync(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));
-        List<ViewRows> parts = [code.Views[view].Read(code, [])];
+        List<ViewRows> parts = [await RowsAsync([])];
         foreach (var (stored, task) in stream.State.SelectMany(_ => code.TasksOfView(view), ValueTuple.Create))
         {
             var state = KeyedState.Of(code.NodeOf(task), stream.Epoch);
@@ -94,9 +99,12 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
                 return null;
             }
 
-            parts.Add(code.Views[view].Read(code, [(task, state.Snapshot(null))]));
+            parts.Add(await RowsAsync([(task, state.Snapshot(null))]));
         }
 
-        return [.. await Task.WhenAll(parts.Select(part => services.SqlPipelines.CompleteAsync(code, part, cancellationToken)))];
+        return parts;
+
+        Task<ViewRows> RowsAsync((int, byte[])[] snapshots) =>
+            services.SqlPipelines.CompleteAsync(code, code.Views[view].Read(code, snapshots), cancellationToken);
     }
 }

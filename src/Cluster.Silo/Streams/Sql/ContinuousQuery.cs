@@ -30,8 +30,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
 
     private readonly KeptRows _kept = new(settings, hasSink);
+    private readonly KeyShuffle _shuffle = new(plan, workers);
     private readonly string _result = ResultLines.Select(plan.Final ?? plan.Partial, plan.Columns);
-    private readonly WeakReference<Tuple<byte[], byte[]>?> _lastView = new(null);
+    private readonly WeakReference<Tuple<byte[], ViewRows>?> _lastView = new(null);
 
     /// <summary>
     /// Whether the rows that the sink has for a key can be computed again. A sum of doubles may round differently the second time.
@@ -41,6 +42,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     /// <summary>Null if DuckDB needs the whole events.</summary>
     private NamedColumns? _named = NamedColumns.Of(source.Columns, $"{plan.Partial} {plan.Used} {plan.Windows?.Time}");
+
+    /// <summary>Whether the home silo compares the whole result with the sink's. Otherwise each silo compares its own rows.</summary>
+    private bool HasPublishedAtHome => !_isByKeys && plan.Spread?.Finish is not null;
 
     /// <summary>Runs the partial step over some JSON lines.</summary>
     /// <exception cref="SqlFailedException">It failed.</exception>
@@ -77,56 +81,66 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
         }
 
-        var before = PartialsOf(epoch.State);
-        var (state, late) = epoch.Blocks.Count == 0 ? (before, 0) : await AddAsync(before, epoch, cancellationToken);
-        if (plan.Windows is not null)
+        if (epoch.Shuffle is not { } shuffle)
         {
-            return await CloseWindowsAsync(state, epoch, cancellationToken) with { Late = late };
+            return await MergeOwnAsync(epoch, cancellationToken);
         }
 
-        if (!hasSink)
+        var moving = shuffle.MovesState ? PartialsOf(epoch.State) : [];
+        var own = await _shuffle.RunAsync(
+            shuffle, moving.Concat(epoch.Blocks.Select(block => new SqlSegment(SegmentKind.Block, block))), cancellationToken);
+        var state = Array.FindAll(epoch.State, segment => !moving.Contains(segment));
+        if (own.Contains(SegmentKind.Partial))
         {
-            return new MergedEpoch(state, [], []);
+            var script = Script(MostMergedBytes, "");
+            Define(script, Parts, own[SegmentKind.Partial]);
+            state = [.. await CombineAsync(script, cancellationToken), .. state];
         }
 
-        var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
-        var hasSameTables = published?.Time == plan.Refreshes;
-        if (epoch.Blocks.Count == 0 && (_isByKeys || hasSameTables))
+        var merged = await MergeOwnAsync(epoch with { State = state, Blocks = [.. own[SegmentKind.Block]] }, cancellationToken);
+        if (!hasSink || plan.Windows is not null || HasPublishedAtHome)
         {
-            return new MergedEpoch(epoch.State, [], []);
+            return merged;
         }
 
-        var (old, current) = _isByKeys
-            ? await TouchedRowsAsync(before, epoch.Blocks, cancellationToken)
-            : (published?.Bytes ?? [], await FinalAsync(state, cancellationToken));
-        var (removed, added) = ResultLines.Difference(old, current);
-        published = published is null || !hasSameTables || removed.Count + added.Count > 0
-            ? new SqlSegment(SegmentKind.Published, current, Time: plan.Refreshes)
-            : published;
-        return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
+        // A row that leaves one silo's result and enters another's has not changed.
+        byte[][] changes = [ResultLines.Write(merged.Removed), ResultLines.Write(merged.Added)];
+        var all = (await shuffle.Exchange.GatherAsync(changes, cancellationToken)).Chunk(changes.Length).ToList();
+        var (removed, added) = ResultLines.Difference(
+            ResultLines.Join(all.Select(silo => silo[0])), ResultLines.Join(all.Select(silo => silo[1])));
+        return merged with { Removed = removed, Added = added };
     }
 
-    /// <summary>The view's rows in a snapshot. It is empty on the silos that do not own the state.</summary>
+    /// <summary>A silo's rows of the view. If they have no columns, they are a share for <see cref="FinishViewAsync"/>.</summary>
     /// <exception cref="ClusterException">The final step failed, or the rows are too many.</exception>
     public async Task<ViewRows> ViewAsync(byte[] snapshot, CancellationToken cancellationToken)
     {
-        var types = plan.Columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}");
-        var empty = new ViewRows($"{{{string.Join(", ", types)}}}", []);
         if (snapshot.Length == 0)
         {
-            return empty;
+            return ViewOf([]);
         }
 
         if (!_lastView.TryGetTarget(out var last) || !last.Item1.AsSpan().SequenceEqual(snapshot))
         {
             var state = SqlSegment.Read(snapshot, []);
-            var changing = Array.Find(state, segment => segment.Kind == SegmentKind.Published)?.Bytes
-                ?? (plan.Final is null ? [] : await FinalAsync(PartialsOf(state), cancellationToken));
-            _lastView.SetTarget(last = Tuple.Create(snapshot, ResultLines.Join(_kept.Read(state).Append(changing))));
+            var published = Array.Find(state, segment => segment.Kind == SegmentKind.Published)?.Bytes;
+            var isShare = published is null && plan.Spread?.Share is not null && state.Contains(SqlSegment.Spread);
+            var changing = published ?? (plan.Final is null ? [] : await FinalAsync(PartialsOf(state), isShare, cancellationToken));
+            var kept = ResultLines.Join(_kept.Read(state));
+            _lastView.SetTarget(last = Tuple.Create(snapshot, isShare
+                ? new ViewRows("", SqlSegment.Write([new(SegmentKind.Kept, kept), new(SegmentKind.Block, changing)], []))
+                : ViewOf([kept, changing])));
         }
 
-        ViewRows.ThrowIfTooLarge(settings.Stream, last.Item2.Length);
-        return empty with { Lines = last.Item2 };
+        ViewRows.ThrowIfTooLarge(settings.Stream, last.Item2.Lines.Length);
+        return last.Item2;
+    }
+
+    /// <summary>Makes the view's rows of the shares of all silos.</summary>
+    public async Task<ViewRows> FinishViewAsync(IEnumerable<ViewRows> shares, CancellationToken cancellationToken)
+    {
+        var all = shares.SelectMany(share => SqlSegment.Read(share.Lines, [])).ToLookup(segment => segment.Kind, segment => segment.Bytes);
+        return ViewOf([.. all[SegmentKind.Kept], await FinishAsync(all[SegmentKind.Block], cancellationToken)]);
     }
 
     private static SqlSegment[] PartialsOf(SqlSegment[] state) => Array.FindAll(state, segment => segment.Kind == SegmentKind.Partial);
@@ -142,7 +156,8 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private static int Untouched(SqlSegment[] state, long added)
     {
         var count = state.Length;
-        if (count == 0 || added + state.Sum(segment => (long)segment.Bytes.Length) >= Math.Min(2L * state[0].Bytes.Length, MostStateBytes))
+        if (count is 0 or > MostSegments
+            || added + state.Sum(segment => (long)segment.Bytes.Length) >= Math.Min(2L * state[0].Bytes.Length, MostStateBytes))
         {
             return 0;
         }
@@ -169,6 +184,57 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return new PartialBlock(rows.Bytes, count - used?.Number ?? 0, time?.Number is { } micros ? TicksOf(micros) : null);
     }
 
+    /// <summary>Merges the blocks of the silo's own keys.</summary>
+    private async Task<MergedEpoch> MergeOwnAsync(SqlEpoch epoch, CancellationToken cancellationToken)
+    {
+        var before = PartialsOf(epoch.State);
+        var (state, late) = epoch.Blocks.Count == 0 ? (before, 0) : await AddAsync(before, epoch, cancellationToken);
+        if (plan.Windows is not null)
+        {
+            var (open, closed) = await CloseWindowsAsync(state, epoch, cancellationToken);
+            return Append(epoch, open, await GatherAsync(epoch.Shuffle, closed, cancellationToken), epoch.Watermark) with { Late = late };
+        }
+
+        if (!hasSink)
+        {
+            return new MergedEpoch(state, [], []);
+        }
+
+        var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
+        var hasSameTables = published?.Time == plan.Refreshes;
+        var shared = HasPublishedAtHome ? epoch.Shuffle : null;
+        if (epoch.Blocks.Count == 0 && (_isByKeys || (hasSameTables && shared is null && epoch.Shuffle?.MovesState != true)))
+        {
+            return new MergedEpoch(epoch.State, [], []);
+        }
+
+        var (old, current) = _isByKeys
+            ? await TouchedRowsAsync(before, epoch.Blocks, cancellationToken)
+            : (published?.Bytes ?? [], await FinalAsync(state, isShare: shared is not null, cancellationToken));
+        current = await GatherAsync(shared, current, cancellationToken);
+        var (removed, added) = ResultLines.Difference(old, current);
+        published = published is null || !hasSameTables || removed.Count + added.Count > 0
+            ? new SqlSegment(SegmentKind.Published, current, Time: plan.Refreshes)
+            : published;
+        return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
+    }
+
+    /// <summary>Makes the result's lines of each silo's last step. In a shuffle, only the home silo gets any.</summary>
+    private async Task<byte[]> GatherAsync(SqlShuffle? shuffle, byte[] own, CancellationToken cancellationToken)
+    {
+        if (shuffle is null)
+        {
+            return own;
+        }
+
+        var all = await shuffle.Exchange.GatherAsync(own.Length > 0 ? [own] : [], cancellationToken);
+        return all.Count == 0 || plan.Spread?.Finish is null ? ResultLines.Join(all) : await FinishAsync(all, cancellationToken);
+    }
+
+    private ViewRows ViewOf(byte[][] lines) => new(
+        $"{{{string.Join(", ", plan.Columns.Select(column => $"{SqlText.Quoted(column.Name)}: {SqlText.Quoted(column.Type)}"))}}}",
+        ResultLines.Join(lines));
+
     private MergedEpoch Append(SqlEpoch epoch, SqlSegment[] partials, byte[] lines, long now) =>
         new([.. partials, .. _kept.Add(epoch.State, lines, now)], [], hasSink ? ResultLines.Split(lines) : []);
 
@@ -185,21 +251,22 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return ([.. state[..untouched], .. await CombineAsync(script, cancellationToken)], late?.Number ?? 0);
     }
 
-    private async Task<MergedEpoch> CloseWindowsAsync(SqlSegment[] state, SqlEpoch epoch, CancellationToken cancellationToken)
+    private async Task<(SqlSegment[] Open, byte[] Closed)> CloseWindowsAsync(
+        SqlSegment[] state, SqlEpoch epoch, CancellationToken cancellationToken)
     {
         var watermark = MicrosOf(epoch.Watermark);
         if (Array.TrueForAll(state, segment => segment.Time > watermark))
         {
-            return Append(epoch, state, [], epoch.Watermark);
+            return (state, []);
         }
 
         var script = Script(MostMergedBytes, _result);
         Define(script, "cluster all", state.Select(segment => segment.Bytes));
         script.View(Parts, Invariant($"FROM \"cluster all\" WHERE {End} <= {watermark}"));
-        var closed = script.Lines(_result);
+        var closed = epoch.Shuffle is not null && plan.Spread?.Share is { } share ? script.Rows(share) : script.Lines(_result);
         script.View(Parts, Invariant($"FROM \"cluster all\" WHERE {End} > {watermark}"));
         var open = await CombineAsync(script, cancellationToken);
-        return Append(epoch, open, closed.Bytes, epoch.Watermark);
+        return (open, closed.Bytes);
     }
 
     /// <summary>Completes and runs a script that has defined the partial rows. Returns them as one segment, or none.</summary>
@@ -212,8 +279,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         await workers.RunAsync(script, cancellationToken);
         if (rows.Bytes.Length > MostStateBytes)
         {
-            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MostStateBytes >> 20} MiB. "
-                + "Group by fewer keys, or use windows with a lateness, which leave the state when they close.");
+            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MostStateBytes >> 20} MiB on one silo. "
+                + (KeyShuffle.HashOf(plan) is null ? "Group" : $"Add silos and run ALTER STREAM {settings.Stream} START. Or group")
+                + " by fewer keys, or use windows with a lateness, which leave the state when they close.");
         }
 
         return count.Number > 0 ? [new(SegmentKind.Partial, rows.Bytes, count.Number.Value, firstEnd?.Number ?? long.MaxValue)] : [];
@@ -236,11 +304,20 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return (before.Bytes, after.Bytes);
     }
 
-    private async Task<byte[]> FinalAsync(SqlSegment[] state, CancellationToken cancellationToken)
+    private async Task<byte[]> FinalAsync(SqlSegment[] state, bool isShare, CancellationToken cancellationToken)
     {
         var script = Script(MostMergedBytes, _result);
         Define(script, Parts, state.Select(segment => segment.Bytes));
-        var rows = script.Lines(_result);
+        var rows = isShare ? script.Rows(plan.Spread!.Share!) : script.Lines(_result);
+        await workers.RunAsync(script, cancellationToken);
+        return rows.Bytes;
+    }
+
+    private async Task<byte[]> FinishAsync(IEnumerable<byte[]> shares, CancellationToken cancellationToken)
+    {
+        var script = Script(MostMergedBytes, _result);
+        Define(script, Parts, shares);
+        var rows = script.Lines(ResultLines.Select(plan.Spread!.Finish!, plan.Columns));
         await workers.RunAsync(script, cancellationToken);
         return rows.Bytes;
     }

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Cluster.Sql;
 using Cluster.Sql.Protocol;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Sql;
 
@@ -25,7 +26,9 @@ internal static partial class ResultLines
         return rows;
     }
 
-    public static byte[] Join(IEnumerable<byte[]> blocks) => blocks.SelectMany(block => block).ToArray();
+    public static byte[] Join(IEnumerable<byte[]> blocks) => StoredSections.Join([.. blocks]);
+
+    public static byte[] Write(IReadOnlyList<string> rows) => Encoding.UTF8.GetBytes(string.Join('\n', rows.Append("")));
 
     /// <summary>The rows that only one of two results has. A row may be in a result several times.</summary>
     public static (List<string> Removed, List<string> Added) Difference(byte[] before, byte[] after)

@@ -56,12 +56,19 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
         part, new PartClocks(code, part, source.HasSharedProducers), (Node<SqlEvent>)code.Sources[0], source,
         stop => QueryOfAsync(code, stop), services.Time);
 
+    public bool CanSpread(SqlSettings settings) =>
+        KeyShuffle.HashOf(JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!) is not null;
+
     public async Task<MergedEpoch> MergeAsync(StreamCode code, SqlEpoch epoch, CancellationToken cancellationToken) =>
         await (await QueryOfAsync(code, cancellationToken)).MergeAsync(epoch, cancellationToken);
 
     /// <summary>Makes rows of what a <see cref="SqlViewNode"/> has read. The rows of other views are complete already.</summary>
     public async Task<ViewRows> CompleteAsync(StreamCode code, ViewRows read, CancellationToken cancellationToken) =>
         code.Views is [SqlViewNode] ? await (await QueryOfAsync(code, cancellationToken)).ViewAsync(read.Lines, cancellationToken) : read;
+
+    /// <inheritdoc cref="ContinuousQuery.FinishViewAsync"/>
+    public async Task<ViewRows> FinishAsync(StreamCode code, List<ViewRows> shares, CancellationToken cancellationToken) =>
+        await (await QueryOfAsync(code, cancellationToken)).FinishViewAsync(shares, cancellationToken);
 
     private async Task<ContinuousQuery> QueryOfAsync(StreamCode code, CancellationToken cancellationToken)
     {

@@ -7,6 +7,9 @@ internal interface IStreamDocuments
 {
     Task WriteAsync(string name, byte[] content);
 
+    /// <summary>Writes a large document with little memory, in a form that versions up to 0.3 cannot read.</summary>
+    Task WriteInPiecesAsync(string name, byte[] content) => WriteAsync(name, content);
+
     Task<byte[]> ReadAsync(string name);
 }
 
@@ -321,6 +324,12 @@ internal sealed class StreamMember(
         }
 
         var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => KeyedState.Of(code.NodeOf(task), share.Epoch))];
+        if (states is [SqlState sql])
+        {
+            await sql.RestoreAsync(documents, share, code.StateSlots[0]).ConfigureAwait(false);
+            return states;
+        }
+
         var closed = share.Rewound ?? share.Watermarks;
         foreach (var stored in share.State)
         {
@@ -380,7 +389,7 @@ internal sealed class StreamMember(
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
             {
-                made = await StoreAsync(ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
+                made = await StoreAsync(attempt, ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is not OperationCanceledException)
@@ -394,15 +403,17 @@ internal sealed class StreamMember(
         return made;
     }
 
-    private async Task<EpochReport> StoreAsync(SealedEpoch ended, EpochEnd end, EpochReport reading)
+    private async Task<EpochReport> StoreAsync(Attempt attempt, SealedEpoch ended, EpochEnd end, EpochReport reading)
     {
         string? state = null;
         string? results = null;
         if (ended.States.Any(part => part.Length > 0))
         {
             state = $"{end.Document}{StreamRecord.StateEnding}";
-            var sections = code.StateSlots.Zip(ended.States).Concat(ended.StateStamps);
-            await documents.WriteAsync(state, StoredSections.Write(sections)).ConfigureAwait(false);
+            var content = StoredSections.Write(code.StateSlots.Zip(ended.States).Concat(ended.StateStamps));
+            Array.Fill(ended.States, []);
+            var inPieces = attempt.Share.KeepsOrder && code.NodeOf(1) is SqlNode;
+            await (inPieces ? documents.WriteInPiecesAsync(state, content) : documents.WriteAsync(state, content)).ConfigureAwait(false);
         }
 
         if (ended.Results.Count > 0)

@@ -38,6 +38,11 @@ internal sealed class StreamWorker
     private readonly SortedDictionary<long, SealedEpoch> _sealed = [];
     private readonly Func<long> _clock;
     private readonly ReadingMeter[] _meters;
+    private readonly SqlState? _sql;
+
+    /// <summary>How many edges there are: those of the pipeline, and then one for the <see cref="SqlExchange"/> of a SQL stream.</summary>
+    private readonly int _edges;
+
     private long[] _sourceEvents;
     private long _events;
     private long _sentBytes;
@@ -59,6 +64,8 @@ internal sealed class StreamWorker
         var share = _share = run.Share;
         _rules = run.Rules;
         States = states;
+        _sql = states is [SqlState sql] ? sql : null;
+        _edges = code.Edges.Count + (_sql is null ? 0 : 1);
         _meters = [.. Enumerable.Range(0, code.Tasks).Select(_ => new ReadingMeter(clock))];
         _sourceEvents = new long[code.Sources.Count];
 
@@ -84,12 +91,12 @@ internal sealed class StreamWorker
         _flows = [.. Enumerable.Range(0, code.Tasks).Select(task => new StreamFlow(code, task, Policy, run))];
         Array.ForEach(_flows, flow => flow.SetWatermarks(share.Watermarks));
         _epochs = [.. Enumerable.Repeat(share.Epoch + 1, code.Tasks)];
-        _inbound = new Inbound[share.Silos.Length, code.Edges.Count];
-        _outbound = new Queue<StreamMessage>[share.Silos.Length, code.Edges.Count];
-        _sent = new long[share.Silos.Length, code.Edges.Count];
+        _inbound = new Inbound[share.Silos.Length, _edges];
+        _outbound = new Queue<StreamMessage>[share.Silos.Length, _edges];
+        _sent = new long[share.Silos.Length, _edges];
         for (var silo = 0; silo < share.Silos.Length; silo++)
         {
-            for (var edge = 0; edge < code.Edges.Count; edge++)
+            for (var edge = 0; edge < _edges; edge++)
             {
                 _inbound[silo, edge] = new Inbound();
                 _outbound[silo, edge] = [];
@@ -216,7 +223,7 @@ internal sealed class StreamWorker
     public IReadOnlyList<StreamMessage> MessagesTo(int silo, int limit)
     {
         var messages = new List<StreamMessage>();
-        for (var edge = 0; edge < _code.Edges.Count && silo != _share.Index; edge++)
+        for (var edge = 0; edge < _edges && silo != _share.Index; edge++)
         {
             messages.AddRange(_outbound[silo, edge].Take(limit));
         }
@@ -253,6 +260,7 @@ internal sealed class StreamWorker
     private bool WorkOnce()
     {
         var hasWorked = DeliverToSelf();
+        hasWorked |= _sql is not null && Relay(_sql.Exchange);
         for (var task = 1; task < _code.Tasks; task++)
         {
             // The tasks share one thread with reading, so the silo waits for a task while that works.
@@ -288,6 +296,25 @@ internal sealed class StreamWorker
         return hasWorked;
     }
 
+    private bool Relay(SqlExchange exchange)
+    {
+        var (edge, hasWorked) = (_edges - 1, false);
+        for (; exchange.Outbound.TryDequeue(out var next); hasWorked = true)
+        {
+            Send(next.Silo, edge, _epochs[1], next.Bytes, 0);
+        }
+
+        for (var silo = 0; silo < _share.Silos.Length; silo++)
+        {
+            for (; _inbound[silo, edge].Waiting.TryDequeue(out var message); hasWorked = true)
+            {
+                exchange.Deliver(silo, message.Pairs!);
+            }
+        }
+
+        return hasWorked;
+    }
+
     /// <summary>Folds what a silo has sent of the task's epoch.</summary>
     private bool Fold(int task, Inbound inbound)
     {
@@ -304,6 +331,11 @@ internal sealed class StreamWorker
             if (message.Pairs is null)
             {
                 inbound.Marked = message;
+                if (message.Shuffles)
+                {
+                    _sql!.Senders.Add(message.From);
+                }
+
                 continue;
             }
 
@@ -377,9 +409,10 @@ internal sealed class StreamWorker
             // A SQL query takes every event, but its edge carries whole batches.
             ended.Items[edge.Edge.To] += _code.NodeOf(edge.Edge.To) is SqlNode ? ended.Events : edge.Emitted;
             edge.Emitted = 0;
+            var shuffles = _sql?.EndReading() == true;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
             {
-                Send(silo, edge.Edge.Number, _epochs[task], null, ended.Watermarks.All);
+                Send(silo, edge.Edge.Number, _epochs[task], null, ended.Watermarks.All, shuffles: shuffles);
             }
         }
 
@@ -427,14 +460,14 @@ internal sealed class StreamWorker
         return hasSent;
     }
 
-    private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark, byte[]? stamps = null) =>
+    private void Send(int silo, int edge, long epoch, byte[]? pairs, long watermark, byte[]? stamps = null, bool shuffles = false) =>
         _outbound[silo, edge].Enqueue(
-            new StreamMessage(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark) { Stamps = stamps });
+            new(_share.Run, _share.Index, edge, _sent[silo, edge]++, epoch, pairs, watermark) { Stamps = stamps, Shuffles = shuffles });
 
     private bool DeliverToSelf()
     {
         var hasDelivered = false;
-        for (var edge = 0; edge < _code.Edges.Count; edge++)
+        for (var edge = 0; edge < _edges; edge++)
         {
             var inbound = _inbound[_share.Index, edge];
             while (inbound.Waiting.Count < MostHeld && _outbound[_share.Index, edge].TryDequeue(out var message))

@@ -57,5 +57,8 @@ internal sealed record StreamRun(
 {
     public IServiceProvider? Services => Connections.Services;
 
+    /// <summary>The state of a SQL stream, which also routes the blocks that the silo reads. Null for other streams.</summary>
+    public SqlState? Sql { get; set; }
+
     public bool IsSimulated => Connections is Testing.SimulatedEvents;
 }

@@ -90,7 +90,10 @@ internal sealed record StreamShare
     [Id(11)]
     public string[]? Skipped { get; init; }
 
-    /// <summary>Whether items get stamps where they could lose their order. False while a silo of 0.3.0 or earlier takes part.</summary>
+    /// <summary>
+    /// False while a silo of 0.3.0 or earlier takes part. Otherwise items get stamps where they could lose their order, and a SQL stream
+    /// may spread its state and store it in pieces.
+    /// </summary>
     [Id(20)]
     public bool KeepsOrder { get; init; }
 
@@ -238,6 +241,10 @@ internal sealed record StreamMessage(
     /// <summary>The <see cref="StampList"/> of the records in <see cref="Pairs"/>, if the receiving task needs one.</summary>
     [Id(7)]
     public byte[]? Stamps { get; init; }
+
+    /// <summary>In a mark of a SQL stream, whether the sender asks for a <see cref="SqlShuffle"/>.</summary>
+    [Id(8)]
+    public bool Shuffles { get; init; }
 }
 
 /// <summary>Where a stream's state is at its last committed epoch.</summary>

@@ -18,7 +18,7 @@ internal sealed record SqlSettings(string Stream, string Plan, bool Changes, Tim
 /// </summary>
 internal sealed class SqlNode(NodeParts parts) : OperatorNode<string>(parts)
 {
-    /// <summary>The key group that has the whole state.</summary>
+    /// <summary>The key group whose owner is the <see cref="SqlExchange.Home"/>.</summary>
     public const int Group = 0;
 
     public SqlSettings Settings { get; } = JsonSerializer.Deserialize<SqlSettings>(parts.Settings!)!;
@@ -29,15 +29,15 @@ internal sealed class SqlNode(NodeParts parts) : OperatorNode<string>(parts)
 
     public override bool Changes => Settings.Changes;
 
-    public override void Feed(StreamFlow flow, EventOutput output) => flow.Connect(Input<SqlEvent>(), new Sending(output));
+    public override void Feed(StreamFlow flow, EventOutput output) => flow.Connect(Input<SqlEvent>(), new Sending(flow, output));
 
     public override OperatorState Open(long epoch) => new SqlState(this, epoch);
 
-    private sealed class Sending(EventOutput output) : Receiver<SqlEvent>
+    private sealed class Sending(StreamFlow flow, EventOutput output) : Receiver<SqlEvent>
     {
         public override void Take(SqlEvent item)
         {
-            var to = output.To(Group);
+            var to = flow.Run.Sql!.Keeps(item.Json.Length) ? output.ToSelf() : output.To(Group);
             to.WriteCount(item.Json.Length);
             to.Write(item.Json.Span);
         }

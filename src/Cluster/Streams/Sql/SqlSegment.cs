@@ -1,4 +1,5 @@
 using Cluster.Data.Pipelines;
+using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
@@ -8,7 +9,7 @@ internal enum SegmentKind : byte
     /// <summary>Partial rows, in a file of the worker's. The time is the first end of a window, in Unix microseconds.</summary>
     Partial,
 
-    /// <summary>The whole result as the sink has it, in JSON lines. The time counts the refreshes of the joined tables.</summary>
+    /// <summary>The silo's result as the sink has it, in JSON lines. The time counts the refreshes of the joined tables.</summary>
     Published,
 
     /// <summary>Final rows for the view, in JSON lines. They expire at the time, in ticks.</summary>
@@ -16,20 +17,31 @@ internal enum SegmentKind : byte
 
     /// <summary>Stands for kept rows that were too many, until the last of them would have expired.</summary>
     Dropped,
+
+    /// <summary>See <see cref="SqlSegment.Spread"/>.</summary>
+    Spread,
+
+    /// <summary>Rows on their way to another silo. They are never stored.</summary>
+    Block,
 }
 
 /// <summary>An immutable part of a SQL stream's state.</summary>
 internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0, long Time = long.MaxValue)
 {
+    /// <summary>No state has so many segments, so version 0.3 fails on this number. It would take a share for the whole state.</summary>
+    private const int SpreadNumber = 1 << 24;
+
+    /// <summary>Marks a state that has only some of the keys.</summary>
+    public static SqlSegment Spread { get; } = new(SegmentKind.Spread, []);
+
     /// <summary>Writes a state. A segment that the state before it had is written as its number there, from 1.</summary>
     public static byte[] Write(SqlSegment[] state, SqlSegment[] before)
     {
-        // The segments bypass the writer, whose growing buffer would take several times their size.
         var (writer, pieces) = (new RowWriter(), new List<byte[]>());
         writer.WriteCount(state.Length);
         foreach (var segment in state)
         {
-            var known = Array.IndexOf(before, segment) + 1;
+            var known = segment == Spread ? SpreadNumber : Array.IndexOf(before, segment) + 1;
             writer.WriteCount(known);
             if (known == 0)
             {
@@ -43,14 +55,7 @@ internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0,
         }
 
         pieces.Add(writer.Written.ToArray());
-        var (stored, at) = (new byte[pieces.Sum(piece => piece.Length)], 0);
-        foreach (var piece in pieces)
-        {
-            piece.CopyTo(stored, at);
-            at += piece.Length;
-        }
-
-        return stored;
+        return StoredSections.Join(pieces);
     }
 
     public static SqlSegment[] Read(byte[] stored, SqlSegment[] before)
@@ -59,9 +64,14 @@ internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0,
         var state = new SqlSegment[reader.ReadCount()];
         for (var i = 0; i < state.Length; i++)
         {
-            state[i] = reader.ReadCount() is > 0 and var known ? before[known - 1] : new SqlSegment(
-                (SegmentKind)reader.ReadByte(), reader.Read(reader.ReadCount()).ToArray(), (long)reader.ReadWord(sizeof(long)),
-                (long)reader.ReadWord(sizeof(long)));
+            state[i] = reader.ReadCount() switch
+            {
+                0 => new SqlSegment(
+                    (SegmentKind)reader.ReadByte(), reader.Read(reader.ReadCount()).ToArray(), (long)reader.ReadWord(sizeof(long)),
+                    (long)reader.ReadWord(sizeof(long))),
+                SpreadNumber => Spread,
+                var known => before[known - 1],
+            };
         }
 
         return state;

@@ -1,4 +1,5 @@
 using Cluster.Silo.Sql.Planning;
+using Cluster.Silo.Streams.Sql;
 using Cluster.Sql.Protocol;
 using static Cluster.Silo.Sql.Planning.ContinuousPlan;
 
@@ -70,6 +71,16 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
         if (plan.Key is { } key)
         {
             Assert.Distinct(orders.Lines($"SELECT {string.Concat(key.Select(column => $"\"{column}\", "))} 1 FROM ({result})"));
+        }
+
+        // The second is the plan as version 0.3 stored it.
+        foreach (var stored in new[] { plan, plan with { Spread = null } }.Where(one => KeyShuffle.HashOf(one) is not null))
+        {
+            var shares = Enumerable.Range(0, 3).Select(silo => $"(WITH {State} AS (FROM main.{State} "
+                + $"WHERE {KeyShuffle.HashOf(stored)} % 3 = {silo}) FROM ({stored.Spread?.Share ?? result}))");
+            orders.Run($"CREATE OR REPLACE TABLE shares AS {string.Join(" UNION ALL ", shares)}");
+            Assert.Equal(
+                orders.Lines(result), orders.Lines($"WITH {State} AS (FROM shares) FROM ({stored.Spread?.Finish ?? "FROM shares"})"));
         }
 
         var separate = plan.Windows is null ? plan.StateKeys : [WindowEnd];

@@ -11,6 +11,7 @@ namespace Cluster.Tests.Sql.Planning;
 public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
 {
     private const string Closing = "tumble(follow(), ts, INTERVAL 60 SECOND, lateness => INTERVAL 20 SECOND)";
+    private const string PerUser = "SELECT user, count(*) AS n FROM follow() GROUP BY user";
     private const string PerWindow = $"(SELECT window_start AS w, shop, count(*) AS n FROM {Closing} GROUP BY ALL)";
 
     private static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
@@ -56,6 +57,22 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
             var (plan, steps) = await CheckAsync(expected.Query);
             Assert.Equal((expected.Key, expected.State), (plan.Key is null ? null : string.Join(' ', plan.Key), (int)steps.StateRows));
         });
+
+    [LongFact]
+    public Task Plan_SpreadsItsState_OnlyWhereKeysAreIndependent() => Assert.AllAsync<(string Query, bool Spreads)>(
+        [
+            ("SELECT DISTINCT user, weight FROM follow()", true),
+            ("SELECT DISTINCT count(*) FROM follow() GROUP BY user", true),
+            ("SELECT user FROM follow() GROUP BY user ORDER BY sum(price) DESC, user LIMIT 3 OFFSET 2", true),
+            ($"SELECT user AS who FROM ({PerUser}) WHERE n > 5 ORDER BY -n, who LIMIT 4", true),
+            ($"SELECT user, -n AS n FROM ({PerUser}) ORDER BY n + 1, user LIMIT 4", true),
+            ($"WITH top AS ({PerUser} ORDER BY n, user LIMIT 5) SELECT sum(a.n) FROM top a, top b, 'shops.csv'", true),
+            ($"SELECT w, max(n) FROM {PerWindow} GROUP BY w", true),
+            ($"SELECT max(n) FROM ({PerUser})", false),
+            ($"{PerUser} QUALIFY rank() OVER (ORDER BY n) < 3", false),
+            ($"FROM (SELECT DISTINCT n FROM ({PerUser}))", false),
+        ],
+        async expected => Assert.Equal(expected.Spreads, (await CheckAsync(expected.Query)).Plan.Spread!.Keys.Count > 0));
 
     [LongFact]
     public Task Query_ThatCannotBeKeptUp_IsRefusedWithTheReason() => Assert.AllAsync<(string Query, string Reason)>(

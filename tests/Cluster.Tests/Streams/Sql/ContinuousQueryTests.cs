@@ -4,6 +4,7 @@ using Cluster.Silo.Sql.Planning;
 using Cluster.Silo.Sql.Workers;
 using Cluster.Silo.Streams.Sql;
 using Cluster.Sql;
+using Cluster.Sql.Protocol;
 using Cluster.Streams;
 using Cluster.Streams.Pipelines;
 using Cluster.Tests.Sql;
@@ -72,7 +73,47 @@ public sealed class ContinuousQueryTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<ClusterException>(() => query.MergeAsync(new(full.State, [tenMebibytes], 0, 0, 0), Token));
 
-        Assert.Contains("more than 128 MiB. Group by fewer keys", failure.Message);
+        Assert.Contains("more than 128 MiB on one silo. Group by fewer keys", failure.Message);
+    }
+
+    [Fact]
+    public async Task KeyHash_IsMd5OfTheColumnsWithOneText()
+    {
+        (string Type, string Value)[] keys =
+        [
+            ("VARCHAR", "'ä'"), ("BIGINT", "-7"), ("BOOLEAN", "true"), ("DECIMAL(9,2)", "1.5"), ("DATE", "NULL"), ("DATE", "'2024-03-01'"),
+            ("TIMESTAMP WITH TIME ZONE", "'2024-03-01 12:00:00.5+02'"), ("DOUBLE", "0"), ("INTERVAL", "'1 day'"), ("TIMESTAMP[]", "[]"),
+        ];
+        var plan = OddCounts with
+        {
+            PartialColumns = [.. keys.Select((key, i) => new ResultColumn($"k{i}", key.Type))],
+            StateKeys = [.. keys.Select((_, i) => $"k{i}")],
+        };
+        var (script, row) = (new SqlScript(1 << 20), string.Join(", ", keys.Select((key, i) => $"({key.Value})::{key.Type} AS k{i}")));
+        var hash = script.Number($"SELECT {KeyShuffle.HashOf(plan)} FROM (SELECT {row})");
+
+        await _workers.RunAsync(script, Token);
+
+        // The first two bytes, little-endian, that Python's hashlib.md5 gives for "ä -7 true 1.50  2024-03-01 2024-03-01 10:00:00.5+00".
+        Assert.Equal(36302, hash.Number);
+        Assert.Null(KeyShuffle.HashOf(plan with { StateKeys = ["k7", "k8", "k9"] }));
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Exchange_AroundTheMessageSize_KeepsBatchesApart(int excess)
+    {
+        var (exchange, bytes) = (new SqlExchange(0, 1, 0, () => { }), new byte[SqlExchange.MessageBytes]);
+        bytes = new byte[(2 * bytes.Length) - SqlSegment.Write([new(SegmentKind.Block, bytes)], []).Length + excess];
+        new Random(1).NextBytes(bytes);
+
+        exchange.Send([(0, [new(SegmentKind.Block, bytes)]), (0, [SqlSegment.Spread])]);
+        exchange.Outbound.ToList().ForEach(message => exchange.Deliver(0, message.Bytes));
+
+        Assert.Equal(bytes, Assert.Single(await exchange.ReceiveAsync([0], Token)).Bytes);
+        Assert.Equal([SqlSegment.Spread], await exchange.ReceiveAsync([0], Token));
     }
 
     [Fact]

@@ -13,15 +13,34 @@ internal static class StoredSections
 
     public static byte[] Write(IEnumerable<(int Slot, byte[] Bytes)> sections)
     {
-        var writer = new RowWriter();
+        var (writer, pieces) = (new RowWriter(), new List<byte[]>());
         foreach (var (slot, bytes) in sections)
         {
+            writer.Length = 0;
             writer.WriteCount(slot);
             writer.WriteCount(bytes.Length);
-            writer.Write(bytes);
+            pieces.AddRange(writer.Written.ToArray(), bytes);
         }
 
-        return writer.Written.ToArray();
+        return Join(pieces);
+    }
+
+    /// <summary>Concatenates arrays with at most one copy. A growing buffer would take several times their size.</summary>
+    public static byte[] Join(IReadOnlyList<byte[]> pieces)
+    {
+        if (pieces is [var only])
+        {
+            return only;
+        }
+
+        var (joined, at) = (GC.AllocateUninitializedArray<byte>(pieces.Sum(piece => piece.Length)), 0);
+        foreach (var piece in pieces)
+        {
+            piece.CopyTo(joined, at);
+            at += piece.Length;
+        }
+
+        return joined;
     }
 
     public static IEnumerable<byte[]> Read(byte[] document, int slot)
