@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Metadata;
 using Orleans.Runtime;
+using Orleans.Runtime.Placement;
 
 namespace Orleans.Hosting;
 
@@ -32,6 +33,9 @@ public static class ClusterLocksSiloBuilderExtensions
         services.TryAddSingleton<Links>();
         services.AddSingleton<LockHost>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LocksEnd>();
+        services.AddSingleton<IPlacementStrategyResolver, LockShardPlacement>();
+        services.AddPlacementDirector<LockShardPlacement, LockShardDirector>();
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LockShardBalancer>();
         services.AddSingleton<LockRecordPreference>();
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<LockRecordPreference>());
         services.AddSingleton<LockRecordKeeper>();

@@ -47,6 +47,8 @@ internal sealed class LockHost : IDisposable
     /// <summary>How many shards are active here.</summary>
     public int Shards => _shards.Count(shard => shard is not null);
 
+    public bool Has(int index) => Volatile.Read(ref _shards[index]) is not null;
+
     public void Add(int index, HostedShard shard)
     {
         lock (_gate)

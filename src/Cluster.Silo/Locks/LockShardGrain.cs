@@ -10,9 +10,10 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A shard's grain: gives the shard a home, and takes it away in order. It is spread by hash, so that each silo has its share, and it
+/// A shard's grain: gives the shard a home, and takes it away in order. <see cref="LockShardPlacement"/> chooses its silo, and it
 /// stays: messages for it may arrive through a neighbour, which Orleans does not see.
 /// </summary>
+/// <remarks>Silos of earlier releases place it by hash.</remarks>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType(TypeName)]
 internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records) : Grain, ILockShardGrain

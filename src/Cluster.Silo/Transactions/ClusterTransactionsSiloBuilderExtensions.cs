@@ -12,6 +12,7 @@ using Cluster.Transactions.Watching;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Orleans.Runtime.Placement;
 
 namespace Orleans.Hosting;
 
@@ -65,6 +66,8 @@ public static class ClusterTransactionsSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<SiloDeaths>());
         services.AddSingleton<ParticipantServices>();
         services.AddSingleton<GrainParticipants>();
+        services.AddSingleton<IPlacementStrategyResolver, ParticipantPlacementResolver>();
+        services.AddPlacementDirector<ParticipantPlacement, ParticipantDirector>();
         services.AddSingleton<LendingSilos>();
         services.AddSingleton<SequencerServices>();
         services.AddKeyedTransient(typeof(ITransactionalState<>), KeyedService.AnyKey, typeof(TransactionalState<>));

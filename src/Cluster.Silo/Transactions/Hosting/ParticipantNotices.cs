@@ -27,11 +27,13 @@ internal sealed class ParticipantNotices(
 
     private readonly ConcurrentDictionary<string, string> _places = new(StringComparer.Ordinal);
     private readonly LoopPause _pause = new(Pace, time);
+    private readonly Lock _gate = new();
+    private readonly NoticeQueues<ParticipantCall> _queues = new();
     private Outbox<ParticipantCall>? _outbox;
 
     private Outbox<ParticipantCall> Outbox => _outbox ?? LazyInitializer.EnsureInitialized(
         ref _outbox,
-        () => new(Departure.AtOnce, Carry, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
+        () => new(Departure.AtOnce, Sort, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
 
     /// <summary>Whoever asked participants to prepare tells where they were.</summary>
     public void Learn(ParticipantSession[] participants, string?[] silos)
@@ -56,6 +58,15 @@ internal sealed class ParticipantNotices(
     /// </summary>
     public void Deliver(ParticipantCall[] calls)
     {
+        lock (_gate)
+        {
+            foreach (var call in calls)
+            {
+                if (call is { IsUrgent: true, Asker: { } writer } && _places.TryGetValue(writer, out var silo))
+                    _queues.Hurry(silo);
+            }
+        }
+
         Pass.Together(calls, told =>
         {
             foreach (var call in told)
@@ -69,24 +80,46 @@ internal sealed class ParticipantNotices(
         {
             await _pause.WaitAsync(LongestPause, stopping);
             Outbox.Flush();
+            SendRound();
             if (_places.Count > MostPlaces)
                 _places.Clear();
         }
     }
 
-    private void Carry(ParticipantCall[] said)
+    /// <summary>Delivers the notices for participants on this silo, and queues the others.</summary>
+    private void Sort(ParticipantCall[] said)
     {
-        var silos = new Dictionary<string, SiloAddress>(StringComparer.Ordinal);
-        foreach (var member in membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active))
-            silos[member.Name] = member.SiloAddress;
-        var elsewhere = said.Where(call => !hosts.TryDeliver(string.Empty, call))
-            .ToLookup(call => _places.GetValueOrDefault(call.Participant, local.Name));
-        foreach (var calls in elsewhere)
+        foreach (var call in said)
         {
-            if (calls.Key == local.Name || !silos.TryGetValue(calls.Key, out var address))
+            if (hosts.TryDeliver(string.Empty, call) || !_places.TryGetValue(call.Participant, out var silo) || silo == local.Name)
                 continue;
-            foreach (var some in calls.Chunk(CallsPerMessage))
-                watches.On(address).TellAsync(some).Ignore();
+            lock (_gate)
+            {
+                _queues.Add(silo, call);
+                if (call.IsUrgent)
+                    _queues.Hurry(silo);
+            }
         }
+    }
+
+    private void SendRound()
+    {
+        KeyValuePair<string, List<ParticipantCall>>[] due;
+        lock (_gate)
+        {
+            due = _queues.TakeRound();
+            if (!_queues.IsEmpty)
+                _pause.Tell();
+        }
+
+        foreach (var (silo, calls) in due)
+            SendAsync(silo, calls).Ignore();
+    }
+
+    private async Task SendAsync(string silo, List<ParticipantCall> calls)
+    {
+        var members = membership.CurrentSnapshot.Members.Values;
+        if (members.FirstOrDefault(member => member.Status == SiloStatus.Active && member.Name == silo) is { } found)
+            await Task.WhenAll(calls.Chunk(CallsPerMessage).Select(watches.On(found.SiloAddress).TellAsync));
     }
 }

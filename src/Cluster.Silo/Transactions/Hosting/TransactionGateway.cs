@@ -1,5 +1,6 @@
 using Cluster.Messaging;
 using Cluster.Messaging.Hosting;
+using Cluster.Silo.Registers.Hosting;
 using Cluster.Transactions;
 using Cluster.Transactions.Calling;
 using Cluster.Transactions.Running;
@@ -12,7 +13,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("transactiongateway")]
 internal sealed class TransactionGateway(
-    ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths)
+    ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths, ReplicaHosts hosts)
     : Grain, ITransactionGateway
 {
     // Off the grain's scheduler: participants are safe for many threads.
@@ -27,4 +28,6 @@ internal sealed class TransactionGateway(
     public Task<TimeSpan?> SinceDeathAsync() => Task.FromResult(deaths.SinceLast);
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
+
+    public Task<LinkOffer?> FindLinkAsync(string silo) => hosts.FindUncut(silo)?.OfferLinkAsync() ?? Task.FromResult<LinkOffer?>(null);
 }

@@ -21,6 +21,9 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     private int _calls;
     private bool _isOpening;
 
+    /// <summary>Whether a message would go over a link now. If not, the check counts as a call, so that frequent checks open one.</summary>
+    public bool TryLink() => _link is { IsUsable: true } || Find() is not null;
+
     /// <summary>
     /// Asks the silo. The caller may resume on the link's thread, and must follow the rules of <see cref="LinkHandler"/>.
     /// </summary>

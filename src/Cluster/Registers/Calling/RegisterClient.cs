@@ -5,7 +5,7 @@ namespace Cluster.Registers.Calling;
 
 /// <summary>
 /// A client process's way to all registers: a few senders, each over another silo where it can be, so that what is lost one way is asked
-/// for another way.
+/// for another way. A busy client also has a link to each home that none of these ways leads to.
 /// </summary>
 internal sealed class RegisterClient
 {
@@ -13,6 +13,7 @@ internal sealed class RegisterClient
 
     private readonly Guid _id = Guid.NewGuid();
     private readonly GatewayRoute[] _routes;
+    private readonly DirectRoutes<GatewayRoute>? _direct;
     private readonly string?[] _homes = new string?[RegisterShards.Count];
     private readonly TimeProvider _time;
     private readonly SilentSilos _silent;
@@ -31,6 +32,10 @@ internal sealed class RegisterClient
         _near = near;
         (_time, _silent, Timeout, _began) = (time, new SilentSilos(time), options.Timeout, time.GetTimestamp());
         _routes = [.. Enumerable.Range(0, Ways).Select(way => new GatewayRoute(this, way, gateways(way), links))];
+
+        // A silo's own gateway is in its process, and forwarding from there costs no further hop.
+        if (near is null)
+            _direct = new(silo => _routes[Random.Shared.Next(Ways)].Toward(silo, links));
     }
 
     /// <summary>How long an operation may take.</summary>
@@ -84,6 +89,9 @@ internal sealed class RegisterClient
                 if (route.Silo == home && IsOpen(route))
                     return route;
             }
+
+            if (_direct?.Find(home) is { } direct && IsOpen(direct))
+                return direct;
         }
 
         for (var way = 0; way < Ways; way++)
@@ -170,12 +178,14 @@ internal sealed class RegisterClient
         private readonly IRegisterGateway _gateway;
         private readonly LinkRoute _link;
         private readonly string _label;
+        private readonly string? _target;
         private long _looksAt;
 
-        public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway, Links? links)
+        public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway, Links? links, string? target = null)
         {
             (_client, _gateway, _label, Way) = (client, gateway, $"way {way}", way);
-            _link = new LinkRoute(links, gateway.OfferLinkAsync);
+            Silo = _target = target;
+            _link = new LinkRoute(links, target is null ? gateway.OfferLinkAsync : () => gateway.FindLinkAsync(target));
             Sender = new RegisterSender(this);
         }
 
@@ -198,8 +208,16 @@ internal sealed class RegisterClient
                 .WaitAsync(_answerTimeout.Within(left), _client._time));
 
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
-            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _answerTimeout.Within(left), sent => _gateway.CollectAsync(sent)
-                .WaitAsync(_answerTimeout.Within(left), _client._time));
+            _link.AskAsync(LinkKind.RegisterOutcomes, ops, _answerTimeout.Within(left), sent =>
+                (_target is null ? _gateway.CollectAsync(sent) : _gateway.CollectFromAsync(_target, sent))
+                    .WaitAsync(_answerTimeout.Within(left), _client._time));
+
+        /// <summary>Creates a route that has a link to another silo, and falls back to this route's gateway.</summary>
+        public (GatewayRoute, LinkRoute) Toward(string silo, Links? links)
+        {
+            var route = new GatewayRoute(_client, Way, _gateway, links, silo);
+            return (route, route._link);
+        }
 
         public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {

@@ -26,4 +26,12 @@ internal interface IRegisterGateway : IGrainWithIntegerKey
     /// <summary>Where the silo takes links; null when it takes none.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
+
+    /// <summary>Where another silo takes links; null when it takes none or is gone.</summary>
+    [Alias("FindLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> FindLinkAsync(string silo);
+
+    /// <summary>Collects operations that went to another silo over a link. If that silo is gone, this one answers.</summary>
+    [Alias("CollectFrom"), ResponseTimeout("00:00:10")]
+    Task<RegisterBatchReply> CollectFromAsync(string silo, RegisterOpKey[] ops);
 }

@@ -19,9 +19,8 @@ internal sealed class GatewaySender
 
     private readonly Outbox<ParticipantCall> _outbox;
 
-    public GatewaySender(ITransactionGateway gateway, Lazy<string> route, Links? links, ILogger logger)
+    public GatewaySender(ITransactionGateway gateway, Lazy<string> route, LinkRoute link, ILogger logger)
     {
-        var link = new LinkRoute(links, gateway.OfferLinkAsync);
         _outbox = new Outbox<ParticipantCall>(Limits, Departure.AfterPass, SendAsync, (calls, failure) =>
         {
             Silo = null;

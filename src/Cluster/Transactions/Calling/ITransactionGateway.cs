@@ -25,4 +25,8 @@ internal interface ITransactionGateway : IGrainWithIntegerKey
     /// <summary>Where the silo takes links; null when it takes none.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
+
+    /// <summary>Where another silo takes links; null when it takes none or is gone.</summary>
+    [Alias("FindLink"), ResponseTimeout("00:00:02")]
+    Task<LinkOffer?> FindLinkAsync(string silo);
 }

@@ -24,6 +24,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     private readonly Lazy<string> _route;
     private readonly Lazy<ITransactionGateway[]> _gateways;
     private readonly Lazy<GatewaySender[]> _senders;
+    private readonly DirectRoutes<GatewaySender> _direct;
     private readonly Task?[] _askedForDeaths = new Task?[Ways];
     private int _next;
 
@@ -49,8 +50,14 @@ internal sealed class ParticipantMessenger : ITransactionPeer
             () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))],
             LazyThreadSafetyMode.PublicationOnly);
         _senders = new Lazy<GatewaySender[]>(
-            () => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, links, logger))],
+            () => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, new(links, gateway.OfferLinkAsync), logger))],
             LazyThreadSafetyMode.PublicationOnly);
+        _direct = new(silo =>
+        {
+            var gateway = _gateways.Value[Random.Shared.Next(Ways)];
+            var link = new LinkRoute(links, () => gateway.FindLinkAsync(silo));
+            return (new GatewaySender(gateway, _route, link, logger), link);
+        });
     }
 
     /// <summary>Told of answers to this process's coordinators.</summary>
@@ -220,8 +227,8 @@ internal sealed class ParticipantMessenger : ITransactionPeer
                     unknown ??= sender;
             }
 
-            if (unknown is not null)
-                return unknown;
+            if ((unknown ?? _direct.Find(silo)) is { } other)
+                return other;
         }
 
         return _senders.Value[(uint)Interlocked.Increment(ref _next) % Ways];

@@ -81,6 +81,10 @@ public sealed class CutOffSiloTests
 
         public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
 
+        public Task<LinkOffer?> FindLinkAsync(string name) => OfferLinkAsync();
+
+        public Task<RegisterBatchReply> CollectFromAsync(string name, RegisterOpKey[] ops) => CollectAsync(ops);
+
         private RegisterBatchReply Reply(int count, bool isCutOff) => new(
             name,
             [.. Enumerable.Repeat(new RegisterReply(isCutOff ? RegisterReplyKind.Pending : RegisterReplyKind.Done), count)],

@@ -232,6 +232,10 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
         public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
 
+        public Task<LinkOffer?> FindLinkAsync(string name) => OfferLinkAsync();
+
+        public Task<RegisterBatchReply> CollectFromAsync(string name, RegisterOpKey[] ops) => CollectAsync(ops);
+
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops)
         {
             time.Advance(TimeSpan.FromSeconds(1));
@@ -256,6 +260,10 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         }
 
         public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult<LinkOffer?>(null);
+
+        public Task<LinkOffer?> FindLinkAsync(string name) => OfferLinkAsync();
+
+        public Task<RegisterBatchReply> CollectFromAsync(string name, RegisterOpKey[] ops) => CollectAsync(ops);
 
         public async Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops)
         {

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("registergateway")]
-internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links, ILogger<RegisterGateway> logger)
+internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHosts hosts, Links links, ILogger<RegisterGateway> logger)
     : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>How Orleans names the client that a silo has in its own process.</summary>
@@ -22,6 +22,11 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, Links links
     public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => dispatcher.CollectAsync(ops, isHome: false));
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
+
+    public Task<LinkOffer?> FindLinkAsync(string silo) => hosts.FindUncut(silo)?.OfferLinkAsync() ?? Task.FromResult<LinkOffer?>(null);
+
+    public Task<RegisterBatchReply> CollectFromAsync(string silo, RegisterOpKey[] ops) =>
+        hosts.FindUncut(silo) is { } host && !hosts.IsUnreachable(silo) ? host.CollectAsync(ops) : CollectAsync(ops);
 
     /// <summary>
     /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told
