@@ -42,7 +42,7 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
     public bool HasSmallFiles(long maxBytes) => Files.Sum(file => file.Length) <= maxBytes && Files.Count > CountPartitions(Files);
 
     /// <summary>Deletes the attempt's other files. VACUUM deletes those that arrive later, or that remain after a failure here.</summary>
-    public async Task DeleteExceptAsync(IReadOnlyList<TableFile> kept)
+    public async Task DeleteExceptAsync(IReadOnlyList<TableFile> kept, CancellationToken stop)
     {
         if (_hasParts)
         {
@@ -52,9 +52,9 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
         async Task DeleteAsync()
         {
             var (store, root) = stores.Resolve($"{table.Location}/");
-            var unused = (await store.ListAsync(root, CancellationToken.None).ConfigureAwait(false)).Select(file => file.Key)
+            var unused = (await store.ListAsync(root, stop).ConfigureAwait(false)).Select(file => file.Key)
                 .Where(key => TablePartitions.HasTag(key, table.Tag)).Except(kept.Select(file => root + file.Path));
-            await Parallel.ForEachAsync(unused, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
+            await Parallel.ForEachAsync(unused, stop, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
         }
     }
 

@@ -92,12 +92,12 @@ internal sealed class TableStatements(
             files = shared.HasSmallFiles(options.Value.SmallOutputBytes)
                 ? await MergePartsAsync(table with { Schema = schema }, shared.Files, attempt, stop).ConfigureAwait(false)
                 : [.. shared.Files, .. upload.Files];
-            await shared.DeleteExceptAsync(files).ConfigureAwait(false);
+            await shared.DeleteExceptAsync(files, stop).ConfigureAwait(false);
             await upload.RunAsync(() => attempt.WaitForPermitAsync(isIdempotent: true, stop), stop).ConfigureAwait(false);
         }
         catch
         {
-            await shared.DeleteExceptAsync([]).ConfigureAwait(false);
+            await shared.DeleteExceptAsync([], CancellationToken.None).ConfigureAwait(false);
             throw;
         }
 
