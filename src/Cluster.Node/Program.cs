@@ -14,6 +14,7 @@ if (NodeConfiguration.Explain(args) is { } explanation)
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddServiceDefaults();
 builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddS3Stores().AddAzureStores().AddDashboard());
+DashboardCounters.Defer(builder.Services);
 
 // Orleans' dashboard counts this cache every second by walking through all its buckets: with the default of a million, that takes 1% of a
 // processor.

@@ -29,6 +29,9 @@ namespace Orleans.Hosting;
 /// <summary>Extension methods that add Cluster to a silo.</summary>
 public static class ClusterSiloBuilderExtensions
 {
+    /// <summary>Orleans' default is 10. One prober is enough to evict, because its indirect probe carries a second vote.</summary>
+    private const int ProbedSilos = 3;
+
     private const string NoClustering =
         "This silo is in no cluster and has no storage. For silos of this machine add one line: "
         + "siloBuilder.AddCluster().UseSqlite(\"data\"), with a folder for the data. "
@@ -102,6 +105,8 @@ public static class ClusterSiloBuilderExtensions
                 provider.GetRequiredService<TransactionRunner>());
         });
 
+        services.TryAddSingleton<BackgroundClock>();
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, LoadReportFilter>());
         builder.AddActivityPropagation();
         builder.UseSiloMetadata();
         builder.AddMembership();
@@ -130,6 +135,7 @@ public static class ClusterSiloBuilderExtensions
             membership.ProbeTimeout = own.Value.ProbeTimeout;
             membership.NumMissedProbesLimit = own.Value.MissedProbes;
             membership.NumVotesForDeathDeclaration = own.Value.Votes;
+            membership.NumProbedSilos = ProbedSilos;
 
             // Gossip spreads changes at once; the table is read again at this pace for what gossip lost.
             membership.TableRefreshTimeout = TimeSpan.FromSeconds(10);
@@ -138,7 +144,12 @@ public static class ClusterSiloBuilderExtensions
             membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
         });
         builder.Services.Complete<ClusterMembershipOptions>((membership, provider) =>
-            BoundProbes(membership, provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.ProbeTimeout));
+        {
+            BoundProbes(membership, provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.ProbeTimeout);
+
+            // Orleans refuses to start with more votes than probers.
+            membership.NumProbedSilos = Math.Max(membership.NumProbedSilos, membership.NumVotesForDeathDeclaration);
+        });
         builder.Services.AddDefaults<SiloMessagingOptions, IOptions<ClusterSiloOptions>>((messaging, own) =>
         {
             // After a broken connection, Orleans holds all responses to that client for up to twice this time, also those to calls that

@@ -1,4 +1,5 @@
 using System.Net.Http.Json;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 
@@ -207,6 +208,18 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText(shows).First).ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
         shown.SetResult();
         await tab.ShootAsync(path.Trim('/'), fullPage: false);
+    }
+
+    [Fact]
+    public async Task OrleansCounters_OfASilo_StartWhenTheyAreAskedFor()
+    {
+        await cluster.HealthyAsync();
+        var overview = await cluster.Http.GetFromJsonAsync<JsonElement>("/orleans/DashboardCounters", Cancel);
+        var silo = overview.GetProperty("hosts").EnumerateArray().First(host => host.GetProperty("status").GetString() == "Active");
+
+        await Eventually.GivesAsync(
+            () => cluster.Http.GetStringAsync($"/orleans/SiloStats/{silo.GetProperty("siloAddress")}", Cancel),
+            counters => counters.Contains("orleans-", StringComparison.Ordinal));
     }
 
     private static async Task<bool> IsDarkAsync(Tab tab)

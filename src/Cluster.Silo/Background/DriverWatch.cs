@@ -1,7 +1,6 @@
-using Cluster.Silo.Membership;
 using Microsoft.Extensions.Hosting;
 
-namespace Cluster.Silo.Membership;
+namespace Cluster.Silo;
 
 /// <summary>
 /// Sees to it that everything in an index that has not ended has a driver. Whenever a silo leaves, when this one starts, and now and then,
@@ -12,6 +11,9 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether this silo can drive anything. If not, it looks only at its start and when a silo leaves.</summary>
+    protected virtual bool IsUsed => true;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -31,7 +33,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
                     }
                 }
 
-                await Task.WhenAny(left, Task.Delay(Period, time, stoppingToken));
+                await Task.WhenAny(left, Task.Delay(IsUsed ? Period : Timeout.InfiniteTimeSpan, time, stoppingToken));
                 stoppingToken.ThrowIfCancellationRequested();
                 if (left.IsCompleted)
                 {

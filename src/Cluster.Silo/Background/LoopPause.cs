@@ -1,4 +1,4 @@
-namespace Cluster.Silo.Registers.Hosting;
+namespace Cluster.Silo;
 
 /// <summary>
 /// The pauses of a loop that has something to do now and then: they last until it is told, and never less than a pace, so that what comes
@@ -27,6 +27,22 @@ internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
         var began = time.GetTimestamp();
         if (longest > pace)
             await Volatile.Read(ref _signal).Task.WaitAsync(longest, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await EndAsync(began, stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Like the other overload, with a tick of the <see cref="BackgroundClock"/> as the latest end.</summary>
+    public async Task<bool> WaitAsync(Task tick, CancellationToken stopping)
+    {
+        var began = time.GetTimestamp();
+        await Task.WhenAny(Volatile.Read(ref _signal).Task, tick).WaitAsync(stopping).ConfigureAwait(false);
+        return await EndAsync(began, stopping).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for the first <see cref="Tell"/>, so that the loop of an unused feature never runs.</summary>
+    public Task WaitForFirstUseAsync(CancellationToken stopping) => Volatile.Read(ref _signal).Task.WaitAsync(stopping);
+
+    private async ValueTask<bool> EndAsync(long began, CancellationToken stopping)
+    {
         stopping.ThrowIfCancellationRequested();
         if (pace - time.GetElapsedTime(began) is var left && left > TimeSpan.Zero)
             await Task.Delay(left, time, stopping).ConfigureAwait(false);

@@ -1,4 +1,4 @@
-namespace Cluster.Silo.Registers.Hosting;
+namespace Cluster.Silo;
 
 /// <summary>
 /// Work that goes on while a silo is active: begun once it has joined, stopped before it leaves. A hosted service would be stopped

@@ -21,6 +21,7 @@ internal sealed partial class RestoreAgent(
     ILocalSiloDetails local,
     IHostApplicationLifetime lifetime,
     IOptions<ClusterRegistersOptions> options,
+    BackgroundClock clock,
     TimeProvider time,
     IFatalErrorHandler fatal,
     ILogger<RestoreAgent> logger) : SiloLoop(fatal)
@@ -28,7 +29,6 @@ internal sealed partial class RestoreAgent(
     /// <summary>EX_TEMPFAIL of sysexits.h. Supervisors start a program again that did not end with 0.</summary>
     public const int RestartExitCode = 75;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WaitingPace = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Lets the answer reach the client that gave the order.</summary>
@@ -45,12 +45,14 @@ internal sealed partial class RestoreAgent(
         if (!orders.IsSupported)
             return;
         base.Participate(lifecycle);
+        clock.Alerted += Wake;
         lifecycle.Subscribe(nameof(RestoreOrder), GrainDatabaseUpgrade.Stage + 1, PrepareAsync, ReportEndAsync);
     }
 
     public override void Dispose()
     {
         base.Dispose();
+        clock.Alerted -= Wake;
         _wake.Dispose();
     }
 
@@ -59,7 +61,7 @@ internal sealed partial class RestoreAgent(
         // A silo that was cut off and declared dead may find an order only after it took effect.
         RestoreOrder? order;
         while ((order = await TryReadAsync().WaitAsync(stopping)) is null || !(order.IsPending || order.Applied > _startedAfter))
-            await _wake.WaitAsync(LookEvery, stopping);
+            await _wake.WaitAsync(clock.IntervalOf(Schedule.RestoreOrders), stopping);
 
         _stopsFor = order.Id;
         LogStopping(logger);

@@ -25,6 +25,7 @@ internal sealed partial class MembershipStoreWatch(
     IFatalErrorHandler fatal,
     IHostApplicationLifetime lifetime,
     IOptions<ClusterSiloOptions> options,
+    BackgroundClock clock,
     TimeProvider time,
     ILogger<MembershipStoreWatch> logger) : BackgroundService
 {
@@ -58,9 +59,9 @@ internal sealed partial class MembershipStoreWatch(
             return;
         }
 
-        using var timer = new PeriodicTimer(options.Value.MembershipStoreCheckPeriod, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        while (true)
         {
+            await clock.NextTick(options.Value.MembershipStoreCheckPeriod).WaitAsync(stoppingToken);
             await CheckAsync(table, stoppingToken);
         }
     }
@@ -103,14 +104,14 @@ internal sealed partial class MembershipStoreWatch(
     }
 
     /// <summary>
-    /// Reads the table. One that has lost all its data cannot be read over some providers until somebody initialises it, as each silo does
-    /// that joins; where the store does not answer, that fails too.
+    /// Reads this silo's row. With some providers that fails if the row is gone, and a table that has lost all its data cannot be read
+    /// until a silo initializes it. If the store does not answer, that fails too.
     /// </summary>
     private async Task<MembershipTableData> ReadAsync(IMembershipTable table, CancellationToken stoppingToken)
     {
         try
         {
-            return await table.ReadAllAsync(stoppingToken).WaitAsync(Patience, time, stoppingToken);
+            return await table.ReadRowAsync(local.SiloAddress, stoppingToken).WaitAsync(Patience, time, stoppingToken);
         }
         catch (Exception failure) when (failure is not (TimeoutException or OperationCanceledException))
         {

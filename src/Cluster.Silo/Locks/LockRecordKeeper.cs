@@ -20,13 +20,10 @@ internal sealed class LockRecordKeeper(
     IClusterManifestProvider manifests,
     IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
-    /// <summary>One shard is looked at unasked in so many rounds. If it needed repair, all are: a database was replaced.</summary>
-    private const int ProbeEvery = 10;
-
     /// <summary>Silos that start together get in each other's way now and then, which is not worth a warning.</summary>
     private const int FailuresUntilWarning = 3;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Pace = Schedule.LockRecords.Interval;
     private static readonly TimeSpan RowPatience = TimeSpan.FromSeconds(2);
     private static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);
 
@@ -71,10 +68,11 @@ internal sealed class LockRecordKeeper(
 
         // Silos begin at different shards, and so share the work.
         var first = (int)((uint)Guid.NewGuid().GetHashCode() % LockShards.Count);
-        var (goal, failures) = ((RecordHome?)null, 0);
-        for (var round = 0L; ; round++)
+        var (goal, failures, probed, probedAt) = ((RecordHome?)null, 0, first, 0L);
+        var (clock, time) = (services.GetRequiredService<BackgroundClock>(), services.GetRequiredService<TimeProvider>());
+        while (true)
         {
-            await Task.Delay(Pace, host.Time, stopping);
+            await clock.WaitAsync(Schedule.LockRecords, stopping);
             var wanted = Wanted();
             WarnOfTwoSilos(_configurations.Latest);
             if (!MayWrite(_configurations, wanted))
@@ -84,8 +82,14 @@ internal sealed class LockRecordKeeper(
             goal = wanted;
             try
             {
-                var probed = (int)((first + (round / ProbeEvery)) % LockShards.Count);
-                if ((failures > 0 || round % ProbeEvery == 0) && await ReconcileAsync(probed, wanted).WaitAsync(stopping))
+                var isProbeDue = clock.IsDue(Schedule.LockStores, probedAt);
+                if (isProbeDue)
+                {
+                    (probed, probedAt) = ((probed + 1) % LockShards.Count, time.GetTimestamp());
+                }
+
+                // If one shard needed repair, all do: a database was replaced.
+                if ((failures > 0 || isProbeDue) && await ReconcileAsync(probed, wanted).WaitAsync(stopping))
                     Array.Fill(_isDue, true);
                 await ReconcileDueAsync(first, wanted, stopping);
                 if (wanted is { } home && (home != _reached || failures >= FailuresUntilWarning))

@@ -48,6 +48,7 @@ internal sealed partial class EvictionGuard(
             return HasFailedToJoin(row);
         }
 
+        peers.Suspect(silo);
         Report(view);
         return view.Outnumbers(suspect) && peers.SinceMinority >= Grace && store.SinceOutage >= Grace;
     }

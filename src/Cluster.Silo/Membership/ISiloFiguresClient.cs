@@ -7,4 +7,6 @@ namespace Cluster.Silo.Membership;
 internal interface ISiloFiguresClient : IGrainServiceClient<ISiloFigures>
 {
     Task<SiloMeasurement> MeasureAsync(SiloAddress silo);
+
+    Task SuspectAsync(SiloAddress silo, SiloAddress suspect);
 }

@@ -49,6 +49,9 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     /// <summary>Whether the network keeps this silo from a majority. A peer that is only slow never makes it so.</summary>
     public bool IsCutOff => Unreachable.Count > 0 && Unreachable.Count * 2 >= 1 + peers.Count(peer => peer.IsActive);
 
+    /// <summary>Whether every active peer has answered its last ping.</summary>
+    public bool IsCalm => peers.All(peer => peer is { IsActive: false } or { Reach: Reach.Answers, LateSince: null });
+
     /// <summary>Whether more silos may be alive without answering than there are on this side.</summary>
     public bool IsMinority => IsOutnumbered(peer => peer.Reach is Reach.Answers or Reach.Unknown);
 

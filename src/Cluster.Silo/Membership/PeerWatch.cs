@@ -9,13 +9,15 @@ namespace Cluster.Silo.Membership;
 
 /// <summary>
 /// Finds out which peers this silo reaches now. Membership cannot tell: it changes only by votes, and only while its store answers.
-/// Each peer is pinged; when a ping is late, a TCP connection to its port shows whether the process, the machine or neither is there.
-/// Safe for use by many threads at once.
+/// It pings the peers of each <see cref="PingRound"/>. When a ping is late, a TCP connection to the peer's port shows whether the
+/// process, the machine or neither is there. Safe for use by many threads at once.
 /// </summary>
 internal sealed partial class PeerWatch(
     IClusterMembershipService membership,
     ILocalSiloDetails local,
     ISiloPing ping,
+    ISiloFiguresClient silos,
+    BackgroundClock clock,
     SiloConnections connections,
     IOptions<ClusterMembershipOptions> options,
     IFatalErrorHandler fatal,
@@ -24,10 +26,13 @@ internal sealed partial class PeerWatch(
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<SiloAddress, Peer> _peers = [];
+    private readonly HashSet<SiloAddress> _pinging = [];
     private readonly CancellationTokenSource _stopping = new();
     private volatile PeerView _view = new(local.Name, []);
     private volatile bool _isCutOff;
     private long? _outnumberedAt;
+    private long _round;
+    private CancellationToken _stopped;
 
     /// <summary>Raised when <see cref="IsCutOff"/> has changed, one change at a time. Handlers return at once.</summary>
     public event Action? CutOffChanged;
@@ -60,10 +65,15 @@ internal sealed partial class PeerWatch(
         ServiceLifecycleStage.AfterRuntimeGrainServices + 1,
         _ =>
         {
-            Run(FollowMembershipAsync, _stopping.Token);
+            _stopped = _stopping.Token;
+            Run(FollowMembershipAsync, _stopped);
+            Run(PingRoundsAsync, _stopped);
             return Task.CompletedTask;
         },
         _ => _stopping.CancelAsync());
+
+    /// <summary>Pings a peer now, because it did not answer someone else. Only this silo's own ping changes its view.</summary>
+    public void Suspect(SiloAddress silo) => Watch(silo, isSuspect: true, warns: false);
 
     public void Dispose()
     {
@@ -93,8 +103,17 @@ internal sealed partial class PeerWatch(
 
     private async Task FollowMembershipAsync(CancellationToken stopping)
     {
+        HashSet<(SiloAddress, SiloStatus)> known = [];
         await foreach (var snapshot in membership.MembershipUpdates.WithCancellation(stopping))
         {
+            // Orleans also publishes snapshots in which no silo has changed its status.
+            var statuses = snapshot.Members.Values.Select(member => (member.SiloAddress, member.Status)).ToHashSet();
+            if (known.SetEquals(statuses))
+            {
+                continue;
+            }
+
+            known = statuses;
             var members = snapshot.Members.Values
                 .Where(member => member.Status is SiloStatus.Active or SiloStatus.Joining && !member.SiloAddress.Equals(local.SiloAddress))
                 .ToDictionary(member => member.SiloAddress);
@@ -104,8 +123,7 @@ internal sealed partial class PeerWatch(
                     _peers.Remove(gone);
                 foreach (var (address, member) in members)
                 {
-                    if (_peers.TryAdd(address, new Peer(member.Name, address, IsActive: false)))
-                        Run(token => WatchAsync(address, token), stopping);
+                    _peers.TryAdd(address, new Peer(member.Name, address, IsActive: false));
                     if (member.Status == SiloStatus.Active)
                     {
                         _peers[address] = _peers[address].Activate();
@@ -114,31 +132,96 @@ internal sealed partial class PeerWatch(
 
                 Publish();
             }
+
+            clock.Silos = members.Count + 1;
+            clock.Alert();
+            StartRound();
         }
     }
 
-    private async Task WatchAsync(SiloAddress silo, CancellationToken stopping)
+    private async Task PingRoundsAsync(CancellationToken stopping)
     {
-        var refusals = 0;
-        while (IsWatched(silo))
+        while (true)
         {
-            var (next, answer) = (Task.Delay(Pace, time, stopping), PingAsync(silo));
-            await ((Task)answer).WaitAsync(LateAfter, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (!answer.IsCompleted || !await answer)
+            await clock.NextTick(Pace).WaitAsync(stopping);
+            StartRound();
+        }
+    }
+
+    private void StartRound()
+    {
+        var view = _view;
+        if (!view.IsCalm)
+        {
+            clock.Alert();
+        }
+
+        foreach (var (silo, warns) in PingRound.Choose(local.SiloAddress, view, Interlocked.Increment(ref _round)))
+        {
+            Watch(silo, isSuspect: false, warns);
+        }
+    }
+
+    private void Watch(SiloAddress silo, bool isSuspect, bool warns)
+    {
+        lock (_gate)
+        {
+            if (!_stopped.IsCancellationRequested && _peers.ContainsKey(silo) && _pinging.Add(silo))
             {
-                Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
-                var found = await ConnectAsync(silo.Endpoint, stopping);
-                refusals = found == Reach.Refuses ? refusals + 1 : 0;
-                if (refusals == 2 && await HangsAsync(answer, stopping))
-                    found = Reach.Unreachable;
-                Update(silo, peer => IsProven(peer, found) ? peer with { Reach = found } : peer);
+                Run(stopping => WatchAsync(silo, isSuspect, warns, stopping), _stopped);
             }
-            else
+        }
+    }
+
+    /// <summary>Pings a peer until it answers in time or is no longer a member.</summary>
+    private async Task WatchAsync(SiloAddress silo, bool isSuspect, bool warns, CancellationToken stopping)
+    {
+        for (var refusals = 0; IsWatched(silo); (isSuspect, warns) = (false, false))
+        {
+            var (next, answer) = (clock.NextTick(Pace), PingAsync(silo));
+
+            // Connecting early makes up for the time that the warning took.
+            var early = isSuspect && !await ArrivesAsync(answer, LateAfter / 5, stopping) ? ConnectAsync(silo.Endpoint, stopping) : null;
+            if (await ArrivesAsync(answer, LateAfter, stopping))
             {
-                refusals = 0;
+                break;
             }
 
-            await next;
+            NoteLate(silo, warns);
+            var found = await (early ?? ConnectAsync(silo.Endpoint, stopping));
+            refusals = found == Reach.Refuses ? refusals + 1 : 0;
+            if (refusals == 2 && await HangsAsync(answer, stopping))
+                found = Reach.Unreachable;
+            Update(silo, peer => IsProven(peer, found) ? peer with { Reach = found } : peer);
+            await next.WaitAsync(stopping);
+        }
+
+        lock (_gate)
+        {
+            _pinging.Remove(silo);
+        }
+    }
+
+    private async Task<bool> ArrivesAsync(Task<bool> answer, TimeSpan timeout, CancellationToken stopping)
+    {
+        await ((Task)answer).WaitAsync(timeout, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        stopping.ThrowIfCancellationRequested();
+        return answer.IsCompleted && await answer;
+    }
+
+    private void NoteLate(SiloAddress silo, bool warns)
+    {
+        var wasCalm = _view.IsCalm;
+        Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
+        foreach (var peer in _view.Peers.Where(peer => warns && !peer.Address.Equals(silo)))
+        {
+            // A silo of 0.3.0 or earlier refuses this call and does not need it. Any other pings the suspect when it has to vote.
+            silos.SuspectAsync(peer.Address, silo).Ignore();
+        }
+
+        if (wasCalm && !_view.IsCalm)
+        {
+            StartRound();
         }
     }
 

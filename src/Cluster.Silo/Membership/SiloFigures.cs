@@ -8,7 +8,7 @@ namespace Cluster.Silo.Membership;
 [Reentrant]
 internal sealed class SiloFigures(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, IGrainFactory grains, ILocalSiloDetails local, ProcessorUse processor,
-    IQuorumStatus quorum, StorageStatus storage)
+    IQuorumStatus quorum, StorageStatus storage, PeerWatch peers)
     : GrainService(id, silo, loggers), ISiloFigures
 {
     public async Task<SiloMeasurement> MeasureAsync()
@@ -16,5 +16,11 @@ internal sealed class SiloFigures(
         var problem = storage.GetProblemAsync();
         var statistics = await grains.GetGrain<IManagementGrain>(0).GetRuntimeStatistics([local.SiloAddress]);
         return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem, await problem);
+    }
+
+    public Task SuspectAsync(SiloAddress suspect)
+    {
+        peers.Suspect(suspect);
+        return Task.CompletedTask;
     }
 }

@@ -25,6 +25,19 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
         await ActiveAsync("silo-1");
     }
 
+    /// <summary>With more than three silos, most learn of a failure only by a warning.</summary>
+    [LongestFact]
+    public async Task OneOfFiveSilos_WhoseMachineIsLost_IsEvicted_AndThenOneThatIsKilled()
+    {
+        await StartAsync([.. All, "silo-4", "silo-5"]);
+
+        await LoseMachineAsync("silo-5");
+        await ActiveAsync([.. All, "silo-4"]);
+
+        _cluster.Node("silo-4").Kill();
+        await ActiveAsync(All);
+    }
+
     [LongestFact]
     public async Task TwoOfThreeSilos_Killed_AreEvicted_AndTheSurvivorIsNotSettledUntilOneIsBack()
     {

@@ -36,6 +36,16 @@ public sealed class VoteCountTests
         Assert.Contains("not active yet", votes.Explain([0]), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Silo_IsSettled_OnlyIfItVotes_NeedsNoSweep_AndWouldReportAChange()
+    {
+        Assert.Equal("V", string.Concat("VNFBED".Where(kind => IsSettled(Of(kind, 0) with { Untidy = [] }))));
+        Assert.False(IsSettled(Of('V', 0) with { Untidy = [0] }));
+        Assert.False(IsSettled(Of('V', 1) with { Untidy = [] }));
+
+        static bool IsSettled(ReplicaHostStatus answer) => new VoteCount([Active], [answer]).IsSettled("silo-0");
+    }
+
     private static ReplicaHostStatus Of(char kind, int number) => new($"silo-{number}", kind == 'N' ? 2UL : 1UL, 0, null, false, [5], [5])
     {
         Outdated = [kind == 'D' ? 5 : 0],

@@ -1,4 +1,4 @@
-using Cluster.Silo.Registers.Hosting;
+using Cluster.Silo;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Runtime;
 

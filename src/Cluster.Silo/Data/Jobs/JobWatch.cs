@@ -1,5 +1,4 @@
 using Cluster.Data;
-using Cluster.Silo.Membership;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Jobs;

@@ -1,5 +1,4 @@
 using Cluster.Locks.Protocol;
-using Cluster.Silo.Registers.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Core.Internal;
 using Orleans.Runtime.Placement;

@@ -14,7 +14,7 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     public const string StateName = "registers";
     public static readonly GrainId Key = GrainId.Create("cluster-registers", "configurations");
 
-    /// <summary>The record is read every second, and seldom changes.</summary>
+    /// <summary>The record is read often, and seldom changes.</summary>
     private volatile Parsed? _last;
 
     // Asked for when it is first used: a silo without grain storage is to be refused by whoever checks for that.

@@ -22,11 +22,11 @@ internal sealed partial class RegisterMaster(
     ReplicaStorage replicas,
     RegisterConfigurations configurations,
     IOptions<ClusterRegistersOptions> options,
+    BackgroundClock clock,
     TimeProvider time,
     IFatalErrorHandler fatal,
     ILogger<RegisterMaster> logger) : SiloLoop(fatal)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BusyPace = TimeSpan.FromMilliseconds(25);
 
     /// <summary>While a shard changes its members nobody can write to it, so not all change at once.</summary>
@@ -50,9 +50,10 @@ internal sealed partial class RegisterMaster(
     /// <summary>Whether this silo wants its replicas taken over.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <summary>Look now.</summary>
+    /// <summary>Looks at the map now, and keeps this silo alert for a while.</summary>
     public void Wake()
     {
+        clock.Alert();
         lock (_wake)
         {
             if (_wake.CurrentCount == 0)
@@ -70,17 +71,19 @@ internal sealed partial class RegisterMaster(
     {
         void WakeUp(SiloChange change) => Wake();
         silos.Changed += WakeUp;
+        clock.Alerted += Wake;
         try
         {
             while (true)
             {
                 var isBusy = await LookAsync();
-                await _wake.WaitAsync(isBusy ? BusyPace : Pace, stopping);
+                await _wake.WaitAsync(isBusy ? BusyPace : clock.IntervalOf(Schedule.RegisterMap), stopping);
             }
         }
         finally
         {
             silos.Changed -= WakeUp;
+            clock.Alerted -= Wake;
         }
     }
 
@@ -108,6 +111,7 @@ internal sealed partial class RegisterMaster(
         catch (Exception failure)
         {
             logger.MasterFailed(failure);
+            clock.Alert();
             return false;
         }
     }

@@ -42,6 +42,9 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     /// <summary>How many registers have changes that the other replicas were not told of.</summary>
     public int Untold => _news.Count;
 
+    /// <summary>Whether a change or a hint was sent and is not confirmed yet.</summary>
+    public bool AwaitsConfirmation => _unconfirmed.Count > 0;
+
     /// <summary>Whether <see cref="Take"/> would give anything.</summary>
     public bool HasSomethingToTake => _merged.Count > 0 || _news.Count > 0 || _out.Count > 0;
 
@@ -99,7 +102,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
 
     /// <summary>To be called at a steady pace, slower than a message takes there and back.</summary>
     /// <param name="partner">Whom to compare trees with this time; to be drawn at random.</param>
-    public void Tick(string? partner)
+    /// <param name="wantsComparisons">Keeps the partner's gossip fast: readers here learn their staleness from it.</param>
+    public void Tick(string? partner, bool wantsComparisons = false)
     {
         TurnIntoHints();
         foreach (var other in _others)
@@ -110,6 +114,11 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
 
         if (partner is not null && partner != name)
             _out.Add((partner, new TreeMessage(AntiEntropy.Begin(Store.Tree))));
+        if (partner is not null && wantsComparisons)
+        {
+            // No change has the number 0, so replicas of all releases accept this without an effect.
+            _out.Add((partner, new ReceivedMessage(0)));
+        }
     }
 
     /// <summary>The messages to send, each once, and the merges to write to the log before they leave.</summary>

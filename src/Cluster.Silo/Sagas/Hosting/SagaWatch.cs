@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Cluster.Sagas;
-using Cluster.Silo.Membership;
 using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Sagas.Hosting;
@@ -10,6 +9,8 @@ internal sealed class SagaWatch(
     IGrainFactory grains, SagaCatalog catalog, IClusterMembershipService membership, TimeProvider time, ILogger<SagaGrain> logger)
         : DriverWatch<int>(membership, time)
 {
+    protected override bool IsUsed => catalog.Kinds.Count > 0;
+
     /// <summary>
     /// Sagas that are defined wrongly fail the silo's start, not the first use: the catalog that was asked for here has made them all.
     /// </summary>

@@ -1,4 +1,3 @@
-using Cluster.Silo.Membership;
 using Cluster.Silo.Streams.Hosting;
 using Cluster.Silo.Streams.Inputs.Pushed;
 using Cluster.Streams;

@@ -1,5 +1,4 @@
 using Cluster.Messaging;
-using Cluster.Silo.Registers.Hosting;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
@@ -13,7 +12,7 @@ internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : Sil
     private readonly Lock _gate = new();
     private readonly PriorityQueue<ParticipantHost, TimeSpan> _queue = new();
     private readonly LoopPause _pause = new(Pace, time);
-    private TimeSpan _next;
+    private TimeSpan _next = TimeSpan.MaxValue;
 
     /// <summary>The silo's monotonic clock.</summary>
     public TimeSpan Now => time.GetElapsedTime(_began);
@@ -32,6 +31,7 @@ internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : Sil
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
+        await _pause.WaitForFirstUseAsync(stopping);
         while (true)
         {
             await _pause.WaitAsync(UntilNext(), stopping);

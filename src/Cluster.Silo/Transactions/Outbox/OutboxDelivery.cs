@@ -51,6 +51,7 @@ internal sealed class OutboxDelivery : SiloLoop
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
+        await _pause.WaitForFirstUseAsync(stopping);
         while (true)
         {
             await _pause.WaitAsync(IsIdle ? IdlePause : Pace, stopping);

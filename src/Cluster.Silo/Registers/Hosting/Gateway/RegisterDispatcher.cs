@@ -13,7 +13,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed partial class RegisterDispatcher(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent,
-    WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, IFatalErrorHandler fatal,
+    WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, BackgroundClock clock, IFatalErrorHandler fatal,
     RegisterSpace space, ILogger<RegisterDispatcher> logger)
     : SiloLoop(fatal), INearRegisters
 {
@@ -32,9 +32,6 @@ internal sealed partial class RegisterDispatcher(
 
     /// <summary>How long a silo may go on sending to a home that is gone, as far as membership tells.</summary>
     private static readonly TimeSpan HomesAfter = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>The pace without operations. Each wake-up of an idle silo costs more than its work.</summary>
-    private static readonly TimeSpan IdlePace = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan CollectFor = TimeSpan.FromMilliseconds(400);
     private static readonly TimeSpan QuorumWithin = TimeSpan.FromSeconds(1);
@@ -177,7 +174,9 @@ internal sealed partial class RegisterDispatcher(
         {
             while (true)
             {
-                var isTold = await _pause.WaitAsync(roundsLeft > 0 ? Pace : IdlePace, stopping);
+                var isTold = roundsLeft > 0
+                    ? await _pause.WaitAsync(Pace, stopping)
+                    : await _pause.WaitAsync(clock.NextTick(Schedule.Proposers.Interval), stopping);
                 Tick();
                 roundsLeft = isTold || Array.Exists(_shards, shard => shard.IsBusy) ? RoundsAfter : Math.Max(0, roundsLeft - 1);
             }

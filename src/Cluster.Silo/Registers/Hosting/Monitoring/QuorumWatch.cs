@@ -8,35 +8,72 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
 /// Asks the silos whether their replicas vote. A silo that answers pings may still not vote: its disk may be new, old or full.
+/// A quiet silo mostly checks its own replicas, and alerts the other silos when they need attention.
 /// </summary>
 internal sealed partial class QuorumWatch(
-    ReplicaHosts hosts, RegisterConfigurations configurations, TimeProvider time, IFatalErrorHandler fatal, ILogger<QuorumWatch> logger)
-    : SiloLoop(fatal), IQuorumStatus
+    ReplicaHosts hosts, RegisterConfigurations configurations, ReplicaServices replicas, BackgroundClock clock, TimeProvider time,
+    IFatalErrorHandler fatal, ILogger<QuorumWatch> logger) : SiloLoop(fatal), IQuorumStatus
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan IntervalWithoutQuorum = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan AlertInterval = BackgroundClock.QuietAfter / 2;
 
     /// <summary>Every change of a shard's members, and every sweep, leaves it without a quorum for a moment.</summary>
     private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(3);
 
     private volatile string? _problem;
+    private long _alertedAt;
 
     public string? Problem => _problem;
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
         Dictionary<int, long> lostAt = [];
+        var countedAt = time.GetTimestamp();
         while (true)
         {
-            await Task.Delay(lostAt.Count == 0 ? Interval : IntervalWithoutQuorum, time, stopping);
+            await clock.NextTick((lostAt.Count == 0 ? Schedule.OwnVotes : Schedule.AllVotes).Interval).WaitAsync(stopping);
+            if (clock.IsQuiet && !clock.IsDue(Schedule.AllVotes, countedAt) && await IsSettledAsync(stopping))
+            {
+                continue;
+            }
+
             var votes = await CountAsync().WaitAsync(stopping);
-            var now = time.GetTimestamp();
+            var now = countedAt = time.GetTimestamp();
+            AlertIfUnsettled(votes);
             lostAt = Enumerable.Range(0, RegisterShards.Count).Where(shard => votes?.HasQuorum(shard) != true)
                 .ToDictionary(shard => shard, shard => lostAt.GetValueOrDefault(shard, now));
             var lasting = lostAt.Keys.Where(shard => time.GetElapsedTime(lostAt[shard], now) >= ReportAfter).ToList();
             configurations.ReportLostDisks(votes?.ExplainLostDisks(lasting));
             _problem = lasting.Count == 0 ? null : votes?.Explain(lasting)
                 ?? $"No quorum for registers. {configurations.Problem?.Reason ?? "It is not known yet which silos hold them."}";
+        }
+    }
+
+    /// <summary>Checks this silo's replicas without a message. If their log fails or hangs, the count of all votes reports it.</summary>
+    private async Task<bool> IsSettledAsync(CancellationToken stopping)
+    {
+        var status = replicas.DescribeAsync();
+        await ((Task)status).WaitAsync(Schedule.AllVotes.Interval, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return status.IsCompletedSuccessfully
+            && configurations is { Problem: null, Latest: { } map }
+            && new VoteCount(map.Shards, [await status]).IsSettled(hosts.Local);
+    }
+
+    private void AlertIfUnsettled(VoteCount? votes)
+    {
+        var isSettled = configurations.Problem is null && votes?.IsSettled(hosts.Local) == true;
+        if (!isSettled || !configurations.Latest!.MemberNames.All(votes!.IsSettled))
+        {
+            clock.Alert();
+        }
+
+        if (!isSettled && time.GetElapsedTime(_alertedAt) >= AlertInterval)
+        {
+            _alertedAt = time.GetTimestamp();
+            foreach (var name in hosts.Names.Where(name => !hosts.IsUnreachable(name)))
+            {
+                // A lost call is repeated for as long as the cause lasts.
+                hosts.FindUncut(name)?.WakeAsync().Ignore();
+            }
         }
     }
 
@@ -48,7 +85,7 @@ internal sealed partial class QuorumWatch(
             return null;
         }
 
-        var names = map.Shards.SelectMany(shard => shard.Members.Concat(shard.Sources)).Select(member => member.Name).Distinct();
+        var names = map.Shards.SelectMany(shard => shard.Members.Concat(shard.Sources)).Select(member => member.Name).Union([hosts.Local]);
         var answers = await Task.WhenAll(names.Select(AskAsync));
         return new VoteCount(map.Shards, [.. answers.OfType<ReplicaHostStatus>()]);
     }

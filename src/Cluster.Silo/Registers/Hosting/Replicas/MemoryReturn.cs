@@ -4,7 +4,8 @@ namespace Cluster.Silo.Registers.Hosting;
 /// Collects garbage when the registers have grown or shrunk by much and the process has come to rest. The collector runs only when
 /// something allocates, so an idle silo would keep the memory of expired registers for good.
 /// </summary>
-internal sealed class MemoryReturn(RegisterSpace space, TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
+internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, TimeProvider time, IFatalErrorHandler fatal)
+    : SiloLoop(fatal)
 {
     private const long WorthACollection = 32 << 20;
 
@@ -14,7 +15,7 @@ internal sealed class MemoryReturn(RegisterSpace space, TimeProvider time, IFata
     /// <summary>Compacting stops every call, for a time that grows with the live objects. A larger heap is only swept.</summary>
     private const long MostCompacted = 128 << 20;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SweepPollInterval = TimeSpan.FromMilliseconds(200);
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
@@ -22,7 +23,7 @@ internal sealed class MemoryReturn(RegisterSpace space, TimeProvider time, IFata
         while (true)
         {
             var allocated = GC.GetTotalAllocatedBytes();
-            await Task.Delay(Pace, time, stopping);
+            await clock.WaitAsync(Schedule.MemoryReturn, stopping);
             var now = space.Bytes;
             (size, changed) = (now, changed + Math.Abs(now - size));
             if (changed < WorthACollection || GC.GetTotalAllocatedBytes() - allocated > AtRest)
@@ -42,6 +43,6 @@ internal sealed class MemoryReturn(RegisterSpace space, TimeProvider time, IFata
         var before = LastFullCollection();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
         while (LastFullCollection() == before)
-            await Task.Delay(Pace / 10, time, stopping);
+            await Task.Delay(SweepPollInterval, time, stopping);
     }
 }

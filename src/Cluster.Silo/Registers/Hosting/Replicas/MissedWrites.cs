@@ -18,7 +18,7 @@ internal sealed class MissedWrites(
     ReplicaStorage storage,
     ConvergentReplicas convergent,
     RegisterConfigurations configurations,
-    TimeProvider time,
+    BackgroundClock clock,
     IFatalErrorHandler fatal,
     ILogger<MissedWrites> logger) : SiloLoop(fatal)
 {
@@ -26,8 +26,6 @@ internal sealed class MissedWrites(
 
     /// <summary>Looks in a row that have to find nothing: anti-entropy reports a long gap part by part.</summary>
     private const int QuietLooks = 3;
-
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<(int Shard, string Register), Carstamp> _reported = new();
     private volatile int _quiet = QuietLooks;
@@ -42,7 +40,7 @@ internal sealed class MissedWrites(
         {
             // Under load most of what is reported is on its way here, and has come after the pause.
             var reported = _reported.ToArray();
-            await Task.Delay(Pace, time, stopping);
+            await clock.WaitAsync(Schedule.MissedWrites, stopping);
             var shards = reported.GroupBy(write => write.Key.Shard);
             var isBehind = storage.Replicas.IsFull
                 || (await Task.WhenAll(shards.Select(writes => RepairAsync(writes.Key, writes, stopping)))).Contains(true);

@@ -11,12 +11,11 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Opens the silo's log as the silo starts, shortens it while the silo runs, and closes it as the last thing.</summary>
 internal sealed partial class ReplicaStorage(
-    ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, TimeProvider time,
+    ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, BackgroundClock clock,
     ILogger<ReplicaStorage> logger)
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private const int SegmentsBeforeSnapshot = 3;
-    private static readonly TimeSpan LookAfter = TimeSpan.FromSeconds(5);
     private static readonly WriteAheadLogOptions LogOptions = new() { WaitsForRoom = true, NotesStart = true };
 
     private readonly CancellationTokenSource _stopping = new();
@@ -82,11 +81,11 @@ internal sealed partial class ReplicaStorage(
 
     private async Task ShortenAsync()
     {
-        using var timer = new PeriodicTimer(LookAfter, time);
         try
         {
-            while (await timer.WaitForNextTickAsync(_stopping.Token))
+            while (true)
             {
+                await clock.WaitAsync(Schedule.Snapshots, _stopping.Token);
                 if (Replicas.IsFull || (Replicas.SegmentCount < SegmentsBeforeSnapshot && !TakeSweptLog()))
                     continue;
                 try

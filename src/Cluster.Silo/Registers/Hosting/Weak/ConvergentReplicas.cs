@@ -19,7 +19,8 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <summary>How far ahead a time from elsewhere may lie before a clock counts as broken.</summary>
     private static readonly TimeSpan MaxAhead = TimeSpan.FromMinutes(1);
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    /// <summary>Gossip stays fast for so many ticks after the last activity, which is enough to draw each other replica.</summary>
+    private const int FastTicks = 10;
 
     /// <summary>How long weak writes wait for others to go to the disk and the other replicas with.</summary>
     private static readonly TimeSpan LeavePace = TimeSpan.FromMilliseconds(25);
@@ -35,6 +36,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     private static readonly OutboxLimits Limits = new(UnderWay: 1, ItemsPerMessage: 16_384, BytesPerMessage: 1 << 20, Kept: 16_384);
 
     private readonly LoopPause _pause;
+    private readonly BackgroundClock _background;
     private readonly ReplicaHosts _hosts;
     private readonly ReplicaStorage _storage;
     private readonly RegisterConfigurations _configurations;
@@ -49,14 +51,14 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     public ConvergentReplicas(
         ReplicaHosts hosts, ReplicaStorage storage, RegisterConfigurations configurations, RegisterMetrics metrics,
-        RegisterMeasures measures, TimeProvider time, ILogger<ConvergentReplicas> logger, IFatalErrorHandler fatal)
+        RegisterMeasures measures, BackgroundClock clock, TimeProvider time, ILogger<ConvergentReplicas> logger, IFatalErrorHandler fatal)
         : base(fatal)
     {
         (_hosts, _storage, _configurations, _metrics, _measures, _logger, Time) =
             (hosts, storage, configurations, metrics, measures, logger, time);
         _clock = new Lazy<HybridClock>(() => new HybridClock(time, Actor, MaxAhead));
         Promises = new StandingPromises(time);
-        _pause = new LoopPause(LeavePace, time);
+        (_pause, _background) = (new LoopPause(LeavePace, time), clock);
         metrics.ObservePromises(() => Promises.Count);
         _memoryClock = new Lazy<HybridClock>(
             () => new HybridClock(time, (long)_storage.Replicas.IncarnationOf(RegisterShards.Durable), MaxAhead));
@@ -190,21 +192,31 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
-        var (ticked, longer) = (Time.GetTimestamp(), TimeSpan.Zero);
+        var (tick, comparedAt, fastTicks, longer) = (_background.NextTick(Schedule.Gossip.Interval), 0L, 0, TimeSpan.Zero);
         try
         {
             while (true)
             {
                 if (longer > TimeSpan.Zero)
                     await Task.Delay(longer, Time, stopping);
-                await _pause.WaitAsync(Pace - Time.GetElapsedTime(ticked), stopping);
-                longer = Shorter(Existing.Sum(shard => shard.Untold) * LeavePacePerRegister, LongestLeavePace - LeavePace);
-                foreach (var shard in Existing)
-                    _ = shard.LeaveAsync();
-                if (Time.GetElapsedTime(ticked) < Pace)
+                longer = TimeSpan.Zero;
+                if (await _pause.WaitAsync(tick, stopping) || fastTicks > 0)
+                {
+                    longer = Shorter(Existing.Sum(shard => shard.Untold) * LeavePacePerRegister, LongestLeavePace - LeavePace);
+                    foreach (var shard in Existing)
+                        _ = shard.LeaveAsync();
+                }
+
+                if (!tick.IsCompleted)
                     continue;
-                ticked = Time.GetTimestamp();
-                Pass.Together(this, static replicas => replicas.Compare(), isFree: true);
+                tick = _background.NextTick(Schedule.Gossip.Interval);
+                var isActive = Existing.Aggregate(!_background.IsQuiet, (any, shard) => shard.TakeActivity() || any);
+                fastTicks = isActive ? FastTicks : Math.Max(0, fastTicks - 1);
+                if (fastTicks > 0 || _background.IsDue(Schedule.Gossip, comparedAt))
+                {
+                    comparedAt = Time.GetTimestamp();
+                    Pass.Together(this, static replicas => replicas.Compare(), isFree: true);
+                }
             }
         }
         finally
@@ -247,6 +259,7 @@ internal sealed class ConvergentReplicas : SiloLoop
         Interlocked.Exchange(ref _members, members);
         foreach (var shard in Existing)
             shard.Configure();
+        _background.Alert();
     }
 
     private void Notice(int shard, ReplicaConfiguration configuration)

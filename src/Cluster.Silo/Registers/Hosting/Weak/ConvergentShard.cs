@@ -42,6 +42,10 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     private bool _isUrgent;
     private bool _takesNews;
     private bool _isLeaving;
+    private bool _wasRead;
+    private bool _hasReceived;
+    private ulong _lastRoot;
+    private (ulong Root, bool HasWeakWrites) _scanned;
 
     public ConvergentShard(DurableShard durable, string silo, ConvergentReplicas owner)
     {
@@ -127,7 +131,10 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     public (ConvergentState State, TimeSpan? Staleness) Read(string key)
     {
         lock (_gate)
+        {
+            _wasRead = true;
             return (Store.Read(key), Staleness);
+        }
     }
 
     /// <inheritdoc cref="WeakStore.HasReached"/>
@@ -199,8 +206,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.HearsFormerMembers || _others.Contains(from)))
                 return;
-            if (message is StatesMessage<ConvergentState>
-                || (message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root))
+            var agrees = message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root;
+            _hasReceived |= !agrees;
+            if (agrees || message is StatesMessage<ConvergentState>)
             {
                 _comparedAt[from] = _owner.Time.GetTimestamp();
                 Agree();
@@ -223,12 +231,24 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
+    /// <summary>Whether the shard was changed, read weakly or found to differ since the last call, or owes changes.</summary>
+    public bool TakeActivity()
+    {
+        lock (_gate)
+        {
+            var isActive = _wasRead || _hasReceived || _lastRoot != Store.Tree.Root || _replica.AwaitsConfirmation;
+            (_hasReceived, _lastRoot) = (false, Store.Tree.Root);
+            return isActive || _replica.HasSomethingToTake;
+        }
+    }
+
     public void Tick(string? partner)
     {
         lock (_gate)
         {
             // A silo that is no member has something to give at most, and would be given everything.
-            _replica.Tick(AwaitsTransfer || (_memberSince is null && Store.IsEmpty) ? null : partner);
+            _replica.Tick(AwaitsTransfer || (_memberSince is null && !HasWeakWrites()) ? null : partner, wantsComparisons: _wasRead);
+            _wasRead = false;
             if (_replica.HasSomethingToTake)
                 Leave(isUrgent: true);
         }
@@ -268,11 +288,24 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             return
             [
                 .. Store.Registers
-                    .Where(register => register.Value.Value is not { } value || value.Version.At != default)
+                    .Where(register => IsWeakWrite(register.Value))
                     .Select(register => new LogRecord(
                         DurableReplicas.ConvergentStream, ConvergentCodec.EncodeRecord(_shard, register.Key, register.Value))),
             ];
         }
+    }
+
+    private static bool IsWeakWrite(ConvergentState state) => state.Value is not { } value || value.Version.At != default;
+
+    /// <summary>Only weak writes need gossip to reach a shard's new members. The transfer brings them the strong values.</summary>
+    private bool HasWeakWrites()
+    {
+        if (!_scanned.HasWeakWrites && _scanned.Root != Store.Tree.Root)
+        {
+            _scanned = (Store.Tree.Root, Store.Registers.Any(register => IsWeakWrite(register.Value)));
+        }
+
+        return _scanned.HasWeakWrites && !Store.IsEmpty;
     }
 
     /// <summary>Works out since when this replica and so many others as are a majority with it are known to agree.</summary>
