@@ -128,6 +128,8 @@ internal sealed class Database : IDisposable
     {
         var connection = new DuckDBConnection("DataSource=:memory:");
         connection.Open();
+        PackedWriter.Register(connection);
+        PackedReader.Register(connection);
         return connection;
     }
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cluster.Sql.Protocol;
@@ -8,21 +9,29 @@ namespace Cluster.Query;
 /// <summary>Looks into queries that read much, so that the silo can share them out.</summary>
 internal static class LargeQuery
 {
+    private const int MaxKnown = 32;
+
+    /// <summary>An analysis has the list of its files, so only those of few files are kept.</summary>
+    private const int MaxKnownFiles = 2048;
+
+    private static readonly Dictionary<string, QueryAnalysis> Known = [];
+
     /// <summary>
-    /// What the query reads; null when no table has <paramref name="fromBytes"/>, or when something is not as it should be: running the
+    /// What the query reads; null when no table is large enough to be divided, or when something is not as it should be: running the
     /// query then says what.
     /// </summary>
     /// <param name="database">The query's.</param>
     /// <param name="text">What would run. The names of its columns can differ from those of a text that is made of its tree.</param>
     /// <param name="query">Its tree.</param>
+    /// <param name="uses">The columns that it names.</param>
     /// <param name="parameters">Its values.</param>
     /// <param name="groups">How the tables are read that are not left to DuckDB, see <see cref="TableFiles.Groups"/>.</param>
-    /// <param name="fromBytes">The size from which on a table is divided.</param>
+    /// <param name="request">Has the size from which on a table is divided.</param>
     public static QueryAnalysis? Analyse(
-        DuckDBConnection database, string text, CheckedQuery query, IReadOnlyCollection<DuckDBParameter> parameters,
-        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, long fromBytes)
+        DuckDBConnection database, string text, CheckedQuery query, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, WorkerRequest request)
     {
-        if (query.Tree is null || fromBytes == long.MaxValue || !QueryTree.IsAnalysable(query.Tree))
+        if (query.Tree is null || !QueryTree.IsAnalysable(query.Tree))
         {
             return null;
         }
@@ -30,12 +39,24 @@ internal static class LargeQuery
         var root = QueryTree.Root(query.Tree);
         try
         {
-            if (!InputFiles.Note(database, root, parameters, groups, fromBytes))
+            var files = new InputFiles(database, root, uses, parameters, groups);
+            if (!files.Tables.Any(table => table.Bytes >= request.AnalyseFrom))
             {
                 return null;
             }
 
-            return new QueryAnalysis(root, ResultColumns.Of(database, text, parameters), Inputs(database, root, parameters));
+            var key = Key(request, text, files);
+            if (key is not null && Known.TryGetValue(key, out var known))
+                return known;
+
+            files.Note(request.AnalyseFrom);
+            var analysis = new QueryAnalysis(root, ResultColumns.Of(database, text, parameters), Inputs(database, root, parameters))
+            {
+                Id = Guid.NewGuid(),
+            };
+            if (Known.Count == MaxKnown)
+                Known.Clear();
+            return key is null ? analysis : Known[key] = analysis;
         }
         catch (QueryException unclear)
         {
@@ -45,6 +66,22 @@ internal static class LargeQuery
         {
             return null;
         }
+    }
+
+    /// <summary>
+    /// A hash of all that an analysis depends on: the request with its parameters and table versions, the files that its patterns match
+    /// now, how they are read, and their versions. Null if a change could go unnoticed.
+    /// </summary>
+    private static string? Key(WorkerRequest request, string text, InputFiles files)
+    {
+        var names = files.Tables.SelectMany(table => table.Files).Select(file => file.Name).ToList();
+        if (request.Output.Length > 0 || files.HasOtherTables || names.Count > MaxKnownFiles || files.Tables.Any(one => one.Groups is []))
+            return null;
+        var versions = names.ConvertAll(FileVersion.Of);
+        return versions.TrueForAll(version => version is { IsSettled: true })
+            ? Convert.ToHexString(SHA256.HashData(
+                JsonSerializer.SerializeToUtf8Bytes<object[]>([request.ToBytes(), text, files.Tables.ToList(), versions])))
+            : null;
     }
 
     private static string[] Inputs(DuckDBConnection database, JsonObject root, IReadOnlyCollection<DuckDBParameter> parameters)

@@ -107,7 +107,7 @@ internal static class QueryRun
         }
 
         if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
-            database, text, query with { Tree = uses.WithAliases(tree) }, parameters, tables.Groups, request.AnalyseFrom) is { } analysis)
+            database, text, query with { Tree = uses.WithAliases(tree) }, uses, parameters, tables.Groups, request) is { } analysis)
         {
             // Only the slices of the divided table carry their types. A part infers those of any other table by itself.
             var obstacle = tables.HasTypes && uses.Sources.Count > 1 ? "it reads one of several tables by the types of its targets" : null;

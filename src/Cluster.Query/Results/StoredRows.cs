@@ -46,8 +46,8 @@ internal sealed class StoredRows : IDisposable
         var where = _request.OnlyBucket < 0 ? "" : InBucket(_request.OnlyBucket);
         foreach (var table in _request.Stored.GroupBy(file => file.Table, file => file.Path))
         {
-            Database.Run(
-                database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS FROM ({files.Read(database, [.. table])}) {where}");
+            var rows = PackedReader.Reading([.. table], _request.OnlyBucket) ?? $"FROM ({files.Read(database, [.. table])}) {where}";
+            Database.Run(database, $"CREATE TEMP VIEW {Database.Identifier(table.Key)} AS {rows}");
         }
 
         return files;
@@ -71,6 +71,7 @@ internal sealed class StoredRows : IDisposable
 
     public void Dispose()
     {
+        PackedReader.EndQuery();
         foreach (var folder in new[] { Folder, _isGiven ? "" : _given }.Where(Directory.Exists))
         {
             Directory.Delete(folder, recursive: true);
@@ -82,6 +83,14 @@ internal sealed class StoredRows : IDisposable
 
     private List<string> Divide(DuckDBConnection database, DuckDBCommand command, string rows)
     {
+        if (_request.StoreAs[^1] == WorkerRequest.PackedBucket)
+        {
+            var columns = ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()).SkipLast(1).ToList();
+            if (PackedWriter.CanPack(columns))
+                return new PackedWriter(columns, _request.Buckets, _given).Write(command, rows, _request.FewRows);
+            rows = $"SELECT * RENAME (\"{WorkerRequest.PackedBucket}\" AS \"{WorkerRequest.Bucket}\") FROM ({rows})";
+        }
+
         command.CommandText = $"CREATE TEMP TABLE \"{All}\" AS {rows}";
         command.ExecuteNonQuery();
         command.Parameters.Clear();
@@ -95,8 +104,17 @@ internal sealed class StoredRows : IDisposable
     private string Write(DuckDBConnection database, DuckDBCommand command, string rows, bool areMany)
     {
         var path = Path.Combine(_given, Guid.NewGuid().ToString("N"));
-        RowFiles.Write(
-            database, command, rows, ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>()), path, areMany);
+        var columns = ResultColumns.Of(database, rows, command.Parameters.Cast<DuckDBParameter>());
+        RowFiles.Write(database, command, ParquetRows.Fit(columns) ? rows : RefusingNegativeZero(rows, columns), columns, path, areMany);
         return path;
+    }
+
+    /// <summary>DuckDB's own files take 0 and -0 for one value. So a part fails at a -0, and its query runs whole.</summary>
+    private static string RefusingNegativeZero(string rows, IReadOnlyList<ResultColumn> columns)
+    {
+        var found = string.Join(" OR ", columns.SelectMany(column => new SqlType(column.Type).Leaves(Database.Identifier(column.Name)))
+            .Where(one => one.Leaf.Text is "DOUBLE" or "FLOAT")
+            .Select(one => $"len(list_filter({one.Values}, lambda item: item = 0 AND signbit(item))) > 0"));
+        return found.Length == 0 ? rows : $"FROM ({rows}) WHERE if({found}, error('-0 would lose its sign between silos'), true)";
     }
 }

@@ -28,35 +28,35 @@ internal sealed class InputFiles
     };
 
     private readonly DuckDBConnection _database;
+    private readonly TableUses _uses;
     private readonly IReadOnlyCollection<DuckDBParameter> _parameters;
     private readonly IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> _groups;
     private readonly HashSet<string> _expressions = new(StringComparer.OrdinalIgnoreCase);
     private readonly List<(JsonObject Table, TableFiles Files)> _found = [];
 
-    private InputFiles(
-        DuckDBConnection database, IReadOnlyCollection<DuckDBParameter> parameters,
-        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups) => (_database, _parameters, _groups) = (database, parameters, groups);
-
-    /// <summary>Notes at each table of the tree which files it is. False when none has <paramref name="fromBytes"/>.</summary>
-    /// <exception cref="QueryException">The columns of a table cannot be found out.</exception>
-    public static bool Note(
-        DuckDBConnection database, JsonObject root, IReadOnlyCollection<DuckDBParameter> parameters,
-        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, long fromBytes)
+    public InputFiles(
+        DuckDBConnection database, JsonObject root, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters,
+        IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups)
     {
-        var files = new InputFiles(database, parameters, groups);
-        files.FindNamedQueries(root);
-        files.Visit(root);
-        if (!files._found.Exists(found => found.Files.Bytes >= fromBytes))
-        {
-            return false;
-        }
+        (_database, _uses, _parameters, _groups) = (database, uses, parameters, groups);
+        FindNamedQueries(root);
+        Visit(root);
+    }
 
-        foreach (var (table, found) in files._found)
-        {
-            table[QueryAnalysis.Files] = JsonSerializer.SerializeToNode(files.Look(table, found, fromBytes));
-        }
+    /// <summary>The tables that are files, as they are listed now.</summary>
+    public IEnumerable<TableFiles> Tables => _found.Select(found => found.Files);
 
-        return true;
+    /// <summary>Whether the query reads anything else, such as a computed path.</summary>
+    public bool HasOtherTables { get; private set; }
+
+    /// <summary>Notes at each table of the tree which files it is.</summary>
+    /// <exception cref="QueryException">The columns of a table cannot be found out.</exception>
+    public void Note(long fromBytes)
+    {
+        foreach (var (table, found) in _found)
+        {
+            table[QueryAnalysis.Files] = JsonSerializer.SerializeToNode(Look(table, found, fromBytes));
+        }
     }
 
     /// <summary>The names of queries in WITH: as tables they are no files.</summary>
@@ -94,6 +94,10 @@ internal sealed class InputFiles
             if (files is { Files.Count: > 0 })
             {
                 _found.Add((tree, files));
+            }
+            else if (TableUses.Text(tree, "type") is "BASE_TABLE" or "TABLE_FUNCTION")
+            {
+                HasOtherTables |= !_expressions.Contains(TableUses.Text(tree, "table_name") ?? "");
             }
 
             tree.ToList().ForEach(property => Visit(property.Value));
@@ -175,8 +179,9 @@ internal sealed class InputFiles
     /// <summary>Adds the columns of a table, and what it takes to divide its files if it is large.</summary>
     private TableFiles Look(JsonObject table, TableFiles files, long fromBytes)
     {
-        files = files with { Columns = Columns(table, files.Groups) };
-        var isLarge = files.Bytes >= fromBytes && files.Bytes >= _found.Max(found => found.Files.Bytes) / MuchSmaller;
+        var columns = Columns(table, files.Groups);
+        files = files with { Columns = columns, CanPack = PackedWriter.CanPack(columns.Where(column => _uses.MayRead(column.Name))) };
+        var isLarge = files.Bytes >= fromBytes / MuchSmaller && files.Bytes >= _found.Max(found => found.Files.Bytes) / MuchSmaller;
         return files switch
         {
             { Groups: [{ HasRowNumbers: true }] } when isLarge => Count(files),
@@ -231,6 +236,18 @@ internal sealed class InputFiles
         return table with
         {
             Files = [.. table.Files.Select(file => file with { Rows = rows.TryGetValue(file.Name, out var count) ? count : null })],
+            UsedShare = table.Columns!.All(column => _uses.MayRead(column.Name)) ? 1 : UsedShare(table.Files.MaxBy(file => file.Bytes)!),
         };
+    }
+
+    /// <summary>Judges by a file's first row groups. A column that compresses to nothing still takes time for each value.</summary>
+    private double UsedShare(InputFile file)
+    {
+        var columns = Database.Rows(_database, $"""
+            SELECT split_part(path_in_schema, ', ', 1), sum(total_compressed_size)::DOUBLE, sum(num_values)::DOUBLE
+            FROM (FROM parquet_metadata({Database.Quoted(file.Name)}) LIMIT 2048) GROUP BY 1
+            """, row => (Name: row.GetString(0), Bytes: row.GetDouble(1), Values: row.GetDouble(2)));
+        var used = columns.Where(column => _uses.MayRead(column.Name)).Sum(column => Math.Max(column.Bytes, column.Values));
+        return Math.Min(1, used / Math.Max(1, columns.Sum(column => column.Bytes)));
     }
 }

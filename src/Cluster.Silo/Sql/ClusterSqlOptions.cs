@@ -60,8 +60,9 @@ public sealed class ClusterSqlOptions
     public int MaxResultBytes { get; set; } = 256 << 20;
 
     /// <summary>
-    /// Gets or sets the size, in bytes, at which a table is split across silos. Up to 16 TiB. Null, the default, means 64 MiB if the silos
-    /// run on several machines, and no splitting if they share one machine, where more silos add no processors.
+    /// Gets or sets the size, in bytes, at which a table is split across silos. Up to 16 TiB. A query gets a silo for each quarter of it.
+    /// Null, the default, means that the columns a query reads must take 16 MiB per thread, and at least 64 MiB. It also means no
+    /// splitting if the silos share one machine, where more silos add no processors.
     /// </summary>
     [Range(0d, 16d * (1L << 40), ErrorMessage = OutOfRange)]
     public long? SplitBytes { get; set; }

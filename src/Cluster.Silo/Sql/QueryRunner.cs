@@ -17,12 +17,9 @@ namespace Cluster.Silo.Sql;
 /// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
 internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
-    TimeProvider time, Func<QueryBinder> newBinder)
+    TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser)
 {
     private const int MostShown = 300;
-
-    /// <summary>Below it, dividing a table costs more than it gains.</summary>
-    private const long WorthDividing = 64 << 20;
 
     /// <summary>Each part's message has the list of all the query's files in stores.</summary>
     private const int MostInputBytes = 32 << 20;
@@ -98,18 +95,14 @@ internal sealed class QueryRunner(
         PresentTime.Fix(query, time.GetUtcNow());
         write?.NoteInputs(query);
 
-        // Shuffling Parquet rows costs more than reading them again. Only an operator who divides even small tables wants that.
-        var sharing = new Sharing(silos.Count, question.MaxRows, options.Value.FewRows, ExchangesAll: from < WorthDividing);
-        var split = SplitQuery.Create(query, sharing, out var obstacle)
-            ?? await SplitNestedAsync(question, query, sharing, from, cancellationToken).ConfigureAwait(false);
+        var (split, obstacle) = await chooser.SplitAsync(question, query, silos, from, cancellationToken).ConfigureAwait(false);
         if (split is { SharedSteps: [.., { GivesResult: true } last] } && write?.CanWrite(last, split.Merge) == false)
         {
             obstacle = "it sorts, limits or deduplicates the rows that it writes, or its file cannot be made of pieces";
         }
-        else if (split is not null)
+        else if (split is not null && await chooser.ChooseAsync(split, question, cancellationToken).ConfigureAwait(false) is { } chosen)
         {
-            split = await ChooseAsync(split, question, cancellationToken).ConfigureAwait(false);
-            (var answer, obstacle) = await RunAsync(split, question, write, silos, cancellationToken).ConfigureAwait(false);
+            (var answer, obstacle) = await RunAsync(chosen, question, write, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
                 // The parts have read slices, and the analysis has seen the files.
@@ -119,6 +112,10 @@ internal sealed class QueryRunner(
             // Run as it was written, the query gives its own error, or its answer after all.
             var error = obstacle!.Split('\n')[0];
             obstacle = $"its parts gave no answer ({(error.Length > MostShown ? $"{error[..MostShown]}..." : error)})";
+        }
+        else if (split is not null)
+        {
+            obstacle = "its conditions leave too few rows to divide its tables by the key that joins them";
         }
 
         frame = await workers.AskAsync(question, request => request, cancellationToken).ConfigureAwait(false);
@@ -161,26 +158,13 @@ internal sealed class QueryRunner(
         }
     }
 
-    /// <summary>Samples the table if there are two ways to share the query. Both give the same answer.</summary>
-    private async Task<SplitQuery> ChooseAsync(SplitQuery split, SqlQuestion question, CancellationToken cancellationToken)
-    {
-        if (split.Sample is not { } sample)
-        {
-            return split;
-        }
-
-        var frame = await workers.AskAsync(
-            question with { Output = null },
-            request => request with { Text = sample.Query, Slice = sample.Slice, IsTree = true, AsArrow = false, MaxRows = 1 },
-            cancellationToken).ConfigureAwait(false);
-        var hasManyGroups = frame.Kind == WorkerFrameKind.Table && (long)SqlTable.Read(frame.Content).Rows[0][0]! >= sample.Many;
-        return hasManyGroups && sample.Instead() is { } byKeys ? byKeys with { Types = split.Types } : split;
-    }
-
     /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>
     private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
         SplitQuery split, SqlQuestion question, SharedWrite? write, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
+        // The first silos take the parts. Small tables should not all load the same ones, and each should find its files in their caches.
+        var first = split.What.Sum(letter => letter) % silos.Count;
+        silos = [.. silos.Skip(first), .. silos.Take(first)];
         while (true)
         {
             var run = new SplitRun(split, question, hosts, fetcher, workers, options.Value, time, write);
@@ -192,26 +176,6 @@ internal sealed class QueryRunner(
 
             silos = [.. silos.Where(member => !member.SiloAddress.Equals(lost))];
         }
-    }
-
-    /// <summary>Splits a query within this one that reads most; null when there is none that can be split.</summary>
-    private async Task<SplitQuery?> SplitNestedAsync(
-        SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
-    {
-        foreach (var nested in NestedQuery.Find(query))
-        {
-            var frame = await workers.AskAsync(
-                question, request => request with { Text = nested.Statement, IsTree = true, AnalyseFrom = from }, cancellationToken)
-                .ConfigureAwait(false);
-            if (frame.Kind == WorkerFrameKind.Analysis
-                && SplitQuery.Create(
-                    QueryAnalysis.Read(frame.Content), sharing with { MaxRows = int.MaxValue, Within = nested.With }, out _) is { } split)
-            {
-                return split with { Types = [.. query.Columns.Select(column => column.ToString())] };
-            }
-        }
-
-        return null;
     }
 
     /// <summary>The size from which on a table is divided, and why smaller ones are not.</summary>
@@ -232,7 +196,7 @@ internal sealed class QueryRunner(
             return (long.MaxValue, "the list of its files is too long to send to other silos");
         }
 
-        var bytes = options.Value.SplitBytes ?? WorthDividing;
+        var bytes = options.Value.SplitBytes ?? SplitChooser.WorthDividing;
         return (bytes, string.Create(CultureInfo.InvariantCulture, $"none of its tables has {bytes >> 20:N0} MiB that can be divided"));
     }
 

@@ -27,6 +27,9 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
     /// <summary>Whether a statement writes the rows. That costs so much that even parts are worth copying lines for.</summary>
     public bool IsWritten { get; init; }
 
+    /// <summary>Stays the same while the worker reuses this analysis, because the query and its files are unchanged.</summary>
+    public Guid Id { get; init; }
+
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
 
     public static QueryAnalysis Read(byte[] bytes) => JsonSerializer.Deserialize<QueryAnalysis>(bytes, Options)!;
@@ -53,6 +56,12 @@ internal sealed record TableFiles(
     /// neither is certain to give the same rows, so that the table is not divided.
     /// </summary>
     public IReadOnlyList<FileGroup>? Groups { get; init; }
+
+    /// <summary>An estimate of the share of <see cref="Bytes"/> that the query's columns take.</summary>
+    public double UsedShare { get; init; } = 1;
+
+    /// <summary>Whether all columns that the query names have types that are cheap to exchange.</summary>
+    public bool CanPack { get; init; }
 
     /// <summary>Whether the files are text, which DuckDB reads many times slower than Parquet.</summary>
     [JsonIgnore]

@@ -9,6 +9,9 @@ internal sealed record WorkerRequest
     /// <summary>The column of stored rows that says which of them belong together.</summary>
     public const string Bucket = "cluster bucket";
 
+    /// <summary>As the last of <see cref="StoreAs"/>, the same as <see cref="Bucket"/> for rows that the worker may pack.</summary>
+    public const string PackedBucket = "cluster packed bucket";
+
     /// <summary>The folder of <see cref="Stored"/>, in that of the worker. The worker deletes it after the query.</summary>
     public const string StoredFolder = "rows";
 
@@ -214,7 +217,7 @@ internal sealed record WorkerRequest
 
 /// <summary>Rows that a worker has stored, in a file that another one reads.</summary>
 /// <param name="Table">The table to which they belong. All files of a table have the same columns.</param>
-/// <param name="Path">A Parquet file or a database of DuckDB.</param>
+/// <param name="Path">Packed rows, a Parquet file or a database of DuckDB.</param>
 internal sealed record RowsFile(string Table, string Path);
 
 /// <summary>The rows of a view in a file of JSON lines, with their columns as <c>read_json</c> takes them.</summary>

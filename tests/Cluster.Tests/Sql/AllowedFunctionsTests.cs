@@ -24,6 +24,8 @@ public sealed class AllowedFunctionsTests(SqlCluster cluster) : IDisposable
     [InlineData("FROM histogram('absent', (SELECT 1 FROM disable_logging()))")]
     [InlineData("SELECT json_serialize_plan('EXPORT DATABASE ''written''')")]
     [InlineData("FROM query('SELECT write_log(''x'')')")]
+    [InlineData("SELECT cluster_pack_rows(1, 0)")]
+    [InlineData("FROM cluster_packed_rows(0)")]
     public async Task Function_ThatChangesSomething_IsRefused(string query)
     {
         var failure = await Assert.ThrowsAsync<SqlFailedException>(() => AskAsync(query));
@@ -70,6 +72,7 @@ public sealed class AllowedFunctionsTests(SqlCluster cluster) : IDisposable
             {
                 "current_connection_id", "current_query", "current_query_id", "current_transaction_id", "currval", "error",
                 "gen_random_uuid", "nextval", "random", "setseed", "sleep_ms", "stats", "uuid", "uuidv4", "uuidv7", "write_log",
+                "cluster_pack_rows",
             },
             found.Rows.Select(row => row[0]).ToHashSet());
     }

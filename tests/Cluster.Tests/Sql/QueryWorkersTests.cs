@@ -171,7 +171,7 @@ public sealed class QueryWorkersTests : IDisposable
     [InlineData("SELECT rank() OVER (PARTITION BY carrier ORDER BY id) FROM 'trips'", "keeps the rows of its keys")]
     [InlineData("SELECT count(*) FROM 'airports.csv' LEFT JOIN 'trips' ON origin = iata", "cannot be divided")]
     [InlineData("SELECT state, median(latitude) FROM 'airports.csv' GROUP BY state", "each part gives the values")]
-    public async Task Rows_OfParquetFiles_AreNotExchangedByDefault(string query, string how)
+    public async Task Rows_OfParquetFiles_AreNotExchangedOnFewSilos(string query, string how)
     {
         var frame = await _workers.AskAsync(
             new SqlQuestion(query, new byte[4], QueryFiles.Folder, int.MaxValue), request => request with { AnalyseFrom = 0 }, Token);

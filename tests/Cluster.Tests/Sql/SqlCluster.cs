@@ -21,6 +21,11 @@ public class SqlCluster : IAsyncLifetime
     /// <summary>Whether the test kills a silo. Only then are time-outs short, since a stall of the machine outlasts them too.</summary>
     internal bool LosesASilo { get; init; }
 
+    internal short SiloCount { get; init; } = 2;
+
+    /// <summary>Changes each silo's services last.</summary>
+    internal Action<IServiceCollection> Services { get; init; } = _ => { };
+
     /// <summary>The folder of the store <c>main</c>. The store <c>data</c> is <see cref="QueryFiles.Folder"/>.</summary>
     internal string StoreFolder => _store.Path;
 
@@ -28,7 +33,7 @@ public class SqlCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var builder = new InProcessTestClusterBuilder(2);
+        var builder = new InProcessTestClusterBuilder(SiloCount);
         builder.ConfigureSilo((_, silo) => silo.WithSmallCaches());
         builder.ConfigureSilo((_, silo) => silo.ConfigureServices(services => services.AddSingleton(Time)).AddClusterSql(options =>
         {
@@ -51,6 +56,7 @@ public class SqlCluster : IAsyncLifetime
                 client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(2)));
         }
 
+        builder.ConfigureSilo((_, silo) => Services(silo.Services));
         Silos = builder.Build();
         await Silos.DeployAsync();
         Client = new ClusterClient(Silos.Client);
@@ -94,7 +100,7 @@ public sealed class SqlClusterCollection : ICollectionFixture<SqlCluster>;
 public sealed class SplittingClusterCollection : ICollectionFixture<SplittingCluster>;
 
 /// <summary>The same, with silos that split each query that they can.</summary>
-public sealed class SplittingCluster : SqlCluster
+public class SplittingCluster : SqlCluster
 {
     private protected override TimeProvider Time { get; } = new PatientTime();
 
@@ -108,6 +114,22 @@ public sealed class SplittingCluster : SqlCluster
         options.Folders.Add(Path.GetTempPath());
     }
 }
+
+/// <summary>Enough silos to exchange the rows of Parquet files, with several threads for each part.</summary>
+public sealed class ExchangingCluster : SplittingCluster
+{
+    public ExchangingCluster() => SiloCount = 5;
+
+    private protected override void Configure(ClusterSqlOptions options)
+    {
+        base.Configure(options);
+        options.Threads = 2 * SiloCount;
+    }
+}
+
+/// <summary>Tests that share the silos of <see cref="ExchangingCluster"/>.</summary>
+[CollectionDefinition(nameof(ExchangingCluster))]
+public sealed class ExchangingClusterCollection : ICollectionFixture<ExchangingCluster>;
 
 /// <summary>Time in which work is never given up for want of interest: what ends early ends because its silo was told.</summary>
 internal sealed class PatientTime : TimeProvider

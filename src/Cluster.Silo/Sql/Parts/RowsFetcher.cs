@@ -10,6 +10,10 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
     private const int AtOnce = 4;
 
     private int _files;
+    private long _bytes;
+
+    /// <summary>The length of all rows that it was asked for.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>How many files it has brought or begun to bring.</summary>
     public int Files => Volatile.Read(ref _files);
@@ -38,8 +42,11 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
             .Select((wanted, i) =>
                 (wanted.Part, wanted.File, Path: Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"input-{i}"))))
             .ToList();
+        Interlocked.Add(ref _bytes, files.Sum(file => file.Part.Bytes[file.File]));
+
+        // In the same order, all silos would ask the same few at once.
         await Parallel.ForEachAsync(
-            files,
+            files.Shuffle(),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
             async (file, stop) => await FetchAsync(file.Part, file.File, file.Path, stop).ConfigureAwait(false)).ConfigureAwait(false);
         return [.. files.Select(file => new RowsFile(file.Part.Table, file.Path))];

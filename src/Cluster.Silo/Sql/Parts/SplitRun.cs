@@ -64,7 +64,7 @@ internal sealed class SplitRun(
         }
 
         var (merge, how) = (split.Merge, split.How);
-        if (split.Regroup is { } regroup && rows.Sum(part => part.Bytes.Sum()) > options.MergeBytes)
+        if (split.Regroup is { } regroup && AreMany(rows))
         {
             (merge, how) = (regroup.Merge, regroup.How);
             if (write?.CanWrite(regroup.Step, merge) == true)
@@ -129,6 +129,10 @@ internal sealed class SplitRun(
         return await worker.AskAsync(request with { Text = merge, IsTree = true, Stored = stored, Types = split.Types }, stop)
             .ConfigureAwait(false);
     }
+
+    /// <summary>Rows that are in buckets already are worth sharing sooner, since each silo then fetches only its own.</summary>
+    private bool AreMany(IReadOnlyList<SqlPartRows> rows) =>
+        rows.Sum(part => part.Bytes.Sum() * (part.Bytes.Count > 1 ? 8 : 1)) > options.MergeBytes;
 
     /// <summary>Tells the silos that the rows which they keep are still needed.</summary>
     private async Task KeepAsync(CancellationToken cancellationToken)

@@ -83,14 +83,18 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
         var count = Count(bytes, silos);
         var share = Math.Max(1, bytes / count);
         var parts = new List<InputPart>();
-        var (names, size) = (new List<string>(), 0L);
+        var (names, before, current) = (new List<string>(), 0L, 0L);
         foreach (var file in files)
         {
             var pieces = (int)Math.Min(count, Math.Min(file.Bytes / share, file.Rows ?? 1));
-            if (names.Count > 0 && (pieces > 1 || size + (file.Bytes / 2) > share))
+
+            // A file belongs to the share in which its middle lies. So roundings do not add up to one part more than there are silos.
+            var own = Math.Min(count - 1, (before + (file.Bytes / 2)) / share);
+            before += file.Bytes;
+            if (names.Count > 0 && (pieces > 1 || own != current))
             {
                 parts.Add(new InputPart(names));
-                (names, size) = ([], 0);
+                names = [];
             }
 
             if (pieces > 1)
@@ -104,7 +108,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
             }
 
             names.Add(file.Name);
-            size += file.Bytes;
+            current = own;
         }
 
         if (files.Count == 1 && parts.Count > 0)

@@ -9,7 +9,6 @@ internal sealed class JoinedColumns
     private readonly QueryAnalysis _query;
     private readonly bool _areAllKnown;
     private readonly IReadOnlyList<JsonObject> _conditions;
-    private readonly HashSet<string> _used;
     private readonly bool _usesAll;
 
     public JoinedColumns(QueryAnalysis query)
@@ -24,10 +23,6 @@ internal sealed class JoinedColumns
         ];
         _areAllKnown = Tables.Count == leaves.Count;
         _conditions = [.. Conjuncts(root["where_clause"])];
-        _used = new HashSet<string>(
-            root.Nodes().SelectMany(
-                node => (node["column_names"] as JsonArray ?? node["using_columns"] as JsonArray)?.Select(name => (string)name!) ?? []),
-            StringComparer.OrdinalIgnoreCase);
         _usesAll = root["select_list"].NodesOutsideSubqueries().Any(node => node.Class() == "STAR")
             || root.Nodes().Any(node => node.Text("ref_type") == "NATURAL");
     }
@@ -78,19 +73,42 @@ internal sealed class JoinedColumns
     /// <param name="counts">Whether rows that do not fulfil WHERE can be left out in advance.</param>
     public JoinSide Side(PartitionedTable table, ResultColumn key, string type, bool counts)
     {
-        var all = table.Files.Columns!.Select(column => column.Name).ToList();
+        var own = counts ? _conditions.Where(condition => IsOnly(table, condition)).ToList() : [];
+        var used = _query.Query.Nodes().Except(own.SelectMany(Tree.Nodes))
+            .Where(node => !IsQualifiedByOther(table, node))
+            .SelectMany(node => node["column_names"] as JsonArray ?? node["using_columns"] as JsonArray ?? [])
+            .Select(name => (string)name!).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var columns = table.Files.Columns!.Select(column => column.Name)
+            .Where(name => _usesAll || used.Contains(name) || name == key.Name).ToList();
         var value = Tree.Column(key.Name);
-        return new JoinSide(
-            table,
-            [.. all.Where(name => _usesAll || _used.Contains(name) || name == key.Name)],
-            key.Type == type ? value : Tree.Cast(value, type),
-            counts ? [.. _conditions.Where(condition => IsOnly(table, condition))] : []);
+        return new JoinSide(table, columns, key.Type == type ? value : Tree.Cast(value, type), [.. own, .. JoinFilters(table)])
+        {
+            Settled = own.FindAll(condition => condition.Nodes().Any(node => Of(table, node) is { } read && !columns.Contains(read.Name))),
+        };
     }
+
+    /// <summary>Whether all tables are files, and WHERE does no more than join them and filter these sides.</summary>
+    public bool FiltersOnly(IEnumerable<JoinSide> sides) => _areAllKnown && _conditions.Except(sides.SelectMany(side => side.Conditions))
+        .All(condition => condition["left"]?.Class() == "COLUMN_REF" && condition["right"]?.Class() == "COLUMN_REF");
+
+    /// <summary>What ON asks of a table alone, if the join drops the table's rows that have no match.</summary>
+    private IEnumerable<JsonObject> JoinFilters(PartitionedTable table)
+    {
+        var join = table.Node.Parent!.AsObject();
+        var dropsUnmatched = (join.Text("join_type"), join["left"] == table.Node) is ("INNER" or "SEMI", _) or ("LEFT" or "ANTI", false)
+            or ("RIGHT", true);
+        return dropsUnmatched && _areAllKnown && join.Text("ref_type") == "REGULAR"
+            ? Conjuncts(join["condition"]).Where(condition => IsOnly(table, condition))
+            : [];
+    }
+
+    private bool IsQualifiedByOther(PartitionedTable table, JsonObject node) =>
+        node["column_names"] is JsonArray { Count: 2 } && Of(table, node) is null && Tables.Any(other => Of(other, node) is not null);
 
     private static IEnumerable<JsonObject> Leaves(JsonObject table) =>
         table.Type() == "JOIN" ? Leaves(table["left"]!.AsObject()).Concat(Leaves(table["right"]!.AsObject())) : [table];
 
-    private static IEnumerable<JsonObject> Conjuncts(JsonNode? condition) =>
+    public static IEnumerable<JsonObject> Conjuncts(JsonNode? condition) =>
         condition is not JsonObject tree ? [] : tree.Type() == "CONJUNCTION_AND" ? tree.Items("children").SelectMany(Conjuncts) : [tree];
 
     private static ResultColumn? Named(PartitionedTable table, string name) =>

@@ -5,10 +5,13 @@ namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
 /// Shares a query over Parquet files without moving rows: each part reads the whole table, and keeps the rows of some groups or window
-/// partitions. Reading the columns once more costs far less than storing and sending them.
+/// partitions. On a few silos, reading the columns once more costs less than storing and sending them.
 /// </summary>
 internal static class KeyShares
 {
+    /// <summary>On more silos, packing and sending a part's own rows costs less than reading those of all other parts.</summary>
+    public const int FewSilos = 4;
+
     /// <summary>Each part reads the table, so further parts would add more reading than they save.</summary>
     private const int MostParts = 8;
 
@@ -66,43 +69,5 @@ internal static class KeyShares
 
         JsonObject Compare(string type, ulong bound) =>
             Tree.Compare(type, Tree.Call("hash", [.. values.Keys.Select(Tree.Column)]), Tree.Constant(bound));
-    }
-}
-
-/// <summary>
-/// A look at the first rows of a table. Where nearly each is a group of its own, aggregating in parts would leave nearly all rows to
-/// travel.
-/// </summary>
-/// <param name="Query">Counts the groups of these rows.</param>
-/// <param name="Slice">See <see cref="WorkerRequest.Slice"/>.</param>
-/// <param name="Many">From this count on, <paramref name="Instead"/> is the better way.</param>
-/// <param name="Instead">The same query, split by <see cref="KeyShares"/>.</param>
-internal sealed record GroupSample(string Query, string Slice, long Many, Func<SplitQuery?> Instead)
-{
-    /// <summary>A sample of a sixth as many rows as there are groups has 92 different groups in 100 rows.</summary>
-    private const int GroupsPerRow = 6;
-
-    private const double Different = 0.92;
-
-    /// <summary>Null where a sample would cost much, because the query reads other tables, too.</summary>
-    public static GroupSample? Of(QueryAnalysis query, Steps steps, PartitionedTable table, Sharing sharing)
-    {
-        var (files, rows) = (table.Files.Files, sharing.FewRows / GroupsPerRow);
-        if (steps.Keys.Count == 0 || !(files[0].Rows > rows)
-            || query.Query.Nodes().Count(node => node.Type() is "BASE_TABLE" or "TABLE_FUNCTION") > 1)
-        {
-            return null;
-        }
-
-        var first = new InputPart(files.Count == 1 ? [] : [files[0].Name]) { ToRow = rows };
-        first = table.Files.Groups is { } layouts ? first.SliceOf(layouts) : first;
-        var groups = table.Over(steps.Part, first);
-        return new GroupSample(
-            QueryTree.ToStatement(QueryTree.Select([Tree.Call("count_star")], Tree.Subquery(groups, null, null))),
-            first.Slice?.ToText() ?? "",
-            (long)(rows * Different),
-            () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values
-                ? KeyShares.Split(query, values, table.Name, sharing)
-                : null);
     }
 }

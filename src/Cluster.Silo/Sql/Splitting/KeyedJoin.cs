@@ -25,7 +25,7 @@ internal sealed class KeyedJoin
     /// Finds the join of the largest table with another one for which dividing both is worth it, or, if <paramref name="isNeeded"/>, with
     /// any that lets the largest table be divided at all, such as one on the right of a LEFT JOIN.
     /// </summary>
-    public static KeyedJoin? Find(QueryAnalysis query, int silos, bool exchangesAll, bool isNeeded)
+    public static KeyedJoin? Find(QueryAnalysis query, Sharing sharing, bool isNeeded)
     {
         var columns = new JoinedColumns(query);
         if (columns.Tables.MaxBy(table => table.Files.Bytes) is not { } largest
@@ -37,7 +37,7 @@ internal sealed class KeyedJoin
         // All joins above both tables but the one that brings them together must count each of their rows once.
         var above = JoinsAbove(largest.Node).ToList();
         foreach (var table in columns.Tables
-            .Where(table => table != largest && (exchangesAll || (table.Files.IsText && largest.Files.IsText)))
+            .Where(table => table != largest && (sharing.ExchangesAll || table.Files.IsText == largest.Files.IsText))
             .OrderByDescending(table => table.Files.Bytes))
         {
             var own = JoinsAbove(table.Node).ToList();
@@ -47,22 +47,32 @@ internal sealed class KeyedJoin
                 && columns.Keys(common, largest, table).FirstOrDefault(key => CommonType(key.First.Type, key.Second.Type) is not null)
                     is { First: { } first, Second: { } second })
             {
-                // Where it is not needed, each silo can as well read the smaller table whole.
                 var type = CommonType(first.Type, second.Type)!;
-                return !isNeeded && table.Files.Bytes * silos < largest.Files.Bytes ? null
-                    : new KeyedJoin(
-                        columns.Side(largest, first, type, keeps),
-                        columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
+                var join = new KeyedJoin(
+                    columns.Side(largest, first, type, keeps),
+                    columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
+
+                // Where it is not needed, each silo can as well read a much smaller table whole.
+                var isLarge = RowsOf(table) is { } rows && RowsOf(largest) is { } most
+                    ? rows * sharing.Silos >= most
+                    : table.Files.Bytes * sharing.Silos >= largest.Files.Bytes;
+                var pays = sharing.ExchangesAll || table.Files.IsText ? isNeeded || isLarge : isLarge && join.IsCheap(columns, sharing);
+                return pays ? join : null;
             }
         }
 
         return null;
     }
 
+    /// <summary>The samples that tell whether the conditions on a Parquet table leave too few rows for an exchange.</summary>
+    public TableSample[] Samples(QueryAnalysis query, Sharing sharing) => _sides.Any(side => side.Table.Files.IsText)
+        ? []
+        : [.. _sides.Where(side => side.Conditions.Count > 0).Select(side => TableSample.OfConditions(query, side, sharing))];
+
     /// <summary>The step that divides both tables.</summary>
-    public SplitStep Sides(int silos, int buckets) => new(
-        [.. _sides.SelectMany((side, i) => InputPart.Divide(side.Table.Files, silos).Select(part => new QueryPart(
-            QueryTree.ToStatement(side.Rows(part, buckets)), [.. side.Columns, WorkerRequest.Bucket], part.Describe(side.Table.Files))
+    public SplitStep Sides(Sharing sharing, int buckets) => new(
+        [.. _sides.SelectMany((side, i) => InputPart.Divide(side.Table.Files, sharing.Silos).Select(part => new QueryPart(
+            QueryTree.ToStatement(side.Rows(part, buckets)), [.. side.Columns, sharing.Bucket], part.Describe(side.Table.Files))
         {
             Slice = part.Slice?.ToText() ?? "",
             Table = StoredTable(i),
@@ -80,8 +90,19 @@ internal sealed class KeyedJoin
             _sides[i].Table.ReplaceIn(copy, QueryTree.Select(_sides[i].Columns.Select(Tree.Column), Tree.Table(StoredTable(i))));
         }
 
+        var left = JoinedColumns.Conjuncts(copy["where_clause"])
+            .Where(condition => !_sides.Any(side => side.Settled.Any(settled => JsonNode.DeepEquals(settled, condition))));
+        copy["where_clause"] = Tree.All([.. left.Select(condition => condition.DeepClone())]);
         return copy;
     }
+
+    private static long? RowsOf(PartitionedTable table) => table.Files.Files.Aggregate((long?)0, (rows, file) => rows + file.Rows);
+
+    /// <summary>Whether exchanging two Parquet tables costs less than reading the smaller one on each silo.</summary>
+    private bool IsCheap(JoinedColumns columns, Sharing sharing) =>
+        sharing.Packs && columns.FiltersOnly(_sides) && columns.Tables.Sum(table => table.Files.Bytes) - Bytes < _sides[1].Table.Files.Bytes
+        && _sides.Select(side => side.Table.Files)
+            .All(files => files.CanPack && files.Bytes >= sharing.PartBytes && InputPart.Divide(files, sharing.Silos).Count > 1);
 
     private static string StoredTable(int side) => side == 0 ? "cluster side 0" : "cluster side 1";
 
@@ -107,12 +128,17 @@ internal sealed class KeyedJoin
 /// <param name="Conditions">What the query asks of rows of this table alone.</param>
 internal sealed record JoinSide(PartitionedTable Table, IReadOnlyList<string> Columns, JsonObject Key, IReadOnlyList<JsonObject> Conditions)
 {
+    /// <summary>The conditions of WHERE that are not checked again after the exchange, so that their columns need not travel.</summary>
+    public IReadOnlyList<JsonObject> Settled { get; init; } = [];
+
+    public JsonNode? Filter() => Tree.All([.. Conditions.Select(condition => condition.DeepClone())]);
+
     /// <summary>A query that gives some of the table's rows, with the bucket of each.</summary>
     public JsonObject Rows(InputPart part, int buckets)
     {
         var rows = QueryTree.Select(
             [.. Columns.Select(Tree.Column), Tree.Bucket([Key.DeepClone()], buckets)], Tree.Subquery(Table.Rows(part), Table.Alias, null));
-        rows["where_clause"] = Tree.All([.. Conditions.Select(condition => condition.DeepClone())]);
+        rows["where_clause"] = Filter();
         return rows;
     }
 }

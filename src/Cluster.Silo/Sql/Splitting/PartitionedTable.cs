@@ -99,6 +99,9 @@ internal sealed class PartitionedTable
     /// <summary>The total length of the tables that a query reads, each as often as the query names it.</summary>
     public static long TotalOf(JsonNode query) => query.Nodes().Sum(node => FilesOf(node)?.Bytes ?? 0);
 
+    /// <summary>The same for the columns that the query uses.</summary>
+    public static double UsedOf(JsonNode query) => query.Nodes().Select(FilesOf).Sum(files => files?.Bytes * files?.UsedShare ?? 0);
+
     /// <summary>A step over some of the table's rows.</summary>
     /// <param name="step">A query whose FROM is that of the whole query.</param>
     /// <param name="part">Which rows.</param>

@@ -15,8 +15,11 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <summary>What replaces the last step when it would have much to do: another shared one, and a shorter last one.</summary>
     public Regrouping? Regroup { get; init; }
 
-    /// <summary>Tells whether another way suits the table better; null when there is none.</summary>
-    public GroupSample? Sample { get; init; }
+    /// <summary>Each can tell that <see cref="Instead"/> suits the tables better.</summary>
+    public IReadOnlyList<TableSample> Samples { get; init; } = [];
+
+    /// <summary>Makes the other way to split the query; null if that is to run it whole.</summary>
+    public Func<SplitQuery?>? Instead { get; init; }
 
     /// <summary>Splits a query if that certainly gives its answer.</summary>
     /// <param name="query">The query; its tree is changed.</param>
@@ -24,7 +27,6 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <param name="obstacle">Why the query stays whole, for people; null when it is split.</param>
     public static SplitQuery? Create(QueryAnalysis query, Sharing sharing, out string? obstacle)
     {
-        var silos = sharing.Silos;
         var root = query.Query;
         SafeSyntax.CastDoubles(root);
         if (root.Type() != "SELECT_NODE")
@@ -41,7 +43,16 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         }
 
         var table = PartitionedTable.Find(root);
-        var join = KeyedJoin.Find(query, silos, sharing.ExchangesAll, isNeeded: table is null);
+        var join = KeyedJoin.Find(query, sharing, isNeeded: table is null);
+        var split = Create(query, table, join, sharing, out obstacle);
+        return split is null || join is null || (table is null && sharing.ExchangesAll)
+            ? split
+            : split with { Samples = join.Samples(query, sharing), Instead = () => Create(query, table, null, sharing, out _) };
+    }
+
+    private static SplitQuery? Create(QueryAnalysis query, PartitionedTable? table, KeyedJoin? join, Sharing sharing, out string? obstacle)
+    {
+        var (root, silos) = (query.Query, sharing.Silos);
         if (table is null && join is null)
         {
             obstacle = "its largest table is used where it cannot be divided, such as in a subquery that aggregates";
@@ -70,24 +81,44 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             return null;
         }
 
-        var isParquet = join is null && !table!.Files.IsText;
-        if (isParquet && steps.GivesValues)
+        if (join is not null || table!.Files.IsText)
         {
-            var byKeys = KeyShares.Split(query, steps, table!.Name, sharing);
+            return ByRows(query, steps, table, parts, join, sharing);
+        }
+
+        if (steps.GivesValues)
+        {
+            var byKeys = ByKeys(steps);
             obstacle = byKeys is null ? "the values that it needs would travel for longer than one silo reads them" : null;
             return byKeys;
         }
 
+        var split = ByRows(query, steps, table, parts, null, sharing);
+        return split with
+        {
+            Samples = TableSample.OfGroups(query, steps, table, parts.Count, sharing),
+            Instead = () => new AggregateSteps(query, givesValues: true).Split(out _) is { } values ? ByKeys(values) ?? split : split,
+        };
+
+        SplitQuery? ByKeys(Steps values) => KeyShares.Split(query, values, table.Name, sharing) is not { } shares ? null
+            : silos > KeyShares.FewSilos && sharing.Packs && table.Files.CanPack ? ByRows(query, values, table, parts, null, sharing)
+            : shares;
+    }
+
+    /// <summary>Each part reads some rows of the table, or of both tables of the join if there is one.</summary>
+    private static SplitQuery ByRows(
+        QueryAnalysis query, Steps steps, PartitionedTable? table, IReadOnlyList<InputPart> parts, KeyedJoin? join, Sharing sharing)
+    {
         // Rows are divided as the input is: a bucket has about as much as a part.
-        var buckets = InputPart.Count(join?.Bytes ?? table!.Files.Bytes, silos);
+        var buckets = InputPart.Count(join?.Bytes ?? table!.Files.Bytes, sharing.Silos);
         var regroup = steps.Keys.Count == 0 ? null : Regrouping.Create(query, steps, buckets, sharing);
-        var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets);
+        var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets, sharing);
         return new SplitQuery(
             join is null ? $"{table!.Name} was divided" : $"{join.Name} were divided by the key that joins them",
             join is null
                 ? [rows.Of(
                     [.. parts.Select(part => (table!.Over(steps.Part, part), part.Slice?.ToText() ?? "", part.Describe(table.Files), -1))])]
-                : [join.Sides(silos, buckets), rows.Of(
+                : [join.Sides(sharing, buckets), rows.Of(
                 [
                     .. Enumerable.Range(0, buckets)
                         .Select(bucket => (join.Over(steps.Part), "", Share(bucket, buckets, "of the keys"), bucket)),
@@ -97,7 +128,6 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
             sharing.Describe(steps.How))
         {
             Regroup = regroup,
-            Sample = isParquet ? GroupSample.Of(query, steps, table!, sharing) : null,
         };
     }
 
@@ -106,12 +136,12 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
 
     /// <summary>Makes the parts of a step, with a column by which their rows are divided if they have to be.</summary>
-    private sealed record Rows(Steps Steps, int Buckets)
+    private sealed record Rows(Steps Steps, int Buckets, Sharing Sharing)
     {
         public SplitStep Of(IReadOnlyList<(JsonObject Query, string Slice, string Reads, int Bucket)> parts) => new(
             [.. parts.Select(part => new QueryPart(
                 QueryTree.ToStatement(Buckets == 1 ? part.Query : part.Query.WithBucket(Steps.Columns, Steps.Keys, Buckets)),
-                Buckets == 1 ? Steps.Columns : [.. Steps.Columns, WorkerRequest.Bucket],
+                Buckets == 1 ? Steps.Columns : [.. Steps.Columns, Sharing.Bucket],
                 part.Reads)
             {
                 Slice = part.Slice,
@@ -123,14 +153,21 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
 }
 
 /// <summary>What a query is split for.</summary>
-/// <param name="Silos">How many silos there are.</param>
+/// <param name="Silos">How many silos share it.</param>
 /// <param name="MaxRows">How many rows the caller takes.</param>
 /// <param name="FewRows">How many groups one silo merges quickly.</param>
-/// <param name="ExchangesAll">
-/// Whether to split even where it rarely pays. For example, one silo reads the rows of a Parquet join faster than they travel.
-/// </param>
+/// <param name="ExchangesAll">Whether to split even where it rarely pays, such as in a join of small Parquet tables.</param>
 internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool ExchangesAll)
 {
+    /// <summary>Whether all silos can exchange packed rows, which cost far less than other formats.</summary>
+    public bool Packs { get; init; }
+
+    /// <summary>The least input that is worth a part.</summary>
+    public long PartBytes { get; init; }
+
+    /// <summary>The name of the column by which a part's rows are divided.</summary>
+    public string Bucket => Packs ? WorkerRequest.PackedBucket : WorkerRequest.Bucket;
+
     /// <summary>Makes the whole query from the last step's tree, when the query that is split is only a part of it.</summary>
     public Func<JsonObject, JsonObject>? Within { get; init; }
 

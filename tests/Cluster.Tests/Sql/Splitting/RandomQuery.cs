@@ -32,6 +32,22 @@ internal sealed class RandomQuery
     /// <param name="isOrdered">Whether the query gives its rows in one possible order only.</param>
     public static string Write(int seed, out bool isOrdered) => new RandomQuery(seed).Write(out isOrdered);
 
+    /// <summary>A join of two large tables, with conditions on each in ON and in WHERE.</summary>
+    public static string WriteJoin(int seed) => new RandomQuery(seed).Join();
+
+    private string Join()
+    {
+        var kind = Pick("", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI");
+        string[] seen = kind is "SEMI" or "ANTI" ? ["a"] : ["a", "b"];
+        var key = Pick("a.id = b.id", "a.distance = b.id", "b.delay = a.id", "a.price = b.price");
+        return $"SELECT {Pick(seen)}.{Pick("carrier", "day", "id", "is_late")}, count(*), "
+            + $"{List(2, () => $"{Pick("sum", "count", "max")}({Pick(seen)}.{Pick("delay", "price", "big")})")} "
+            + $"FROM 'trips' a {kind} JOIN 'trips/*.parquet' b ON {key}{Filters("a", "b")} WHERE true{Filters(seen)} GROUP BY 1";
+
+        string Filters(params string[] tables) => string.Concat(Enumerable.Range(0, _random.Next(3)).Select(_ => $" AND {Pick(tables)}."
+            + Pick("delay < 20", "carrier IS DISTINCT FROM 'B'", "is_late IS NOT TRUE", "id % 3 > 0", "big IS NOT NULL", "price IS NULL")));
+    }
+
     private string Write(out bool isOrdered)
     {
         isOrdered = Maybe(2);

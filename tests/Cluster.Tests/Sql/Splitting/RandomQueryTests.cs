@@ -8,7 +8,7 @@ namespace Cluster.Tests.Sql.Splitting;
 [Collection(nameof(SplittingCluster))]
 public sealed class RandomQueryTests(SplittingCluster cluster)
 {
-    private static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
+    internal static readonly bool IsFull = Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full";
 
     [LongestFact]
     public Task RandomQueries_GiveTheAnswersOfOneDuckDb() => TryAsync(IsFull ? 3000 : 60, leastSplit: 0.75, (seed, _) =>
@@ -57,7 +57,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
     /// <param name="count">How many seeds are tried.</param>
     /// <param name="leastSplit">The share of the queries that must be split, since the others show nothing.</param>
     /// <param name="compare">Begins the comparison for a seed, with an empty folder, and says what it compares.</param>
-    private static async Task TryAsync(int count, double leastSplit, Func<int, string, (string What, Task<SqlPlan> Plan)> compare)
+    internal static async Task TryAsync(int count, double leastSplit, Func<int, string, (string What, Task<SqlPlan> Plan)> compare)
     {
         var (split, failures) = (0, new ConcurrentQueue<Exception>());
         await Parallel.ForEachAsync(

@@ -7,8 +7,8 @@ namespace Cluster.Tests.Sql.Splitting;
 /// The 22 queries of TPC-H over generated tables of its form, at the scale factor <c>CLUSTER_TPCH_SCALE</c>. DuckDB's answers count, not
 /// the official ones, which need the official data.
 /// </summary>
-[Collection(nameof(SplittingCluster))]
-public sealed class TpchTests(SplittingCluster cluster)
+[Collection(nameof(ExchangingCluster))]
+public sealed class TpchTests(ExchangingCluster cluster)
 {
     private static readonly double Scale = double.Parse(
         Environment.GetEnvironmentVariable("CLUSTER_TPCH_SCALE") ?? "0.01", CultureInfo.InvariantCulture);
