@@ -78,6 +78,12 @@ public sealed class SpreadTests
         var gateway = client.Grains.GetGrain<IRegisterGateway>(0);
         RegisterOpKey[] lost = [new(new RegisterOpId(Guid.NewGuid(), 1), "spread/0", default)];
         Assert.Equal("silo-3", (await gateway.CollectFromAsync("silo-3", lost)).Silo);
+        var elsewhere = Enumerable.Range(0, 99).Select(number => $"other/{number}")
+            .First(name => Homes()[RegisterShards.Of(name)] != "silo-3");
+        await gateway.ExecuteAsync(
+            [new() { Id = lost[0].Id, Name = elsewhere, Kind = RegisterOpKind.Write, Timeout = Patient.Timeout }]);
+        var found = await gateway.CollectFromAsync("silo-3", [new(lost[0].Id, elsewhere, default)]);
+        Assert.NotEqual(RegisterReplyKind.NotKnown, found.Replies[0].Kind);
         await cluster.StopAsync(silos[3]);
         await Eventually.TrueAsync(() => Get<ReplicaHosts>(silos[0]).Find("silo-3") is null, "the gateway knows that the silo has left");
         Assert.Equal("silo-0", (await gateway.CollectFromAsync("silo-3", lost)).Silo);

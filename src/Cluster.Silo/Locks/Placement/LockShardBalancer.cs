@@ -34,10 +34,11 @@ internal sealed partial class LockShardBalancer(
 
     private async Task<bool> TryTakeAsync(ClusterMembershipSnapshot snapshot, CancellationToken stopping)
     {
-        var silos = manifests.Current.Silos
-            .Where(silo => snapshot.GetSiloStatus(silo.Key) == SiloStatus.Active)
-            .Where(silo => silo.Value.Grains.ContainsKey(LockShardPlacement.ShardType))
-            .Select(silo => silo.Key);
+        var known = manifests.Current.Silos;
+        var active = snapshot.Members.Keys.Where(silo => snapshot.GetSiloStatus(silo) == SiloStatus.Active).ToList();
+        if (!active.TrueForAll(known.ContainsKey))
+            return false;
+        var silos = active.Where(silo => known[silo].Grains.ContainsKey(LockShardPlacement.ShardType));
         var spread = LockShardDirector.Spread(silos.Append(local.SiloAddress), snapshot);
         try
         {

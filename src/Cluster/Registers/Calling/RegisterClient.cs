@@ -84,13 +84,15 @@ internal sealed class RegisterClient
     {
         if (Volatile.Read(ref _homes[shard]) is { } home)
         {
+            var hasWay = false;
             foreach (var route in _routes)
             {
                 if (route.Silo == home && IsOpen(route))
                     return route;
+                hasWay |= route.Silo == home;
             }
 
-            if (_direct?.Find(home) is { } direct && IsOpen(direct))
+            if (!hasWay && _direct?.Find(home) is { } direct && IsOpen(direct))
                 return direct;
         }
 
@@ -226,7 +228,7 @@ internal sealed class RegisterClient
         }
 
         /// <summary>The silo that this way leads to, as far as is known, or else the way itself.</summary>
-        public string Label => Silo ?? _label;
+        public string Label => _target ?? Silo ?? _label;
 
         // The next way may be closed at once, too: a pause keeps the tries from spinning.
         public void Lost(RegisterCall call, Exception failure)

@@ -25,8 +25,20 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
 
     public Task<LinkOffer?> FindLinkAsync(string silo) => hosts.FindUncut(silo)?.OfferLinkAsync() ?? Task.FromResult<LinkOffer?>(null);
 
-    public Task<RegisterBatchReply> CollectFromAsync(string silo, RegisterOpKey[] ops) =>
-        hosts.FindUncut(silo) is { } host && !hosts.IsUnreachable(silo) ? host.CollectAsync(ops) : CollectAsync(ops);
+    public async Task<RegisterBatchReply> CollectFromAsync(string silo, RegisterOpKey[] ops)
+    {
+        if (hosts.FindUncut(silo) is not { } host || hosts.IsUnreachable(silo))
+            return await CollectAsync(ops);
+        var there = await host.CollectAsync(ops);
+        if (Array.TrueForAll(there.Replies, IsKnown))
+            return there;
+
+        // An operation that was queued when the link ended has come through this gateway instead.
+        var here = await CollectAsync(ops);
+        return there with { Replies = [.. there.Replies.Zip(here.Replies, (theirs, own) => IsKnown(theirs) ? theirs : own)] };
+
+        static bool IsKnown(RegisterReply reply) => reply.Kind != RegisterReplyKind.NotKnown;
+    }
 
     /// <summary>
     /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told
