@@ -11,7 +11,7 @@ namespace Cluster.Benchmarks.Scale;
 /// <summary>Jobs over generated files. A file that is already in the folder is used again.</summary>
 internal sealed class DataWork(string folder, double size)
 {
-    public static readonly string[] Rows = ["table", "sums", "join", "boosting", "stream", "pagerank", "words"];
+    public static readonly string[] Rows = ["table", "sums", "join", "boosting", "stream", "pagerank", "words", "pipeline"];
 
     public ScaleWork Create(string row) => row switch
     {
@@ -21,7 +21,8 @@ internal sealed class DataWork(string folder, double size)
         "boosting" => Boosting(),
         "stream" => Stream(),
         "pagerank" => PageRank(),
-        _ => Words(),
+        "words" => Words(),
+        _ => Pipeline(),
     };
 
     private ScaleWork Table()
@@ -107,6 +108,21 @@ internal sealed class DataWork(string folder, double size)
         });
     }
 
+    private ScaleWork Pipeline()
+    {
+        var csv = Input("pipeline.csv", file => LakeWork.WriteSales(file, Scaled(200e6)));
+        return new($"pipeline, {Megabytes(csv)} of CSV to one JSON file", async run => ScaleWork.Result(
+            (await run.Cluster.Data.ReadCsv<Sale>(csv).WriteJsonAsync(Path.Combine(run.Folder, "sales.jsonl"), run.Token)).Sha256))
+        {
+            Prepare = run =>
+            {
+                var own = typeof(Sale).Assembly.Location;
+                File.Copy(own, Path.Combine(run.Folder, "jobs", Path.GetFileName(own)));
+                return Task.CompletedTask;
+            },
+        };
+    }
+
     private static ScaleWork Query(string title, string query) => new(title, async run => ScaleWork.Result(await QueryAsync(run, query)));
 
     private static async Task<string> QueryAsync(ScaleRun run, string query) => string.Join(
@@ -133,3 +149,6 @@ internal sealed class DataWork(string folder, double size)
         return file;
     }
 }
+
+/// <summary>A row of <see cref="LakeWork.WriteSales"/>.</summary>
+public sealed record Sale(long Id, string City, int Product, int Cents, DateOnly Day);

@@ -5,7 +5,7 @@ internal static class GainPlot
 {
     private const int PanelWidth = 440, Height = 330, Left = 45, Right = 315, Top = 35, Bottom = 285;
 
-    private static readonly string[] Colors = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000000"];
+    private static readonly string[] Colors = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000000", "#7b3294"];
 
     public static string Draw(IEnumerable<ScaleRow> rows)
     {

@@ -98,6 +98,9 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
         ["Cluster__Sql__SplitBytes"] = $"{(long)((64 << 20) * Math.Min(1, _size))}",
         ["Cluster__Learning__SplitBytes"] = $"{(long)((4 << 20) * Math.Min(1, _size))}",
         ["Cluster__Sql__CopyBytes"] = "0",
+
+        // An upload of this program would include the libraries of all peers.
+        ["Cluster__Data__AllowUploads"] = "false",
         ["Logging__LogLevel__Default"] = "Warning",
     }.Where(setting => Environment.GetEnvironmentVariable(setting.Key) is null).ToDictionary();
 
