@@ -17,6 +17,13 @@ public sealed class ClusterDataOptions
     public int Workers { get; set; } = Environment.ProcessorCount;
 
     /// <summary>
+    /// Gets or sets how many bytes of input make a job use one more silo. Lower it for small inputs that take long to process; with 1,
+    /// jobs use all silos. 1 byte to 1 TiB; the default is 2 MiB.
+    /// </summary>
+    [Range(1d, 1024d * (1 << 30), ErrorMessage = OutOfRange)]
+    public long BytesPerSilo { get; set; } = 2 << 20;
+
+    /// <summary>
     /// Gets or sets the folder to which this silo spills data that exceeds <see cref="MemoryBytes"/>. It is local to this silo. Each
     /// process creates its own subfolder and removes it afterward. The default is <c>cluster-work</c> in the system's temporary folder.
     /// </summary>

@@ -15,7 +15,8 @@ public sealed class PipelineUpgradeTests
         var input = folder.Write("days.jsonl", "\"2026-03-01T00:00:00\"\n\"2026-03-01T00:00:00Z\"\n\"2026-03-01T00:00:00Z\"\n");
         var output = folder.File("distinct.jsonl");
         var oldNode = Path.Combine(release, "src/Cluster.Node/bin/Debug/net10.0/Cluster.Node.dll");
-        await using var silos = await SiloProcesses.StartShippedAsync(Token, count: 1, nodeAssembly: oldNode);
+        var settings = new Dictionary<string, string> { ["Cluster__Data__BytesPerSilo"] = "1" };
+        await using var silos = await SiloProcesses.StartShippedAsync(Token, settings, count: 1, nodeAssembly: oldNode);
         await silos.AddAsync(1, Token, NodeAssembly.Path);
 
         Assert.Contains("DateTime keys of different kinds", Assert.Single(await RunAsync()), StringComparison.Ordinal);

@@ -42,6 +42,9 @@ public sealed class SharedNothingTests : IDisposable
             ["Cluster__Sql__SplitBytes"] = "0",
             ["Cluster__Learning__BlockBytes"] = "65536",
             ["Cluster__Learning__SplitBytes"] = "0",
+
+            // Only in a job of one silo does the write task construct the records, where this test stops it.
+            ["Cluster__Data__BytesPerSilo"] = $"{1 << 30}",
         };
         await using var silos = await SiloProcesses.StartShippedAsync(Token, settings);
         var cluster = await silos.ConnectAsync(Token);

@@ -36,6 +36,9 @@ public sealed class DataCluster : IAsyncLifetime
             silo.AddClusterData(options =>
             {
                 options.Workers = 2;
+
+                // The small inputs of tests must cross silos too.
+                options.BytesPerSilo = 1;
                 options.JobAssemblies = JobAssemblies;
             });
         });

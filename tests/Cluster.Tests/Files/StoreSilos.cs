@@ -32,6 +32,7 @@ public sealed class StoreSilos : IAsyncLifetime
         var settings = new Dictionary<string, string?>
         {
             ["Cluster:Sql:Worker"] = QueryFiles.Worker,
+            ["Cluster:Data:BytesPerSilo"] = "1",
             ["Cluster:Learning:BlockBytes"] = "32768",
             ["Cluster:Learning:SplitBytes"] = "0",
             ["Cluster:Stores:main:Url"] = "s3://bucket/lake",

@@ -16,6 +16,9 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
 {
     public override int Shuffles => 1;
 
+    /// <summary>Without a file, the result lists only the top entries. The empty key may rank among them, and is not listed.</summary>
+    private long MaxByValue => Spec.Output is null ? Spec.Top + 1 : long.MaxValue;
+
     /// <summary>Finds both classes, in the job's assembly and then in the silo's own, and checks that they can be created.</summary>
     public static MapReduceCode LoadClasses(JobSpec spec, UploadedBuild? build, ClusterDataOptions options)
     {
@@ -45,7 +48,7 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
     public override IReadOnlySet<int> StagesBefore(int shuffle) => new HashSet<int> { 0 };
 
     public override ReduceMerge CreateMerge(int shuffle, HostServices services) =>
-        new(CreateReducer(reducer), services.Blocks, services.Tables, services.Options.TableBytes, sortsByValue: true);
+        new(CreateReducer(reducer), services.Blocks, services.Tables, services.Options.TableBytes, MaxByValue);
 
     public override SegmentSet FinishReduce(ReduceMerge merge, HostedJob job, HostedTask task) => merge.Finish();
 

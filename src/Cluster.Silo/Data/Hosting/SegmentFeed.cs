@@ -8,18 +8,17 @@ internal sealed class SegmentFeed
 {
     private readonly HostedJob _job;
     private readonly HostedTask _task;
-    private readonly TaskOutput _output;
-    private readonly int _segment;
+    private readonly string _host;
     private readonly CancellationToken _cancellationToken;
-    private int _next;
+    private FetchItem _next;
     private Task<IReadOnlyList<FetchedItem>?> _ahead;
 
-    public SegmentFeed(HostedJob job, HostedTask task, TaskOutput output, int segment, CancellationToken cancellationToken)
+    public SegmentFeed(HostedJob job, HostedTask task, string host, FetchItem first, CancellationToken cancellationToken)
     {
         _job = job;
         _task = task;
-        _output = output;
-        _segment = segment;
+        _host = host;
+        _next = first;
         _cancellationToken = cancellationToken;
         _ahead = FetchAsync();
     }
@@ -31,7 +30,7 @@ internal sealed class SegmentFeed
     {
         if (await _ahead is not [{ IsMissing: false } item])
         {
-            _task.Lose(_output.Attempt);
+            _task.Lose(_next.Attempt);
             throw new OutputLostException();
         }
 
@@ -40,7 +39,7 @@ internal sealed class SegmentFeed
             Cursor.Add(block);
         }
 
-        _next += item.Blocks.Count;
+        _next = _next with { FromBlock = _next.FromBlock + item.Blocks.Count };
         if (item.IsEnd)
         {
             Cursor.Complete();
@@ -51,6 +50,5 @@ internal sealed class SegmentFeed
         }
     }
 
-    private Task<IReadOnlyList<FetchedItem>?> FetchAsync() =>
-        OutputFetcher.FetchAsync(_job, _output.Host, new[] { new FetchItem(_output.Attempt, _segment, _next) }, _cancellationToken);
+    private Task<IReadOnlyList<FetchedItem>?> FetchAsync() => OutputFetcher.FetchAsync(_job, _host, new[] { _next }, _cancellationToken);
 }

@@ -20,8 +20,10 @@ internal sealed class JobDriver
     private readonly IClusterMembershipService _membership;
     private readonly Dictionary<string, HostPoller> _pollers = [];
     private readonly List<Task> _ended = [];
+    private Queue<KeyValuePair<string, string>> _spare = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isFenced;
+    private bool _needsAllSilos;
     private ExceptionDispatchInfo? _breakdown;
 
     public JobDriver(
@@ -44,6 +46,12 @@ internal sealed class JobDriver
     public JobPlan Plan { get; }
 
     public long Epoch { get; }
+
+    /// <summary>The driver's own silo, which the job uses first.</summary>
+    public required SiloAddress Home { get; init; }
+
+    /// <summary>On how many silos the job is opened. The others get no message.</summary>
+    public required int MaxSilos { get; set; }
 
     public TimeProvider Time { get; }
 
@@ -91,6 +99,15 @@ internal sealed class JobDriver
                     return completed;
                 }
 
+                if (_needsAllSilos)
+                {
+                    (_needsAllSilos, MaxSilos) = (false, int.MaxValue);
+                    OpenSpareSilos(stopping.Token);
+                    await GatherAsync(cancellationToken);
+                    _tracker.Start();
+                    continue;
+                }
+
                 if (_tracker.Ready is not null)
                 {
                     await commit();
@@ -115,7 +132,7 @@ internal sealed class JobDriver
         }
     }
 
-    /// <summary>Ends the job's share on all silos. What does not arrive, silos do by themselves after some minutes.</summary>
+    /// <summary>Ends the job's share on its silos. What does not arrive, silos do by themselves after some minutes.</summary>
     public async Task CloseAsync()
     {
         foreach (var poller in _pollers.Values)
@@ -139,6 +156,13 @@ internal sealed class JobDriver
 
     internal void Reported(HostPoller poller, HostReport report)
     {
+        if (_spare.Count > 0 && report.Tasks.Any(task => task.State == TaskState.Failed))
+        {
+            // The fault may be the silo's own, so the next attempt waits for the other silos.
+            _needsAllSilos = true;
+            _tracker.Pause();
+        }
+
         _tracker.Apply(poller.Key, report.Tasks);
         Changed();
     }
@@ -191,14 +215,10 @@ internal sealed class JobDriver
                     _tracker.RemoveHost(key);
                 }
 
-                foreach (var (key, name) in active)
-                {
-                    if (!_pollers.ContainsKey(key))
-                    {
-                        _pollers.Add(key, new HostPoller(this, _hosts, key, name, stopping));
-                    }
-                }
-
+                var home = Home.ToParsableString();
+                _spare = new(active.Where(silo => !_pollers.ContainsKey(silo.Key))
+                    .OrderBy(silo => (silo.Key != home, StableHash.ComputeHash(Plan.JobId + silo.Key))));
+                OpenSpareSilos(stopping);
                 Changed();
             }
         }
@@ -209,6 +229,14 @@ internal sealed class JobDriver
         catch (Exception e)
         {
             BrokeOff(e);
+        }
+    }
+
+    private void OpenSpareSilos(CancellationToken stopping)
+    {
+        while (_pollers.Count < MaxSilos && _spare.TryDequeue(out var silo))
+        {
+            _pollers.Add(silo.Key, new HostPoller(this, _hosts, silo.Key, silo.Value, stopping));
         }
     }
 

@@ -91,7 +91,13 @@ internal sealed partial class JobGrain
             await PlanAsync(attempt: 1, interrupted.Token);
             _driver = new JobDriver(
                 JobPlanner.PlanOf(Id, _job, activity?.Id ?? _job.TraceParent), _job.Epoch, claim ? await EarlierProgressAsync() : null,
-                hosts, membership, time, logger);
+                hosts, membership, time, logger)
+            {
+                Home = GrainContext.Address.SiloAddress!,
+
+                // An earlier driver may have left tasks on any silo.
+                MaxSilos = claim ? int.MaxValue : planner.UsefulSilos(_job.Spec, _job.Files!),
+            };
             var written = await RunAsync(_driver, interrupted.Token);
             await EndAsync(JobState.Succeeded, null, written);
         }

@@ -15,8 +15,8 @@ internal sealed class JobPlanner(
     IOptions<ClusterDataOptions> options, FileGuard guard, OutputGuard outputs, FileStores stores, PipelineTables tables,
     SiloUploads uploads)
 {
-    private const int PartitionsASilo = 2;
     private const int MostPartitions = 1024;
+    private const int AssumedCompression = 8;
 
     /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
     /// <exception cref="ResultException">The output cannot be written where it is wanted.</exception>
@@ -33,14 +33,26 @@ internal sealed class JobPlanner(
             throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
         }
 
+        silos = Math.Min(silos, UsefulSilos(spec, files));
         return job with
         {
             Files = files,
             Tables = planned,
             SplitBytes = SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
-            Partitions = spec.Partitions ?? Math.Clamp(silos * PartitionsASilo, 1, MostPartitions),
+            Partitions = spec.Partitions ?? Math.Clamp(silos * JobPlan.PartitionsPerSilo, 1, MostPartitions),
             Shuffles = code.Shuffles,
         };
+    }
+
+    /// <summary>
+    /// How many silos a job has work for, whatever the size of the cluster. A job that asks for small splits or many partitions gets a
+    /// silo for every two of them.
+    /// </summary>
+    public int UsefulSilos(JobSpec spec, IReadOnlyList<InputFile> files)
+    {
+        double bytes = files.Sum(file => file.Length * (file.IsParquet || file.Format is { IsCompressed: true } ? AssumedCompression : 1));
+        var tasks = Math.Max(bytes / spec.SplitBytes, spec.Partitions ?? 1);
+        return (int)Math.Min(int.MaxValue, Math.Ceiling(Math.Max(bytes / options.Value.BytesPerSilo, tasks / JobPlan.PartitionsPerSilo)));
     }
 
     /// <summary>

@@ -1,9 +1,13 @@
 namespace Cluster.Silo.Data.Messages;
 
 /// <summary>A segment of an output, from a block on.</summary>
+/// <remarks>
+/// With <c>AcceptsLines</c>, a silo that has formatted this part of a pipeline's result sends the lines. Older silos send the items.
+/// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.FetchItem")]
 internal readonly record struct FetchItem(
-    [property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock);
+    [property: Id(0)] TaskAttempt Attempt, [property: Id(1)] int Segment, [property: Id(2)] int FromBlock,
+    [property: Id(3)] bool AcceptsLines = false);
 
 /// <summary>Blocks of a segment.</summary>
 /// <param name="Blocks">

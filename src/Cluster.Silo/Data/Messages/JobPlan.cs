@@ -6,6 +6,8 @@ namespace Cluster.Silo.Data.Messages;
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobPlan")]
 internal sealed record JobPlan
 {
+    public const int PartitionsPerSilo = 2;
+
     [Id(0)]
     public required string JobId { get; init; }
 

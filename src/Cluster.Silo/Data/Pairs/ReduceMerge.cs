@@ -25,16 +25,16 @@ internal sealed class ReduceMerge : IDisposable
     private readonly BlockStore _store;
     private readonly long _limit;
     private readonly SortedRuns _runs;
-    private readonly bool _sortsByValue;
+    private readonly long _maxByValue;
 
     /// <param name="reducer">Folds the values of a key.</param>
     /// <param name="store">Where runs and the output are kept.</param>
     /// <param name="tables">Lends the table.</param>
     /// <param name="limit">The size of the table, in bytes.</param>
-    /// <param name="sortsByValue">False when nobody reads the order by value: that segment stays empty then.</param>
-    public ReduceMerge(Reducer reducer, BlockStore store, KeyTablePool tables, long limit, bool sortsByValue = true)
+    /// <param name="maxByValue">How many of the first pairs the order by value needs. Later ones may be missing from it.</param>
+    public ReduceMerge(Reducer reducer, BlockStore store, KeyTablePool tables, long limit, long maxByValue = long.MaxValue)
     {
-        _sortsByValue = sortsByValue;
+        _maxByValue = maxByValue;
         _reducer = reducer;
         _folder = reducer is WordCountReducer ? null : reducer;
         _store = store;
@@ -101,9 +101,9 @@ internal sealed class ReduceMerge : IDisposable
                 _entries = _table.Count;
                 var byKey = PairOrder.ByKey(_table);
                 SortedRuns.WriteTo(output, ByKey, _table, byKey);
-                if (_sortsByValue)
+                if (_maxByValue > 0)
                 {
-                    SortedRuns.WriteTo(output, ByValue, _table, PairOrder.ByValue(_table, byKey));
+                    SortedRuns.WriteTo(output, ByValue, _table, FirstByValue(byKey));
                 }
             }
             else
@@ -134,6 +134,12 @@ internal sealed class ReduceMerge : IDisposable
         {
             Combiner.Fold(_table, Key.Known(block.Slice(pair.Start, pair.Length), pair.Prefix, pair.Hash), pair.Value, _folder);
         }
+    }
+
+    private int[] FirstByValue(int[] byKey)
+    {
+        var slots = PairOrder.ByValue(_table, byKey);
+        return slots.Length > _maxByValue ? slots[..(int)_maxByValue] : slots;
     }
 
     private void EndRun()
@@ -185,7 +191,7 @@ internal sealed class ReduceMerge : IDisposable
         var writer = new PairWriter(block => output.Append(ByKey, block));
         FoldRuns(Take);
         writer.Flush();
-        if (!_sortsByValue)
+        if (_maxByValue == 0)
         {
             return;
         }
@@ -198,7 +204,7 @@ internal sealed class ReduceMerge : IDisposable
         void Take(ReadOnlySpan<byte> key, long value)
         {
             writer.Write(key, value);
-            if (!_sortsByValue)
+            if (_maxByValue == 0)
             {
                 return;
             }
@@ -212,7 +218,7 @@ internal sealed class ReduceMerge : IDisposable
 
         void EndValueRun()
         {
-            byValue.Add(_table, PairOrder.ByValue(_table, PairOrder.ByKey(_table)));
+            byValue.Add(_table, FirstByValue(PairOrder.ByKey(_table)));
             _table.Clear();
         }
     }

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
 /// The output of a task that later tasks fetch from: for each later shuffle a segment a partition, and behind them, if a pipeline ends
-/// here, one with its result. Pairs of a shuffle are folded by key before they are put out. For one thread at a time.
+/// here, one for its items and one for their lines. Pairs of a shuffle are folded by key first. For one thread at a time.
 /// </summary>
 internal sealed class ShuffleWriter : IDisposable
 {
@@ -34,7 +34,7 @@ internal sealed class ShuffleWriter : IDisposable
         _combiners = new Combiner?[targets.Count];
         _rented = new KeyTable?[targets.Count];
         _entries = new int[targets.Count];
-        _output = blocks.Create((targets.Count * partitions) + 1);
+        _output = blocks.Create((targets.Count * partitions) + 2);
         _result = new PairWriter(block => _output.Append(targets.Count * partitions, block));
     }
 

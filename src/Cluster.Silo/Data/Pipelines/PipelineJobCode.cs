@@ -61,9 +61,31 @@ internal sealed class PipelineJobCode(
     public override IReadOnlySet<int> StagesBefore(int shuffle) => pipeline.StagesBefore(shuffle);
 
     public override ReduceMerge CreateMerge(int shuffle, HostServices services) =>
-        new(pipeline.CreateReducer(shuffle), services.Blocks, services.Tables, TableBytes(services), sortsByValue: false);
+        new(pipeline.CreateReducer(shuffle), services.Blocks, services.Tables, TableBytes(services), maxByValue: 0);
 
     public override SegmentSet FinishReduce(ReduceMerge merge, HostedJob job, HostedTask task)
+    {
+        var output = RunStage(merge, job, task);
+        try
+        {
+            if (ResultLines.AreWanted(pipeline, job.Plan))
+            {
+                ResultLines.AddTo(output, job.Plan.SegmentOf(Shuffles, 0, task.Attempt.Task), pipeline, task.Stopping.Token);
+            }
+
+            return output;
+        }
+        catch
+        {
+            output.Dispose();
+            throw;
+        }
+    }
+
+    public override WriteTask CreateWriteTask(HostedJob job, HostedTask task) =>
+        new PipelineWriteTask(job, task, pipeline, writesTable: TableTarget.Of(plan) is not null);
+
+    private SegmentSet RunStage(ReduceMerge merge, HostedJob job, HostedTask task)
     {
         if (pipeline.IsCarried)
         {
@@ -79,9 +101,6 @@ internal sealed class PipelineJobCode(
         run.Complete();
         return writer.Complete();
     }
-
-    public override WriteTask CreateWriteTask(HostedJob job, HostedTask task) =>
-        new PipelineWriteTask(job, task, pipeline, writesTable: TableTarget.Of(plan) is not null);
 
     /// <summary>A reduce task that runs a further stage shares its memory between the table it reads and the table it writes.</summary>
     private long TableBytes(HostServices services) => pipeline.IsCarried ? services.Options.TableBytes : services.Options.TableBytes / 2;

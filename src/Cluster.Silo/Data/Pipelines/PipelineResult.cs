@@ -9,15 +9,29 @@ using Cluster.Silo.Stores.Results;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>Takes the items of a pipeline's result in their written form, and counts and hashes them.</summary>
-internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
+internal abstract class PipelineResult : ResultSink, IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly ByteWriter _hashed;
+    private readonly string? _format;
     private long _count;
 
-    public override Receiver<T> Open<T>() => new Writing<T>(this, ItemFormats.Of<T>(format));
+    protected PipelineResult(string? format) => (_format, _hashed) = (format, new ByteWriter(_hash.AppendData));
+
+    public override Receiver<T> Open<T>() => new Writing<T>(this, ItemFormats.Of<T>(_format));
+
+    public void AddItem(ReadOnlySpan<byte> text)
+    {
+        Append(text);
+        _count++;
+    }
 
     /// <summary>Call it after the last item.</summary>
-    public virtual WrittenResult Finish() => new(_count, _count, 0, [], Convert.ToHexStringLower(_hash.GetHashAndReset()));
+    public virtual WrittenResult Finish()
+    {
+        _hashed.Flush();
+        return new(_count, _count, 0, [], Convert.ToHexStringLower(_hash.GetHashAndReset()));
+    }
 
     public virtual void Dispose() => _hash.Dispose();
 
@@ -25,15 +39,9 @@ internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
 
     protected Receiver<T> OpenParquet<T>(Lazy<Stream> scratch) => new ParquetWriting<T>(Append, () => _count++, scratch);
 
-    private void Add(RowWriter text)
-    {
-        Append(text.Written);
-        text.Length = 0;
-    }
-
     private void Append(ReadOnlySpan<byte> bytes)
     {
-        _hash.AppendData(bytes);
+        _hashed.Write(bytes);
         Write(bytes);
     }
 
@@ -48,14 +56,14 @@ internal abstract class PipelineResult(string? format) : ResultSink, IDisposable
             _result = result;
             _format = format;
             format.Begin(_text);
-            result.Add(_text);
+            result.Append(_text.Written);
         }
 
         public override void Take(T item)
         {
+            _text.Length = 0;
             _format.Write(_text, item);
-            _result.Add(_text);
-            _result._count++;
+            _result.AddItem(_text.Written);
         }
 
         public override void Complete()

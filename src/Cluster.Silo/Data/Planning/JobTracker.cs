@@ -67,6 +67,9 @@ internal sealed partial class JobTracker
         Schedule();
     }
 
+    /// <summary>Gives out no more tasks until the next <see cref="Start()"/>.</summary>
+    public void Pause() => _started = false;
+
     /// <summary>Takes in a silo. What it has of the job from an earlier driver is taken over rather than done again.</summary>
     public void AddHost(string key, string name, int workers, IEnumerable<TaskReport> reports)
     {

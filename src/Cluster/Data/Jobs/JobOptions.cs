@@ -40,7 +40,7 @@ public abstract record JobOptions
     public long SplitBytes { get; init; } = 64 << 20;
 
     /// <summary>
-    /// Gets the number of reduce partitions, from 1 to 1,024, or null for two per silo. The number does not affect the result.
+    /// Gets the number of reduce partitions, from 1 to 1,024, or null for two per silo that the job uses. It does not affect the result.
     /// </summary>
     [Id(5)]
     public int? Partitions { get; init; }
