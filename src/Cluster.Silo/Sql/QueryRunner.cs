@@ -93,7 +93,7 @@ internal sealed class QueryRunner(
 
         var query = QueryAnalysis.Read(frame.Content) with { IsWritten = write is not null };
         PresentTime.Fix(query, time.GetUtcNow());
-        write?.NoteInputs(query);
+        write?.NoteInputs(query, question.Folder);
 
         var (split, obstacle) = await chooser.SplitAsync(question, query, silos, from, cancellationToken).ConfigureAwait(false);
         if (split is { SharedSteps: [.., { GivesResult: true } last] } && write?.CanWrite(last, split.Merge) == false)

@@ -13,7 +13,7 @@ namespace Cluster.Silo.Sql.Statements;
 /// <param name="Types">The columns that the whole query has, see <see cref="WorkerRequest.Types"/>.</param>
 /// <param name="Output">How the rows are written.</param>
 /// <param name="LocalFiles">The query's files outside of stores, as the statement's silo found them.</param>
-internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, QueryOutput Output, IReadOnlyList<InputFile> LocalFiles)
+internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, QueryOutput Output, IReadOnlyList<LocalInput> LocalFiles)
 {
     /// <summary>Where the part uploads its files; null for a piece of a single file.</summary>
     public TableDestination? Table { get; init; }
@@ -57,8 +57,16 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
 
     /// <summary>A glob skips a file that this machine lacks, and a slice of another file with the same name has other rows.</summary>
     private string? FindOtherInput(string folder) => LocalFiles
-        .Where(file => new FileInfo(Path.Combine(folder, file.Name)) is not { Exists: true } own || own.Length != file.Bytes)
+        .Where(file => LocalInput.Find(folder, file.Name) != file)
         .Select(file => $"{file.Name} has changed, or is not the same on all silos").FirstOrDefault();
+}
+
+/// <summary>A file on a silo's disk. Its length alone would not tell two exports with fields of a fixed width apart.</summary>
+internal sealed record LocalInput(string Name, long? Bytes, long? ModifiedTicks)
+{
+    public static LocalInput Find(string folder, string name) => new FileInfo(Path.Combine(folder, name)) is { Exists: true } file
+        ? new(name, file.Length, file.LastWriteTimeUtc.Ticks)
+        : new(name, null, null);
 }
 
 /// <summary>What a part has written, with the data files that it has uploaded.</summary>

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sql.Statements;
 /// <summary>Lets the parts of a split query write a statement's rows, in place of the step that would merge them.</summary>
 internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
 {
-    private InputFile[] _localFiles = [];
+    private LocalInput[] _localFiles = [];
 
     public StagingFolder Staging => staging;
 
@@ -18,10 +18,11 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
     protected abstract bool IsDivisible { get; }
 
     /// <summary>Notes the query's files on this silo's disk, which the other silos must have, too.</summary>
-    public void NoteInputs(QueryAnalysis query) => _localFiles =
+    public void NoteInputs(QueryAnalysis query, string folder) => _localFiles =
     [
         .. query.Query.Nodes().SelectMany(table => PartitionedTable.At(table)?.Files.Files ?? [])
-            .Where(file => !file.Name.Contains("://", StringComparison.Ordinal)),
+            .Where(file => !file.Name.Contains("://", StringComparison.Ordinal))
+            .Select(file => LocalInput.Find(folder, file.Name) with { Bytes = file.Bytes }),
     ];
 
     /// <summary>Whether the step's rows are the result as they are: the merge would not sort, limit or deduplicate them.</summary>

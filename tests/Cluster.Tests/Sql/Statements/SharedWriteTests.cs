@@ -172,6 +172,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     [InlineData("other store", "the store main is not the same on all silos")]
     [InlineData("read-only store", "is read-only")]
     [InlineData("other input", "has changed, or is not the same on all silos")]
+    [InlineData("input of the same length", "has changed, or is not the same on all silos")]
     public async Task Part_OnASiloThatDiffers_LeavesTheWriteToOneSilo(string difference, string reason)
     {
         _cluster.OnWrite = (call, part) =>
@@ -181,6 +182,8 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
                 "older silo" => null,
                 "other store" => part.Write!.Replace("main/tables", "main/elsewhere", StringComparison.Ordinal),
                 "read-only store" => part.Write!.Replace("main/tables", "data/tables", StringComparison.Ordinal),
+                "input of the same length" =>
+                    part.Write!.Replace($"{File.GetLastWriteTimeUtc(_input).Ticks}", "1", StringComparison.Ordinal),
                 _ => part.Write!.Replace($"\"Bytes\":{new FileInfo(_input).Length}", "\"Bytes\":1", StringComparison.Ordinal),
             };
             call.Request.SetArgument(0, part.Slice.Contains("\"To\":null", StringComparison.Ordinal) ? part with { Write = write } : part);
