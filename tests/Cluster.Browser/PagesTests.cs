@@ -218,7 +218,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         var silo = overview.GetProperty("hosts").EnumerateArray().First(host => host.GetProperty("status").GetString() == "Active");
 
         await Eventually.GivesAsync(
-            () => cluster.Http.GetStringAsync($"/orleans/SiloStats/{silo.GetProperty("siloAddress")}", Cancel),
+            () => cluster.Http.GetStringAsync($"/orleans/SiloCounters/{silo.GetProperty("siloAddress")}", Cancel),
             counters => counters.Contains("orleans-", StringComparison.Ordinal));
     }
 
