@@ -23,7 +23,7 @@ internal sealed class LockRecordKeeper(
     /// <summary>Silos that start together get in each other's way now and then, which is not worth a warning.</summary>
     private const int FailuresUntilWarning = 3;
 
-    private static readonly TimeSpan Pace = Schedule.LockRecords.Interval;
+    private static readonly TimeSpan RoundInterval = Schedule.LockRecords.Interval;
     private static readonly TimeSpan RowPatience = TimeSpan.FromSeconds(2);
     private static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);
 
@@ -119,7 +119,7 @@ internal sealed class LockRecordKeeper(
     private void WarnOfTwoSilos(RegisterMap? map)
     {
         _roundsAsTwo = _reached == RecordHome.Register && map?.Shards[0].Members.Count == 2 ? _roundsAsTwo + 1 : 0;
-        if (_roundsAsTwo == (int)(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.ReplaceAfter / Pace))
+        if (_roundsAsTwo == (int)(services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.ReplaceAfter / RoundInterval))
             host.Logger.OnlyTwoSilos();
     }
 

@@ -5,7 +5,7 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Decides who should hold each shard: its copyset on a ring of the silos, those gone for a short time included. A silo that leaves
+/// Chooses the members of each shard: its copyset on a ring of the silos, including briefly absent ones. A silo that leaves
 /// hands over. One that is gone for long, or came back without its disk, is replaced where there is another silo.
 /// </summary>
 /// <param name="Replicas">How many silos hold each shard.</param>
