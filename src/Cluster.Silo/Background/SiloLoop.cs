@@ -16,7 +16,16 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
 
     public virtual void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(GetType().Name, Stage, StartAsync, StopAsync);
 
-    public virtual void Dispose() => _stopping.Dispose();
+    public virtual void Dispose()
+    {
+        // A host whose start has failed is disposed without being stopped.
+        if (!_stopping.IsCancellationRequested)
+        {
+            _stopping.Cancel();
+        }
+
+        _stopping.Dispose();
+    }
 
     /// <summary>Runs until it is cancelled.</summary>
     protected abstract Task RunAsync(CancellationToken stopping);
@@ -33,7 +42,7 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
         {
             await RunAsync(_stopping.Token);
         }
-        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException && _stopping.IsCancellationRequested)
         {
         }
         catch (IOException) when (_stopping.IsCancellationRequested)

@@ -31,6 +31,7 @@ public static class ClusterLocksSiloBuilderExtensions
         services.AddSection<ClusterLocksOptions>(builder.Configuration, ClusterLocksOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();
+        services.TryAddSingleton<BackgroundClock>();
         services.AddSingleton<LockHost>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LocksEnd>();
         services.AddSingleton<IPlacementStrategyResolver, LockShardPlacement>();

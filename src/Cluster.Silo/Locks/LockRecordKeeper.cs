@@ -18,6 +18,8 @@ internal sealed class LockRecordKeeper(
     LockHost host,
     IClusterMembershipService membership,
     IClusterManifestProvider manifests,
+    BackgroundClock clock,
+    TimeProvider time,
     IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
     /// <summary>Silos that start together get in each other's way now and then, which is not worth a warning.</summary>
@@ -69,7 +71,6 @@ internal sealed class LockRecordKeeper(
         // Silos begin at different shards, and so share the work.
         var first = (int)((uint)Guid.NewGuid().GetHashCode() % LockShards.Count);
         var (goal, failures, probed, probedAt) = ((RecordHome?)null, 0, first, 0L);
-        var (clock, time) = (services.GetRequiredService<BackgroundClock>(), services.GetRequiredService<TimeProvider>());
         while (true)
         {
             await clock.WaitAsync(Schedule.LockRecords, stopping);
