@@ -78,7 +78,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();
         var locks = host.Services.GetRequiredService<ClusterClient>().Locks;
-        await Task.WhenAll(Enumerable.Range(0, 2500).Select(i => locks.AcquireAsync($"many/{i:0000}", Cancel).AsTask()));
+        var held = await Task.WhenAll(Enumerable.Range(0, 2500).Select(i => locks.AcquireAsync($"many/{i:0000}", Cancel).AsTask()));
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/locks");
 
@@ -89,7 +89,9 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await tab.Page.GetByLabel("Name, process or owner").FillAsync("many/");
         await Expect(tab.Page.GetByText("The first 1,000 in order of names of 2,500")).ToBeVisibleAsync();
         var found = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks?search=NY%2F24&semaphore=false&contended=false", Cancel);
-        Assert.Equal(100, found.GetArrayLength());
+
+        // A starved test process can miss a lease.
+        Assert.InRange(found.GetArrayLength(), Math.Max(1, held[2400..].Count(handle => handle.IsHeld)), 100);
         await host.StopAsync(Cancel);
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
 using Cluster.Messaging;
@@ -15,6 +16,10 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
 {
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
+    /// <summary>Enough for living clients. A dead one is awaited until its lease ends, which is too long for a list.</summary>
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly LockShardStorage _storage;
     private readonly LockHost _host;
@@ -74,14 +79,16 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         }
     }
 
-    public LockStatus[] Describe(string prefix, int limit)
+    public async Task<LockStatus[]> DescribeAsync(string prefix, int limit)
     {
+        await WaitForClientsAsync();
         lock (_gate)
             return [.. _shard!.Describe(prefix, limit, _host.Now)];
     }
 
-    public LockList Find(LockFilter filter, int limit)
+    public async Task<LockList> FindAsync(LockFilter filter, int limit)
     {
+        await WaitForClientsAsync();
         lock (_gate)
             return _shard!.Find(filter, limit, _host.Now);
     }
@@ -169,6 +176,13 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     void ILockShardHost.Retire() => _ended();
 
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
+
+    /// <summary>After a crash, the shard knows a client's locks only once that client has checked in.</summary>
+    private async Task WaitForClientsAsync()
+    {
+        while (_shard is { Awaited: > 0, IsStopped: false } && Stopwatch.GetElapsedTime(_startedAt) < ListTimeout)
+            await Task.Delay(ListTimeout / 100);
+    }
 
     private async Task CheckAsync()
     {

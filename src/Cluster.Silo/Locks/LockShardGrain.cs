@@ -65,9 +65,9 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 
-    public Task<LockStatus[]> ListAsync(string prefix, int limit) => Task.FromResult(_shard!.Describe(prefix, limit));
+    public Task<LockStatus[]> ListAsync(string prefix, int limit) => _shard!.DescribeAsync(prefix, limit);
 
-    public Task<LockList> FindAsync(LockFilter filter, int limit) => Task.FromResult(_shard!.Find(filter, limit));
+    public Task<LockList> FindAsync(LockFilter filter, int limit) => _shard!.FindAsync(filter, limit);
 
     public Task<HolderNews> WatchHolderAsync(LockKey key, string watcher) => Task.FromResult(_shard!.WatchHolder(key, watcher));
 

@@ -53,7 +53,8 @@ public sealed partial class ClusterLocks
 
     /// <summary>
     /// Lists the locks and semaphores in use whose names start with <paramref name="prefix"/>, ordered by name. Each shard is read
-    /// separately, so the list is not a snapshot.
+    /// separately, so the list is not a snapshot. After a silo's crash, it lacks the locks of a client that has not reached the shard
+    /// again within two seconds.
     /// </summary>
     public async Task<IReadOnlyList<LockStatus>> ListAsync(
         string prefix = "", int limit = 1000, CancellationToken cancellationToken = default)

@@ -77,6 +77,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
 
         await _cluster.Cluster.KillSiloAsync(_cluster.Cluster.Silos[1], Token);
 
+        Assert.Equal(held.Count, (await other.ListAsync(cancellationToken: Token)).Count);
         await AssertHeldAsync(held, other);
     }
 
