@@ -53,6 +53,18 @@ public sealed class ChangingResultTests
     }
 
     [Fact]
+    public async Task Groups_WhoseStateCannotBeRead_FailWithTheCause()
+    {
+        var stream = new SteppedStream(_events, Output(_events.Add(["a"]).CountByKey()));
+        stream.Run();
+        await stream.DeleteAsync([.. stream.Record.Documents]);
+
+        stream.Restart();
+
+        Assert.Throws<KeyNotFoundException>(() => stream.Run());
+    }
+
+    [Fact]
     public void NewBuild_WithAnotherFilterBetweenTheGroups_MakesTheLaterOneAnew()
     {
         var counts = _events.Add(_shops).CountByKey();

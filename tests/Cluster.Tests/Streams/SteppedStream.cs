@@ -111,8 +111,13 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         return (false, refusal);
     }
 
-    public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share) =>
-        new(await _member.OpenAsync(share)) { CanKeepOrder = true };
+    /// <summary>Answers as to a repeated call, which is what a driver gets after a slow start.</summary>
+    public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share)
+    {
+        _member.OpenAsync(share).Ignore();
+        Assert.True(await _member.OpenAsync(share));
+        return new(true) { CanKeepOrder = true };
+    }
 
     public Task<EpochReport?> EndAsync(string silo, EpochEnd end) => _member.EndAsync(end);
 

@@ -123,6 +123,11 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         if (!_lastView.TryGetTarget(out var last) || !last.Item1.AsSpan().SequenceEqual(snapshot))
         {
             var state = SqlSegment.Read(snapshot, []);
+            if (state.Contains(SqlSegment.Spread) && KeyShuffle.HashOf(plan) is null)
+            {
+                throw SqlState.PlanCannotSpread(settings.Stream);
+            }
+
             var published = Array.Find(state, segment => segment.Kind == SegmentKind.Published)?.Bytes;
             var isShare = published is null && plan.Spread?.Share is not null && state.Contains(SqlSegment.Spread);
             var changing = published ?? (plan.Final is null ? [] : await FinalAsync(PartialsOf(state), isShare, cancellationToken));

@@ -297,6 +297,13 @@ internal sealed class StreamMember(
 
             return isOpen;
         }
+        catch (Exception failure)
+        {
+            // The first caller may have stopped waiting, and its next call must get the error.
+            attempt.Opening.TrySetException(failure);
+            attempt.Opening.Task.Ignore();
+            throw;
+        }
         finally
         {
             attempt.Opening.TrySetResult(isOpen);

@@ -10,6 +10,8 @@ internal sealed class SqlExchange(int index, int silos, int home, Action wake)
     /// <summary>Segments travel in messages of this size. A shorter one is their last.</summary>
     public const int MessageBytes = 1 << 20;
 
+    private const long MaxGatheredBytes = 512 << 20;
+
     private readonly Channel<byte[]>[] _inbound = [.. Enumerable.Range(0, silos).Select(_ => Channel.CreateUnbounded<byte[]>())];
 
     public int Index => index;
@@ -60,8 +62,18 @@ internal sealed class SqlExchange(int index, int silos, int home, Action wake)
     public async Task<List<byte[]>> GatherAsync(byte[][] blocks, CancellationToken cancellationToken)
     {
         Send([(home, Array.ConvertAll(blocks, block => new SqlSegment(SegmentKind.Block, block)))]);
-        var all = await ReceiveAsync(Enumerable.Range(0, index == home ? silos : 0), cancellationToken).ConfigureAwait(false);
-        return all.ConvertAll(segment => segment.Bytes);
+        var all = new List<byte[]>();
+        foreach (var silo in Enumerable.Range(0, index == home ? silos : 0))
+        {
+            all.AddRange((await ReceiveAsync([silo], cancellationToken).ConfigureAwait(false)).Select(segment => segment.Bytes));
+            if (all.Sum(block => (long)block.Length) > MaxGatheredBytes)
+            {
+                throw new ClusterException(
+                    $"An epoch of the stream changes more than {MaxGatheredBytes >> 20} MiB of rows. Select fewer rows or columns.");
+            }
+        }
+
+        return all;
     }
 }
 
