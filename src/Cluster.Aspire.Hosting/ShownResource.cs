@@ -78,6 +78,7 @@ internal sealed class ShownResource
             return null;
         }
 
+        _wasHealthy &= !IsDown;
         var (told, reason) = Tell(state, snapshot);
         var processId = snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?;
         _isLaunched = processId is not null;

@@ -166,8 +166,8 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
             await cluster.Control.StartAsync(silo, TestContext.Current.CancellationToken);
         }
 
-        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
         await cluster.HealthyAsync();
+        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
     }
 
     [LongFact]
