@@ -1,36 +1,57 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Dashboard;
 
 namespace Cluster.Node;
 
 /// <summary>Starts the counters of Orleans' dashboard when a page first asks for them. They are then collected every second.</summary>
-internal sealed class DashboardCounters(Func<IHostedService> collector) : IIncomingGrainCallFilter
+internal sealed class DashboardCounters : IIncomingGrainCallFilter, ILifecycleParticipant<ISiloLifecycle>
 {
-    private readonly Lazy<Task> _started = new(() => Task.Run(() => collector().StartAsync(CancellationToken.None)));
+    private const string Collector = "Orleans.Dashboard.DashboardHost";
 
-    /// <summary>Call this after <c>AddDashboard</c>. If Orleans renames its collector, that runs from the start.</summary>
+    private Lazy<Task>? _started;
+
+    /// <summary>Call this after <c>AddDashboard</c>. If Orleans registers its collector differently, that runs from the start.</summary>
     public static void Defer(IServiceCollection services)
     {
         // This is the interval of the activations, processor and memory that it samples from the start.
         services.Configure<DashboardOptions>(dashboard => dashboard.CounterUpdateIntervalMs = 5000);
-        var hosted = services.FirstOrDefault(
-            service => service is { IsKeyedService: false, ImplementationType.FullName: "Orleans.Dashboard.DashboardHost" });
-        if (hosted?.ImplementationType is { } type)
+        var registered = services.SkipWhile(service => service.ServiceType.FullName != Collector)
+            .FirstOrDefault(service => service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>));
+        if (registered?.ImplementationFactory is { } create)
         {
-            services.Remove(hosted);
-            services.AddSingleton(type);
-            services.AddSingleton<IIncomingGrainCallFilter>(
-                provider => new DashboardCounters(() => (IHostedService)provider.GetRequiredService(type)));
+            var counters = new DashboardCounters();
+            services.Remove(registered);
+            services.AddSingleton(provider => counters.Replace((ILifecycleParticipant<ISiloLifecycle>)create(provider)));
+            services.AddSingleton<IIncomingGrainCallFilter>(counters);
         }
     }
 
+    public void Participate(ISiloLifecycle lifecycle)
+    {
+        // The collector has a lifecycle of its own, which the first call starts.
+    }
+
     public Task Invoke(IIncomingGrainCallContext context) =>
-        context.MethodName is "GetCounters" or "GetExtendedProperties" && context.TargetId.IsSystemTarget()
-            ? StartAndInvokeAsync(context)
+        _started is { } started && context.TargetId.IsSystemTarget() && context.MethodName == "GetCounters"
+            ? InvokeAsync(started.Value, context)
             : context.Invoke();
 
-    private async Task StartAndInvokeAsync(IIncomingGrainCallContext context)
+    private static async Task InvokeAsync(Task started, IIncomingGrainCallContext context)
     {
-        await _started.Value;
+        await started;
         await context.Invoke();
+    }
+
+    private ILifecycleParticipant<ISiloLifecycle> Replace(ILifecycleParticipant<ISiloLifecycle> participant)
+    {
+        if (participant.GetType().FullName != Collector)
+        {
+            return participant;
+        }
+
+        var lifecycle = new SiloLifecycleSubject(NullLogger<SiloLifecycleSubject>.Instance);
+        participant.Participate(lifecycle);
+        _started = new(() => Task.Run(() => lifecycle.OnStart()));
+        return this;
     }
 }

@@ -21,6 +21,31 @@ public sealed class NodeTests
     }
 
     [LongFact]
+    public async Task Node_ThatNobodyWatches_CollectsNoCounters()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "It reads the names of threads from /proc.");
+        await using var cluster = NodeCluster.Embedded();
+        var node = await cluster.StartAsync("silo-1");
+
+        var threads = string.Concat(Directory.GetDirectories($"/proc/{node.Id}/task").Select(NameOf));
+
+        Assert.Contains(".NET Finalizer", threads, StringComparison.Ordinal);
+        Assert.DoesNotContain("OpenTelemetry", threads, StringComparison.Ordinal);
+
+        static string NameOf(string thread)
+        {
+            try
+            {
+                return File.ReadAllText($"{thread}/comm");
+            }
+            catch (IOException)
+            {
+                return "(ended)";
+            }
+        }
+    }
+
+    [LongFact]
     public async Task Node_AskedToStopWhileItJoins_SaysSoAndEndsWith0()
     {
         await using var cluster = await NodeCluster.ShippedAsync();
