@@ -24,6 +24,19 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
+    public void Prepare_AfterSlowWork_GetsTheFullTimeBeforeItIsRepeated()
+    {
+        _coordinator.Join("a", Session, 1, writes: true);
+        _coordinator.Tick(TimeSpan.FromMilliseconds(490));
+        _coordinator.Commit();
+
+        _coordinator.Tick(TimeSpan.FromMilliseconds(980));
+        Assert.Single(Sent());
+        _coordinator.Tick(TimeSpan.FromMilliseconds(990));
+        Assert.IsType<PrepareRequest>(Assert.Single(Sent()).Request);
+    }
+
+    [Fact]
     public void Join_WithAnotherSession_Aborts()
     {
         _coordinator.Join("a", Session, 1, writes: true);

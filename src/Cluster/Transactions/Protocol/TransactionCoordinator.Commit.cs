@@ -64,7 +64,8 @@ internal sealed partial class TransactionCoordinator
 
     private void Enter(Phase phase)
     {
-        _phase = phase;
+        // A repeated request costs its participant a round with the replicas, so each phase gets the full time for its answers.
+        (_phase, _resendAt) = (phase, _tickedAt + _settings.ResendAfter);
         (_asked, _votes) = (_parts.Values.Count(IsAsked), _parts.Values.Count(part => IsAsked(part) && part.HasVoted));
         ContinueWhenAllVoted();
         if (_phase == phase)

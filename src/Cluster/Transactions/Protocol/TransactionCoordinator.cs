@@ -13,6 +13,7 @@ internal sealed partial class TransactionCoordinator
     private readonly Dictionary<string, Part> _parts = new(StringComparer.Ordinal);
     private readonly List<CoordinatorEffect> _effects = [];
     private DecisionRule _rule;
+    private TimeSpan _tickedAt;
     private TimeSpan _resendAt;
     private Phase _phase;
     private int _operations;
@@ -26,7 +27,7 @@ internal sealed partial class TransactionCoordinator
         TransactionId id, DecisionRule rule, CoordinatorSettings settings, TimeSpan now, CoordinatorRules? rules = null)
     {
         (_id, _rule, _settings, _rules) = (id, rule, settings, rules ?? CoordinatorRules.Standard);
-        _deadline = now + settings.Deadline;
+        (_tickedAt, _deadline) = (now, now + settings.Deadline);
         _resendAt = now + settings.ResendAfter;
     }
 
@@ -168,6 +169,7 @@ internal sealed partial class TransactionCoordinator
     /// <summary>To be called from time to time.</summary>
     public void Tick(TimeSpan now)
     {
+        _tickedAt = now;
         if (now >= _deadline && Outcome == TransactionOutcome.Pending)
             PassDeadline();
         if (now < _resendAt || _phase == Phase.Over)
