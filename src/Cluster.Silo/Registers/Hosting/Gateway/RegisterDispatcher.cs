@@ -365,8 +365,9 @@ internal sealed partial class RegisterDispatcher(
     private void Tick()
     {
         var (now, isBehind, outgoing) = (Now, false, new List<OutgoingCall>());
+        var isCrowded = ShardProposers.AreCrowded(_shards);
         foreach (var shard in _shards)
-            isBehind |= shard.Tick(now, outgoing);
+            isBehind |= shard.Tick(now, isCrowded, outgoing);
         router.Send(outgoing);
         router.Flush();
         _ops.Age();

@@ -9,7 +9,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     /// <summary>Idle proposers are kept, since who led a register changes it in one round trip; not more of them than this.</summary>
     private const int Kept = 4096;
 
-    /// <summary>Of more proposers than this, those that are not used for <see cref="IdleAfter"/> are forgotten: each takes 1 KB.</summary>
+    /// <summary>A shard with more proposers may forget those that were not used for <see cref="IdleAfter"/>. Each takes 1 KB.</summary>
     private const int KeptIdle = 128;
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
@@ -37,6 +37,9 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
                 return _busy.Count > 0 || _waiting.Count > 0;
         }
     }
+
+    /// <summary>Whether a silo has too many proposers. In a large cluster, its few home shards use the allowance of all shards.</summary>
+    public static bool AreCrowded(ShardProposers[] shards) => shards.Sum(one => one._registers.Count) > KeptIdle * RegisterShards.Durable;
 
     /// <summary>Begins an operation, or keeps it until there is a configuration.</summary>
     /// <param name="op">The operation.</param>
@@ -82,11 +85,11 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     }
 
     /// <summary>To be called from time to time; true when a replica spoke of a later configuration, or there is none yet.</summary>
-    public bool Tick(TimeSpan now, List<OutgoingCall> calls)
+    public bool Tick(TimeSpan now, bool isCrowded, List<OutgoingCall> calls)
     {
         lock (_gate)
         {
-            if (_registers.Count > KeptIdle && now >= _forgetAt)
+            if (isCrowded && _registers.Count > KeptIdle && now >= _forgetAt)
             {
                 _forgetAt = now + IdleAfter / 2;
                 ForgetIdle(now - IdleAfter);
