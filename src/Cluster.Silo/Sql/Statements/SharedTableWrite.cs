@@ -52,8 +52,11 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
         async Task DeleteAsync()
         {
             var (store, root) = stores.Resolve($"{table.Location}/");
+
+            // Only names are compared: a file system that ignores case may list a partition's folder in another spelling.
+            var names = kept.Select(file => Path.GetFileName(file.Path)).ToHashSet();
             var unused = (await store.ListAsync(root, stop).ConfigureAwait(false)).Select(file => file.Key)
-                .Where(key => TablePartitions.HasTag(key, table.Tag)).Except(kept.Select(file => root + file.Path));
+                .Where(key => TablePartitions.HasTag(key, table.Tag) && !names.Contains(Path.GetFileName(key)));
             await Parallel.ForEachAsync(unused, stop, (key, token) => new ValueTask(store.DeleteAsync(key, token))).ConfigureAwait(false);
         }
     }

@@ -9,6 +9,7 @@ namespace Cluster.Silo.Sql.Statements;
 internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
 {
     private LocalInput[] _localFiles = [];
+    private LocalFolder[] _localFolders = [];
 
     public StagingFolder Staging => staging;
 
@@ -18,12 +19,18 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
     protected abstract bool IsDivisible { get; }
 
     /// <summary>Notes the query's files on this silo's disk, which the other silos must have, too.</summary>
-    public void NoteInputs(QueryAnalysis query, string folder) => _localFiles =
-    [
-        .. query.Query.Nodes().SelectMany(table => PartitionedTable.At(table)?.Files.Files ?? [])
-            .Where(file => !file.Name.Contains("://", StringComparison.Ordinal))
-            .Select(file => LocalInput.Find(folder, file.Name) with { Bytes = file.Bytes }),
-    ];
+    public void NoteInputs(QueryAnalysis query, string folder)
+    {
+        var tables = query.Query.Nodes().Select(node => PartitionedTable.At(node)?.Files).OfType<TableFiles>().ToList();
+        var files = tables.SelectMany(table => table.Files).Where(file => !file.Name.Contains("://", StringComparison.Ordinal)).ToList();
+        _localFiles = [.. files.Select(file => LocalInput.Find(folder, file.Name) with { Bytes = file.Bytes })];
+        _localFolders =
+        [
+            .. files.Select(file => file.Name).Except(tables.SelectMany(table => table.Patterns))
+                .Select(name => (Name: Path.GetDirectoryName(Path.Combine(folder, name))!, Extension: Path.GetExtension(name))).Distinct()
+                .Select(found => LocalFolder.Find(found.Name, found.Extension)),
+        ];
+    }
 
     /// <summary>Whether the step's rows are the result as they are: the merge would not sort, limit or deduplicate them.</summary>
     public bool CanWrite(SplitStep step, string merge) =>
@@ -38,8 +45,8 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
             var query = QueryTree.Root(merge).DeepClone().AsObject();
             var columns = new JsonArray([.. part.Columns.Select(name => (JsonNode)name)]);
             query["from_table"] = Tree.Subquery(QueryTree.Root(part.Query).DeepClone(), WorkerRequest.StoredTable, columns);
-            var write = Adapt(new PartWrite(QueryTree.ToStatement(query), types, output, _localFiles), index);
-            return part with { Query = "", Write = JsonSerializer.Serialize(write) };
+            var write = new PartWrite(QueryTree.ToStatement(query), types, output, _localFiles) { LocalFolders = _localFolders };
+            return part with { Query = "", Write = JsonSerializer.Serialize(Adapt(write, index)) };
         })],
     };
 

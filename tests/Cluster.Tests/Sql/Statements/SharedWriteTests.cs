@@ -197,6 +197,22 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     }
 
     [Fact]
+    public async Task Part_ThatFindsMoreFiles_LeavesTheWriteToOneSilo()
+    {
+        var folder = Directory.CreateDirectory(Path.Combine(_cluster.StoreFolder, _name)).FullName;
+        File.Copy(_input, $"{folder}/a.csv");
+        _cluster.OnWrite = (call, part) =>
+        {
+            File.Copy(_input, $"{folder}/{Guid.NewGuid():N}.csv");
+            return call.Invoke();
+        };
+
+        var result = await RunAsync($"CREATE TABLE # AS FROM '{folder}/*.csv'");
+
+        Assert.Contains($"{_name} has changed, or is not the same on all silos", result.Plan!.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Statement_CanceledAfterItsParts_LeavesNoTableAndNoFiles()
     {
         var grain = _cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
