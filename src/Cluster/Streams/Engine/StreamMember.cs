@@ -301,7 +301,7 @@ internal sealed class StreamMember(
         {
             // The first caller may have stopped waiting, and its next call must get the error.
             attempt.Opening.TrySetException(failure);
-            attempt.Opening.Task.Ignore();
+            _ = attempt.Opening.Task.Exception;
             throw;
         }
         finally
