@@ -38,6 +38,8 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public static Node Output<T>(EventStream<T> results) => results.OutputOf(new SimulatedSink<T>());
 
+    public static StreamCode CodeOf(Node[] outputs) => StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
+
     /// <summary>
     /// Kills the silo and starts another from what is stored: with a changed record, or another build of the same pieces.
     /// </summary>
@@ -124,6 +126,4 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     public Task LeftAsync(IReadOnlyList<string> silos) => new TaskCompletionSource().Task;
 
     public Task PaceAsync() => (_pace = new()).Task;
-
-    private static StreamCode CodeOf(Node[] outputs) => StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
 }

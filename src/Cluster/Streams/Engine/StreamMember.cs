@@ -165,11 +165,17 @@ internal sealed class StreamMember(
             attempt.Ended = new TaskCompletionSource<SealedEpoch?>();
             attempt.Tables.Update(end.Loading);
             reading = ReportReading(attempt, end);
-            Try(attempt, () =>
+
+            // A failed worker may hold half a record. Its receiver would fail on that, and could hide the cause from the driver.
+            if (attempt.Error is null)
             {
-                worker.Commit(end.Epoch - 1);
-                worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks));
-            });
+                Try(attempt, () =>
+                {
+                    worker.Commit(end.Epoch - 1);
+                    worker.End(end.Epoch, new Watermarks(end.Watermark, end.SlotWatermarks));
+                });
+            }
+
             attempt.Parts.AddRange(end.NewParts.Select(PartOf));
         }
 
