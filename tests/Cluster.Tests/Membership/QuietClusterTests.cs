@@ -9,7 +9,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Tests.Membership;
 
-/// <summary>Six real silos that have become quiet. Messages are counted per round of pings.</summary>
+/// <summary>Six real silos that have become quiet after a seventh has left. Messages are counted per round of pings.</summary>
 public sealed class QuietClusterTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private const int Silos = 6;
@@ -26,12 +26,20 @@ public sealed class QuietClusterTests(ITestOutputHelper output) : IAsyncDisposab
     [LongestFact]
     public async Task QuietSilos_SendFewMessages_AndReactToReadsAndFailures()
     {
-        var hosts = await Task.WhenAll(Enumerable.Range(1, Silos).Select(number => _cluster.StartSiloAsync(
+        var hosts = await Task.WhenAll(Enumerable.Range(1, Silos + 1).Select(number => _cluster.StartSiloAsync(
             $"silo-{number}",
             silo => silo.Services.AddSingleton<IOutgoingGrainCallFilter>(_traffic).AddSingleton<ISiloPing>(_traffic),
-            new() { ["Cluster:Registers:HandOverTimeout"] = "00:00:00" })));
-        _silos = [.. hosts.Select(host => host.Services)];
+            new() { ["Cluster:Registers:HandOverTimeout"] = "00:00:00", ["Cluster:Registers:ReplaceAfter"] = "00:00:01" })));
+        _silos = [.. hosts[..Silos].Select(host => host.Services)];
         var register = _silos[0].GetRequiredService<ClusterClient>().Registers.Get<int>("read");
+
+        // A silo that has been replaced must not keep the others alert.
+        var configurations = _silos[0].GetRequiredService<RegisterConfigurations>();
+        await Eventually.TrueAsync(
+            () => configurations.Latest is { Ring.Length: Silos + 1 } map && map.Shards.All(shard => shard.IsActive)
+                && map.NeededNames.Count() == Silos + 1,
+            "all silos hold replicas");
+        await _cluster.StopAsync(hosts[^1]);
         await Eventually.TrueAsync(() => AreQuiet, "all silos are quiet");
 
         // The first count may include the last fast gossip, and the silos report the load of the tests that share their process.

@@ -39,7 +39,13 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     [JsonIgnore]
     public bool IsDisputed => Zones.ContainsKey(RivalsKey);
 
-    /// <summary>The names of all silos that have replicas.</summary>
+    /// <summary>The silos that the shards need now. An active configuration still lists its sources, but no longer needs them.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> NeededNames =>
+        Shards.SelectMany(shard => shard.IsActive ? shard.Members : shard.Members.Concat(shard.Sources)).Select(member => member.Name)
+            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+
+    /// <summary>The names of all silos that have replicas, or had them in a shard's previous configuration.</summary>
     [JsonIgnore]
     public IEnumerable<string> MemberNames =>
         Shards.SelectMany(configuration => configuration.Members.Concat(configuration.Sources)).Select(member => member.Name)

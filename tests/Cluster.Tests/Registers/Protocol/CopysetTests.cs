@@ -94,6 +94,17 @@ public sealed class CopysetTests
     }
 
     [Fact]
+    public void Silo_ThatIsReplaced_IsNeededOnlyUntilItsShardsAreActive()
+    {
+        var silos = Silos(4);
+        var replaced = Settle(Found(silos), silos[..3], goneForLong: silos[3].Name);
+        var moving = replaced with { Shards = [.. replaced.Shards.Select(shard => shard with { IsActive = false })] };
+
+        Assert.Contains(silos[3].Name, moving.NeededNames);
+        Assert.Equal(silos[..3].Select(silo => silo.Name), replaced.NeededNames);
+    }
+
+    [Fact]
     public void Plan_WhileAnOldSiloIsThereOrAway_StaysByRank()
     {
         var silos = Silos(9);

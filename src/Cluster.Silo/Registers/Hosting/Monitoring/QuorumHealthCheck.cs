@@ -23,7 +23,7 @@ internal sealed class QuorumHealthCheck(
             .Except(answering)
             .Order(StringComparer.Ordinal)
             .Select(name => $"{name} {Describe(active.Find(peer => peer.Name == name))}"));
-        var away = string.Join(", ", configurations.Latest?.MemberNames.Except(answering) ?? []);
+        var away = string.Join(", ", configurations.Latest?.NeededNames.Except(answering) ?? []);
         return Task.FromResult(
             lost.Count > 0 ? HealthCheckResult.Degraded($"No quorum for {lost.Count} of {shards.Count} shards of registers: {missing}.")
             : votes.Problem is { } problem ? HealthCheckResult.Degraded(problem)

@@ -61,7 +61,7 @@ internal sealed partial class QuorumWatch(
     private void AlertIfUnsettled(VoteCount? votes)
     {
         var isSettled = configurations.Problem is null && votes?.IsSettled(hosts.Local) == true;
-        if (!isSettled || !configurations.Latest!.MemberNames.All(votes!.IsSettled))
+        if (!isSettled || !configurations.Latest!.NeededNames.All(votes!.IsSettled))
         {
             clock.Alert();
         }
@@ -85,8 +85,7 @@ internal sealed partial class QuorumWatch(
             return null;
         }
 
-        var names = map.Shards.SelectMany(shard => shard.Members.Concat(shard.Sources)).Select(member => member.Name).Union([hosts.Local]);
-        var answers = await Task.WhenAll(names.Select(AskAsync));
+        var answers = await Task.WhenAll(map.NeededNames.Union([hosts.Local]).Select(AskAsync));
         return new VoteCount(map.Shards, [.. answers.OfType<ReplicaHostStatus>()]);
     }
 
