@@ -106,7 +106,9 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
 
     private async Task<ScaleRow> CompareAsync(string row, ScaleWork work, List<ScaleCluster> clusters)
     {
-        await Task.WhenAll(clusters.Select(cluster => work.Prepare(cluster.Run(0, cancellationToken))));
+        // One at a time: the cold silos of several clusters can starve each other until a write times out.
+        foreach (var cluster in clusters)
+            await work.Prepare(cluster.Run(0, cancellationToken));
         ScalePoint[] points = [.. clusters.Select(cluster => new ScalePoint(cluster.Processes.Length, []))];
         var warmUps = arguments.GetValue(WarmUps);
         for (var run = 1; run <= warmUps + arguments.GetValue(Runs); run++)
