@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.Json;
 using Cluster.Formats;
 using Cluster.Silo.Compute;
 using Cluster.Silo.Sql.Inputs;
@@ -93,7 +94,7 @@ internal sealed class QueryRunner(
 
         var query = QueryAnalysis.Read(frame.Content) with { IsWritten = write is not null };
         PresentTime.Fix(query, time.GetUtcNow());
-        write?.NoteInputs(query, question.Folder);
+        var local = LocalInputs.Of(query, question.Folder);
 
         var (split, obstacle) = await chooser.SplitAsync(question, query, silos, from, cancellationToken).ConfigureAwait(false);
         if (split is { SharedSteps: [.., { GivesResult: true } last] } && write?.CanWrite(last, split.Merge) == false)
@@ -102,6 +103,7 @@ internal sealed class QueryRunner(
         }
         else if (split is not null && await chooser.ChooseAsync(split, question, cancellationToken).ConfigureAwait(false) is { } chosen)
         {
+            chosen = chosen with { LocalInputs = JsonSerializer.Serialize(local) };
             (var answer, obstacle) = await RunAsync(chosen, question, write, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {

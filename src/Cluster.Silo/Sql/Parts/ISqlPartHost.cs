@@ -64,6 +64,10 @@ internal sealed record SqlPart(
     [Id(11)]
     public string? Write { get; init; }
 
+    /// <summary>The <see cref="Parts.LocalInputs"/> as JSON. Silos of 0.3.0 and earlier neither send nor check them.</summary>
+    [Id(12)]
+    public string? LocalInputs { get; init; }
+
     /// <summary>The part as it is sent.</summary>
     public SqlPart Pack() => Question.Inputs is { } inputs
         ? this with { Inputs = inputs.ToBytes(), Tree = Question.Text, Question = Question with { Text = "", Inputs = null } }

@@ -12,8 +12,10 @@ namespace Cluster.Silo.Sql.Parts;
 /// <param name="step">The step.</param>
 /// <param name="reads">The rows of the step before.</param>
 /// <param name="question">The query's own.</param>
+/// <param name="localInputs">See <see cref="SqlPart.LocalInputs"/>.</param>
 /// <param name="hosts">The silos.</param>
-internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, SiloCalls<ISqlPartHost> hosts)
+internal sealed class PartRun(
+    SplitStep step, IReadOnlyList<SqlPartRows> reads, SqlQuestion question, string? localInputs, SiloCalls<ISqlPartHost> hosts)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(500);
 
@@ -67,7 +69,7 @@ internal sealed class PartRun(SplitStep step, IReadOnlyList<SqlPartRows> reads, 
                 var asked = new SqlPart(
                     Guid.NewGuid(), question with { Text = part.Query, MaxRows = int.MaxValue, TakesPieces = true, AsArrow = false },
                     part.Columns, part.Slice, neighbours, step.Buckets, part.Bucket, reads, step.GivesResult).Pack();
-                asked = asked with { Write = part.Write };
+                asked = asked with { Write = part.Write, LocalInputs = localInputs };
                 if (await AskAsync(silo.SiloAddress, asked, ending.Token).ConfigureAwait(false) is not { } answer)
                 {
                     _open.Writer.TryWrite(number);

@@ -110,7 +110,7 @@ internal sealed class SplitRun(
         SplitStep step, IReadOnlyList<SqlPartRows> reads, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         // Few rows are with those who keep them, too: they need not travel to each silo with its part.
-        var run = new PartRun(step, [.. reads.Select(rows => rows with { Rows = null })], question, hosts);
+        var run = new PartRun(step, [.. reads.Select(rows => rows with { Rows = null })], question, split.LocalInputs, hosts);
         lock (_runs)
         {
             _runs.Add(run);

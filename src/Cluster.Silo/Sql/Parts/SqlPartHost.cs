@@ -121,7 +121,7 @@ internal sealed class SqlPartHost(
         try
         {
             var (rows, error) = part.Write is { } write
-                ? await JsonSerializer.Deserialize<PartWrite>(write)!.RunAsync(WriteAsync, part.Question.Folder, stores, stop)
+                ? await JsonSerializer.Deserialize<PartWrite>(write)!.RunAsync(WriteAsync, stores, stop)
                 : await workers.UseAsync(part.Unpack(), StoreAsync, message => (null, message), stop);
             var few = rows is { Bytes: [<= FewBytes] } ? await rows.ReadAsync(0, 0) : null;
             return new Outcome(new SqlPartAnswer(rows?.Bytes ?? [], few, error, null, time.GetElapsedTime(start)), rows);
@@ -146,7 +146,7 @@ internal sealed class SqlPartHost(
     private async Task<WorkerFrame> AskAsync(SqlPart part, QueryWorker worker, WorkerRequest request, CancellationToken stop)
     {
         var stored = await fetcher.FetchAsync(part.Reads, part.OnlyBucket, worker.Folder, stop);
-        return await worker.AskAsync(
+        var frame = await worker.AskAsync(
             request with
             {
                 IsTree = true,
@@ -158,6 +158,20 @@ internal sealed class SqlPartHost(
                 OnlyBucket = part.OnlyBucket,
             },
             stop);
+
+        // Checking last also finds a file that was replaced while the part read it.
+        var local = part.LocalInputs is null ? null : JsonSerializer.Deserialize<LocalInputs>(part.LocalInputs);
+        if (local?.FindDifference(part.Question.Folder) is not { } difference)
+        {
+            return frame;
+        }
+
+        if (frame.Kind == WorkerFrameKind.Stored)
+        {
+            HeldRows.Take(frame.Content).Dispose();
+        }
+
+        return QueryWorkers.Failure(difference);
     }
 
     /// <summary>A part that runs, or whose rows are kept.</summary>

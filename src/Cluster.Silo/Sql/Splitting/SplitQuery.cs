@@ -21,6 +21,9 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <summary>Makes the other way to split the query; null if that is to run it whole.</summary>
     public Func<SplitQuery?>? Instead { get; init; }
 
+    /// <summary>What each part must find on its disk, as JSON.</summary>
+    public string? LocalInputs { get; init; }
+
     /// <summary>Splits a query if that certainly gives its answer.</summary>
     /// <param name="query">The query; its tree is changed.</param>
     /// <param name="sharing">How it is shared.</param>

@@ -8,29 +8,12 @@ namespace Cluster.Silo.Sql.Statements;
 /// <summary>Lets the parts of a split query write a statement's rows, in place of the step that would merge them.</summary>
 internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
 {
-    private LocalInput[] _localFiles = [];
-    private LocalFolder[] _localFolders = [];
-
     public StagingFolder Staging => staging;
 
     protected QueryOutput Output => output;
 
     /// <summary>Whether the output can be made of parts that know nothing of each other.</summary>
     protected abstract bool IsDivisible { get; }
-
-    /// <summary>Notes the query's files on this silo's disk, which the other silos must have, too.</summary>
-    public void NoteInputs(QueryAnalysis query, string folder)
-    {
-        var tables = query.Query.Nodes().Select(node => PartitionedTable.At(node)?.Files).OfType<TableFiles>().ToList();
-        var files = tables.SelectMany(table => table.Files).Where(file => !file.Name.Contains("://", StringComparison.Ordinal)).ToList();
-        _localFiles = [.. files.Select(file => LocalInput.Find(folder, file.Name) with { Bytes = file.Bytes })];
-        _localFolders =
-        [
-            .. files.Select(file => file.Name).Except(tables.SelectMany(table => table.Patterns))
-                .Select(name => (Name: Path.GetDirectoryName(Path.Combine(folder, name))!, Extension: Path.GetExtension(name))).Distinct()
-                .Select(found => LocalFolder.Find(found.Name, found.Extension)),
-        ];
-    }
 
     /// <summary>Whether the step's rows are the result as they are: the merge would not sort, limit or deduplicate them.</summary>
     public bool CanWrite(SplitStep step, string merge) =>
@@ -45,7 +28,7 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
             var query = QueryTree.Root(merge).DeepClone().AsObject();
             var columns = new JsonArray([.. part.Columns.Select(name => (JsonNode)name)]);
             query["from_table"] = Tree.Subquery(QueryTree.Root(part.Query).DeepClone(), WorkerRequest.StoredTable, columns);
-            var write = new PartWrite(QueryTree.ToStatement(query), types, output, _localFiles) { LocalFolders = _localFolders };
+            var write = new PartWrite(QueryTree.ToStatement(query), types, output);
             return part with { Query = "", Write = JsonSerializer.Serialize(Adapt(write, index)) };
         })],
     };

@@ -21,7 +21,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
 
     public SharedWriteTests(WritingCluster cluster)
     {
-        (_cluster, _input, cluster.OnWrite) = (cluster, Path.Combine(cluster.StoreFolder, $"{_name}.csv"), null);
+        (_cluster, _input, cluster.OnPart) = (cluster, Path.Combine(cluster.StoreFolder, $"{_name}.csv"), null);
         string[] partitions = ["a/b", "NULL", "", "it's"];
 
         // Most line breaks are within quotes, and are followed by what looks like a row.
@@ -152,7 +152,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     public async Task Part_ThatIsLostAfterItsUpload_AddsNoRowsOrFiles()
     {
         var ended = 0;
-        _cluster.OnWrite = async (call, part) =>
+        _cluster.OnPart = async (call, part) =>
         {
             await call.Invoke();
             if (call.Result is SqlPartAnswer answer && Interlocked.Increment(ref ended) == 1)
@@ -171,20 +171,15 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
     [InlineData("older silo", "its parts gave no answer")]
     [InlineData("other store", "the store main is not the same on all silos")]
     [InlineData("read-only store", "is read-only")]
-    [InlineData("other input", "has changed, or is not the same on all silos")]
-    [InlineData("input of the same length", "has changed, or is not the same on all silos")]
     public async Task Part_OnASiloThatDiffers_LeavesTheWriteToOneSilo(string difference, string reason)
     {
-        _cluster.OnWrite = (call, part) =>
+        _cluster.OnPart = (call, part) =>
         {
             var write = difference switch
             {
                 "older silo" => null,
-                "other store" => part.Write!.Replace("main/tables", "main/elsewhere", StringComparison.Ordinal),
-                "read-only store" => part.Write!.Replace("main/tables", "data/tables", StringComparison.Ordinal),
-                "input of the same length" =>
-                    part.Write!.Replace($"{File.GetLastWriteTimeUtc(_input).Ticks}", "1", StringComparison.Ordinal),
-                _ => part.Write!.Replace($"\"Bytes\":{new FileInfo(_input).Length}", "\"Bytes\":1", StringComparison.Ordinal),
+                "other store" => part.Write?.Replace("main/tables", "main/elsewhere", StringComparison.Ordinal),
+                _ => part.Write?.Replace("main/tables", "data/tables", StringComparison.Ordinal),
             };
             call.Request.SetArgument(0, part.Slice.Contains("\"To\":null", StringComparison.Ordinal) ? part with { Write = write } : part);
             return call.Invoke();
@@ -196,12 +191,43 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.Equal($"{Rows},{Rows}", await RowsAsync("SELECT count(*), count(DISTINCT id) FROM #"));
     }
 
+    [Theory]
+    [InlineData("CREATE TABLE # AS FROM '#.csv'", "9")]
+    [InlineData("CREATE TABLE # AS FROM '#.csv'", "99")]
+    [InlineData("CREATE TABLE # AS SELECT b.v FROM '#.csv' a FULL JOIN '#.csv' b ON a.id = b.id", "9")]
+    [InlineData("CREATE TABLE # AS SELECT sum(v) AS v FROM '#.csv'", "9")]
+    [InlineData("SELECT sum(v) FROM '#.csv'", "9")]
+    public async Task Part_OnASiloWithAnotherFile_GivesTheResultOfOneSilo(string text, string otherValue)
+    {
+        using var otherDisk = new TemporaryFolder();
+        var other = otherDisk.File($"{_name}.csv");
+        File.WriteAllLines(_input, Enumerable.Range(0, Rows).Select(n => $"{n},1").Prepend("id,v"));
+        File.WriteAllLines(other, Enumerable.Range(0, Rows).Select(n => $"{n},{otherValue}").Prepend("id,v"));
+
+        // Either the length or the time differs.
+        File.SetLastWriteTimeUtc(other, File.GetLastWriteTimeUtc(_input).AddDays(otherValue.Length == 1 ? -1 : 0));
+        _cluster.OnPart = (call, part) =>
+        {
+            if (part.Slice.Contains("\"To\":null", StringComparison.Ordinal))
+                call.Request.SetArgument(0, part with { Question = part.Question with { Folder = otherDisk.Path } });
+            return call.Invoke();
+        };
+        var query = SqlQuery.FromText(Expand(text));
+        query.Folder = _cluster.StoreFolder;
+
+        var written = query.Writes ? await _cluster.Client.Sql.ExecuteAsync(query, Token) : null;
+        var sum = await _cluster.Client.Sql.QueryAsync(query.Writes ? SqlQuery.FromText(Expand("SELECT sum(v) FROM #")) : query, Token);
+
+        Assert.Equal($"{Rows}", $"{sum.Rows[0][0]}");
+        Assert.Contains("has changed, or is not the same on all silos", (written?.Plan ?? sum.Plan)!.Reason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Part_ThatFindsMoreFiles_LeavesTheWriteToOneSilo()
     {
         var folder = Directory.CreateDirectory(Path.Combine(_cluster.StoreFolder, _name)).FullName;
         File.Copy(_input, $"{folder}/a.csv");
-        _cluster.OnWrite = (call, part) =>
+        _cluster.OnPart = (call, part) =>
         {
             File.Copy(_input, $"{folder}/{Guid.NewGuid():N}.csv");
             return call.Invoke();
@@ -259,19 +285,19 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         return shared;
     }
 
-    /// <summary>Silos that split every statement, and let a test interfere with the parts that write.</summary>
+    /// <summary>Silos that split every statement, and let a test interfere with the parts.</summary>
     public sealed class WritingCluster : SqlCluster
     {
         internal const long FileBytes = 1 << 20;
 
-        internal Func<IIncomingGrainCallContext, SqlPart, Task>? OnWrite { get; set; }
+        internal Func<IIncomingGrainCallContext, SqlPart, Task>? OnPart { get; set; }
 
         private protected override void Configure(ClusterSqlOptions options) =>
             (options.SplitBytes, options.MergeBytes, options.Threads, options.FileBytes) = (0, 32 << 10, 1, FileBytes);
 
         private protected override void Configure(ISiloBuilder silo) => silo.AddIncomingGrainCallFilter(call =>
-            OnWrite is { } interfere && call.Request.GetArgumentCount() > 0
-            && call.Request.GetArgument(0) is SqlPart { Write: not null } part
+            OnPart is { } interfere && call.Request.GetArgumentCount() > 0
+            && call.Request.GetArgument(0) is SqlPart part
                 ? interfere(call, part)
                 : call.Invoke());
     }
