@@ -35,4 +35,5 @@ return await new RootCommand("Measures Cluster beside its peers, in the same run
     LearningBenchmarkCommand.Create(),
     GraphsCommand.Create(),
     ScaleCommand.Create(),
+    FailoverCommand.Create(),
 }.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(20) });

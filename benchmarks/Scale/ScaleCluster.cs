@@ -16,6 +16,8 @@ internal sealed record ScaleCost(double[] Silos, double Client, double Elapsed, 
 /// <summary>A cluster whose silos are measured one by one.</summary>
 internal sealed class ScaleCluster(SiloProcesses silos, ClusterClient client)
 {
+    public ClusterClient Client => client;
+
     public int[] Processes { get; } = [.. silos.Silos.Select(silo => silo.Id)];
 
     /// <summary>Connects once the shards have stopped moving.</summary>

@@ -40,15 +40,16 @@ internal sealed class ScaleReport(string? json, string? plot)
     public void Print()
     {
         Console.WriteLine("\nProcessor seconds of a run; counts for one operation or job. Counting syncs needs perf, as root.\n");
-        Console.WriteLine("| work | silos | gain | busiest silo | all silos | client | messages | bytes | syncs |");
-        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- | --- |");
+        Console.WriteLine("| work | silos | gain | busiest silo | all silos | client | messages | bytes | syncs | elapsed |");
+        Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |");
         foreach (var (row, point) in _rows.SelectMany(row => row.Points, (row, point) => (row, point)))
         {
             var syncs = point.Runs.Select(run => run.Syncs).OfType<double>().ToList();
             Console.WriteLine(
                 $"| {(point == row.Points[0] ? row.Title : "")} | {point.Silos} | {row.Gain(point):F2} | {point.Busiest:F2} "
                 + $"| {point.Total:F2} | {point.Median(run => run.Client):F2} | {Count(point.Median(run => run.Messages))} "
-                + $"| {Count(point.Median(run => run.Bytes))} | {Count(syncs is [] ? null : Statistics.Median(syncs))} |");
+                + $"| {Count(point.Median(run => run.Bytes))} | {Count(syncs is [] ? null : Statistics.Median(syncs))} "
+                + $"| {point.Median(run => run.Elapsed):F3} |");
         }
     }
 
