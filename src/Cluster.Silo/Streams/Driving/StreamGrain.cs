@@ -110,7 +110,8 @@ internal sealed class StreamGrain(
 
     public async Task<bool> StopAsync(CancellationToken cancellationToken)
     {
-        await ChangeAsync(TryStopAsync, cancellationToken);
+        var timeout = StartStopTimeout();
+        await ChangeAsync(() => TryStopAsync(timeout), cancellationToken);
         return !IsRunning;
     }
 
@@ -179,12 +180,13 @@ internal sealed class StreamGrain(
 
     public async Task<bool> DropAsync(Guid life, CancellationToken cancellationToken)
     {
+        var timeout = StartStopTimeout();
         await ChangeAsync(
             async () =>
             {
                 if (_stream?.Plan.Life == life)
                 {
-                    await TryStopAsync();
+                    await TryStopAsync(timeout);
                     await DeleteAsync();
                     await (_stream is null ? Names.RemoveAsync(Name, cancellationToken) : Task.CompletedTask);
                 }
@@ -281,7 +283,7 @@ internal sealed class StreamGrain(
 
         while (IsRunning)
         {
-            await (_driving.IsCompleted ? throw Conflict() : TryStopAsync());
+            await (_driving.IsCompleted ? throw Conflict() : TryStopAsync(StartStopTimeout()));
         }
 
         if (Current!.Record.Results.Count > 0 && change.Changed.FirstOrDefault(piece => piece.Kind == PieceKind.Sink) is { } sink)
@@ -314,8 +316,13 @@ internal sealed class StreamGrain(
         }
     }
 
-    /// <summary>Asks the driver to stop, and waits a moment. A driver that is stuck is ended as a crash would end it.</summary>
-    private async Task TryStopAsync()
+    /// <summary>
+    /// Starts before the call queues for its turn. A client repeats a slow call every second, so the waits would otherwise add up.
+    /// </summary>
+    private Task StartStopTimeout() => Task.Delay(LongestWait, services.Time);
+
+    /// <summary>Asks the driver to stop, and waits until the timeout. A driver that is stuck is ended as a crash would end it.</summary>
+    private async Task TryStopAsync(Task timeout)
     {
         if (!IsRunning || _cluster is not { } cluster)
         {
@@ -323,7 +330,7 @@ internal sealed class StreamGrain(
         }
 
         cluster.Stop();
-        await Task.WhenAny(_driving, Task.Delay(LongestWait, services.Time));
+        await Task.WhenAny(_driving, timeout);
         if (IsRunning && cluster is { IsStuck: true, Problem: var problem, Held: var held })
         {
             await _aborting!.CancelAsync();
