@@ -90,7 +90,7 @@ public sealed class ClusterSagas
         var listed = InOrder(shards.SelectMany(shard => shard.Entries), filter.Text).Take(limit).ToList();
         var statuses = await Task.WhenAll(listed.Select(entry => StatusAsync(entry, cancellationToken))).ConfigureAwait(false);
 
-        // A saga may have moved on since its shard was asked.
+        // A saga's state may have changed since its shard responded.
         List<SagaStatus> sagas = [.. statuses.Where(filter.Takes)];
         total -= statuses.Length - sagas.Count;
         if (endedSince is not null && filter.Text is { } id && SagaNames.IsId(id) && !listed.Exists(entry => entry.Id == id)
@@ -109,7 +109,7 @@ public sealed class ClusterSagas
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken = default) =>
         _grains.GetGrain<ISagaShardGrain>(0).ListKindsAsync(cancellationToken);
 
-    /// <summary>The order of lists: what was searched by its whole identity, what has not ended, and the newest first.</summary>
+    /// <summary>Sorts a list: an exact ID match first, then unfinished sagas, then the rest. Each group is newest first.</summary>
     internal static IEnumerable<SagaEntry> InOrder(IEnumerable<SagaEntry> entries, string? id) => entries
         .OrderByDescending(entry => entry.Id == id)
         .ThenBy(entry => entry.State is not (SagaState.Running or SagaState.Compensating))
@@ -131,7 +131,7 @@ public sealed class ClusterSagas
         return new SagaHandle(this, _grains, sagaId, isNew);
     }
 
-    /// <summary>The index knows all that lists tell of a saga that has settled; the others are asked.</summary>
+    /// <summary>Gets the summary of a settled saga from its index entry, and of any other saga from its grain.</summary>
     private async Task<SagaStatus> StatusAsync(SagaEntry entry, CancellationToken cancellationToken)
     {
         if (entry.IsSettled)

@@ -28,7 +28,7 @@ public sealed record SagaFilter
     [Id(5)]
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>Whether it takes sagas that have ended.</summary>
+    /// <summary>Whether the filter can match sagas that have ended.</summary>
     internal bool MayHaveEnded => !NeedsAttention && State is not (SagaState.Running or SagaState.Compensating);
 
     internal bool Takes(SagaStatus saga) => Takes(saga.Id, saga.Kind, saga.StartedAt) && Takes(saga.State, saga.NeedsAttention);

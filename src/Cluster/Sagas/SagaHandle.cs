@@ -7,7 +7,7 @@ namespace Cluster.Sagas;
 /// <summary>A handle to one saga. The saga runs in the cluster, and the handle holds no resources.</summary>
 public sealed class SagaHandle
 {
-    // Well below the time after which a client makes a second attempt beside a call that has no answer.
+    // The long-poll interval. It is well below the delay after which a client hedges a call with a second attempt.
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
     private readonly ClusterSagas _sagas;
     private readonly IGrainFactory _grains;
@@ -80,7 +80,7 @@ public sealed class SagaHandle
     {
         await foreach (var status in WatchAsync(cancellationToken).ConfigureAwait(false))
         {
-            // Not a result: callers take a saga that did not complete for one that was undone.
+            // Throw instead of returning, because callers assume that a saga that did not complete was compensated.
             if (status.State == SagaState.Terminated)
                 throw new SagaTerminatedException($"The saga {Id} has no result. {status.Failure}");
             if (status.IsFinal)
@@ -182,7 +182,7 @@ public sealed class SagaHandle
         }
         catch (TypeLoadException e)
         {
-            // This is how a silo answers a method that it does not have.
+            // A silo throws this exception for a method that it does not have.
             throw new SagaInterventionException($"A silo of an earlier version cannot {ability}. Upgrade all silos, then repeat this.", e);
         }
     }

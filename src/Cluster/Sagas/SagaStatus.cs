@@ -41,14 +41,14 @@ public sealed record SagaStatus(
     /// </summary>
     public bool NeedsAttention => Problem is not null || Steps.Any(step => step.IsStuck);
 
-    /// <summary>The state as Orleans' serializer wrote it, for whoever knows its type.</summary>
+    /// <summary>The serialized state, for callers that know its type.</summary>
     [Id(13)]
     internal byte[]? Serialized { get; init; }
 
-    /// <summary>Tells this from what was seen before.</summary>
+    /// <summary>Changes whenever the status changes. Used for long polling.</summary>
     [Id(14)]
     internal string? Revision { get; init; }
 
-    /// <summary>The status as lists carry it.</summary>
+    /// <summary>Returns the status without the state data, for lists.</summary>
     internal SagaStatus Summary() => this with { Data = null, Serialized = null };
 }

@@ -42,8 +42,6 @@ public abstract class SagaStep
 
     internal SagaStepIdentity Identity { get; }
 
-    /// <summary>
-    /// Whether this attempt has found or made an effect of the step: a refusal then does not mean that nothing has happened.
-    /// </summary>
+    /// <summary>Whether this attempt applied an effect, or found it already applied. A refusal then still needs compensation.</summary>
     internal bool HasTakenEffect { get; set; }
 }

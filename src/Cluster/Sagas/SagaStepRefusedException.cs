@@ -27,8 +27,8 @@ public sealed class SagaStepRefusedException : ClusterException
     public bool IsClosed { get; }
 
     /// <summary>
-    /// Whether the attempt that threw it had taken effect elsewhere, by <see cref="StepRegisters.ApplyAsync"/>: then the step is
-    /// compensated, whatever else was refused.
+    /// Whether the attempt had already taken effect through <see cref="StepRegisters.ApplyAsync"/>. If so, the step is compensated despite
+    /// the refusal.
     /// </summary>
     [field: NonSerialized]
     internal bool HasTakenEffect { get; set; }

@@ -3,15 +3,15 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>How an attempt ended.</summary>
 internal enum AttemptResult
 {
-    /// <summary>It succeeded, and the driver was told.</summary>
+    /// <summary>The attempt succeeded, and the driver has its result.</summary>
     Done,
 
-    /// <summary>The participant refused, and that is believed.</summary>
+    /// <summary>The participant refused the step, and the step is not retried.</summary>
     Refused,
 
-    /// <summary>It may have happened.</summary>
+    /// <summary>The attempt may have taken effect.</summary>
     Unknown,
 
-    /// <summary>Nobody waits for it any more.</summary>
+    /// <summary>The attempt's result is no longer needed.</summary>
     Withdrawn,
 }

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>How messages of one type reach their handler.</summary>
+/// <summary>Routes the messages of one type to their handler.</summary>
 internal sealed record OutboxRoute(Type Message, Type Handler, Func<IServiceProvider, object, string, CancellationToken, Task> HandleAsync)
 {
     public static OutboxRoute To<TMessage, THandler>()

@@ -3,14 +3,14 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>Hands messages of sagas to their handlers.</summary>
+/// <summary>Dispatches the outbox messages of sagas and transactions to their handlers.</summary>
 internal sealed class OutboxRoutes
 {
     private readonly Dictionary<Type, OutboxRoute> _routes;
     private readonly IServiceProvider _services;
     private readonly Serializer _serializer;
 
-    /// <exception cref="ClusterException">Two handlers take messages of one type.</exception>
+    /// <exception cref="ClusterException">A message type has two handlers.</exception>
     public OutboxRoutes(IEnumerable<OutboxRoute> routes, IServiceProvider services, Serializer serializer)
     {
         (_services, _serializer) = (services, serializer);
@@ -24,7 +24,7 @@ internal sealed class OutboxRoutes
         }
     }
 
-    /// <exception cref="ClusterException">Nobody takes messages of that type.</exception>
+    /// <exception cref="ClusterException">The message's type has no handler.</exception>
     public Task DeliverAsync(byte[] content, string key, CancellationToken cancellationToken)
     {
         var message = TypedValue.Read<object>(_serializer, content);

@@ -12,7 +12,7 @@ internal sealed class SagaCatalog
     private readonly Dictionary<string, SortedDictionary<int, SagaDefinition>> _sagas = new(StringComparer.Ordinal);
 
     /// <exception cref="ClusterException">
-    /// A saga cannot be made, its definition is wrong, or two have the same name and version.
+    /// A saga cannot be instantiated, its definition is invalid, or two sagas have the same name and version.
     /// </exception>
     public SagaCatalog(IEnumerable<SagaRegistration> registrations, IServiceProvider services)
     {
@@ -34,16 +34,16 @@ internal sealed class SagaCatalog
         Kinds = [.. _sagas.OrderBy(saga => saga.Key, StringComparer.Ordinal).Select(saga => KindOf(saga.Value))];
     }
 
-    /// <summary>What can be started here.</summary>
+    /// <summary>The kinds of sagas that this silo can start.</summary>
     public IReadOnlyList<SagaKind> Kinds { get; }
 
-    /// <exception cref="ArgumentException">This silo knows no such saga.</exception>
+    /// <exception cref="ArgumentException">The saga is not registered on this silo.</exception>
     public SagaDefinition Latest(string kind) => _sagas.TryGetValue(kind, out var versions)
         ? versions.Last().Value
         : throw new ArgumentException(
             $"No saga '{kind}' is registered at this silo. {Registered()}: register it with siloBuilder.AddSaga<...>().", nameof(kind));
 
-    /// <exception cref="ArgumentException">This silo knows no such saga.</exception>
+    /// <exception cref="ArgumentException">This version of the saga is not registered on this silo.</exception>
     public SagaDefinition Get(string kind, int version) => _sagas.GetValueOrDefault(kind)?.GetValueOrDefault(version)
         ?? throw new ArgumentException($"Version {version} of the saga '{kind}' is not registered at this silo.", nameof(kind));
 
@@ -56,7 +56,7 @@ internal sealed class SagaCatalog
             ? "None is"
             : $"There are {string.Join(", ", _sagas.Keys.Order(StringComparer.Ordinal).Select(name => $"'{name}'"))}";
 
-    /// <summary>The definition that a saga runs under, or what is wrong.</summary>
+    /// <summary>Returns the definition for a stored saga, or the reason why this silo cannot run it.</summary>
     public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record, Serializer serializer)
     {
         if (!_sagas.TryGetValue(record.Kind, out var versions))

@@ -4,7 +4,7 @@ using Cluster.Silo.Sagas.Protocol;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>Carries out what the driver wants. Everything here runs on the grain's scheduler.</summary>
+/// <summary>Executes the driver's effects. Everything here runs on the grain's scheduler.</summary>
 internal sealed partial class SagaGrain
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
@@ -15,7 +15,7 @@ internal sealed partial class SagaGrain
     private bool _isListed;
     private Task? _listing;
 
-    /// <summary>Moves the saga on. Called after everything that the driver was told.</summary>
+    /// <summary>Advances the driver and executes its effects. Call this after every input to the driver.</summary>
     private void Pump()
     {
         if (_driver is not { } driver || _stopping.IsCancellationRequested)
@@ -52,7 +52,7 @@ internal sealed partial class SagaGrain
         Changed();
     }
 
-    /// <summary>What nobody expected ends the driving here; the next driver goes on from what is durable.</summary>
+    /// <summary>Awaits background work. An unexpected exception stops the driver, and the next one resumes from the record.</summary>
     private async Task ObserveAsync(Task work)
     {
         try
@@ -61,11 +61,11 @@ internal sealed partial class SagaGrain
         }
         catch (Exception) when (_stopping.IsCancellationRequested)
         {
-            // This activation ends, and nothing of Orleans may be called from it any more; the record says where the next one goes on.
+            // The grain is deactivating and must not call Orleans. The next activation resumes from the stored record.
         }
         catch (Exception e)
         {
-            // Not hidden: logged, and the shard's watch activates the saga again.
+            // The shard's next check reactivates the saga.
             logger.DrivingFailed(e, Id);
             GiveUp();
         }
@@ -84,8 +84,8 @@ internal sealed partial class SagaGrain
             return;
         }
 
-        // From here on the saga is durable, but nothing of it may happen, nor anybody be told, before the index lists it: else nobody would
-        // take it up. The same holds when it wakes up: its shard has stopped calling it.
+        // The saga is durable now, but must not run a step or respond before the index lists it. Otherwise no shard would resume it after a
+        // crash. The same applies to a saga that wakes up, because its shard has stopped calling it.
         if (!_isListed || driver.Durable is { IsIdle: true })
             await RecordInIndexAsync(record);
         _isListed = true;
@@ -101,10 +101,10 @@ internal sealed partial class SagaGrain
         Pump();
     }
 
-    /// <summary>Writes the record, again and again while the outcome is not known; false when another driver has written.</summary>
+    /// <summary>Writes the record, retrying while the outcome is unknown. Returns false if another driver has written.</summary>
     private async Task<bool> WriteAsync(SagaDriver driver, SagaRecord record)
     {
-        // The version belongs to the driver: once this activation has read the record anew, an earlier driver must not use or set it.
+        // The version belongs to the current driver. Once this activation has reloaded the record, an old driver must not use or set it.
         for (var pause = FirstPause; driver == _driver; pause = Longer(pause))
         {
             try
@@ -118,7 +118,7 @@ internal sealed partial class SagaGrain
             }
             catch (ClusterException e)
             {
-                // Not hidden: logged and repeated. If it went through, the register holds just this stamp.
+                // If the write did succeed, the retry finds its own stamp in the register.
                 logger.StorageFailed(e, Id);
             }
 
@@ -128,7 +128,7 @@ internal sealed partial class SagaGrain
         return false;
     }
 
-    /// <summary>Lists a saga that another activation stored: that one may have died before it did so, and then no shard wakes it.</summary>
+    /// <summary>Indexes a saga that another activation stored, in case it crashed first. No shard wakes an unindexed saga.</summary>
     private Task ListAsync(SagaRecord record) => _listing ??= RecordInIndexAsync(record);
 
     private async Task RecordInIndexAsync(SagaRecord record)
@@ -168,11 +168,11 @@ internal sealed partial class SagaGrain
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The next activation does it.
+            // The next activation updates the index.
         }
     }
 
-    /// <summary>This activation does not know any more how the saga stands. If it is called again, it reads the record anew.</summary>
+    /// <summary>Discards the cached state, which may be stale, and deactivates. A later call reloads the record.</summary>
     private void GiveUp()
     {
         StopDriving();
@@ -183,7 +183,7 @@ internal sealed partial class SagaGrain
         DeactivateOnIdle();
     }
 
-    /// <summary>Ends the driving in this activation. What is under way is withdrawn, and told to nobody.</summary>
+    /// <summary>Drops the driver. Running attempts are withdrawn, and their results are ignored.</summary>
     private void StopDriving()
     {
         if (_driver is null)
@@ -198,7 +198,7 @@ internal sealed partial class SagaGrain
         Changed();
     }
 
-    /// <summary>Waits until all that the driver was told is durable; false when this activation no longer drives the saga.</summary>
+    /// <summary>Waits until the driver's changes are durable. Returns false if this activation no longer drives the saga.</summary>
     private Task<bool> DurableAsync(CancellationToken cancellationToken) =>
         _driver is { } driver ? DurableAsync(driver, driver.NextWrite, cancellationToken) : Task.FromResult(false);
 

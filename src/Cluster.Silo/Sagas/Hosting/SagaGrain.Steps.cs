@@ -7,10 +7,10 @@ using Polly.Retry;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>The attempts of steps, compensations and messages.</summary>
+/// <summary>Runs steps and compensations, and delivers messages.</summary>
 internal sealed partial class SagaGrain
 {
-    /// <summary>After so many failures of what must succeed an operator is asked for.</summary>
+    /// <summary>After this many failures, an operation that must succeed is flagged for an operator.</summary>
     private const int FailuresUntilStuck = 3;
 
     /// <summary>The room in a saga's record for the type descriptions of its undelivered messages.</summary>
@@ -50,12 +50,12 @@ internal sealed partial class SagaGrain
             _stopping.Token);
         _runs[step] = run;
 
-        // Off the grain's scheduler: a step that blocks its thread must not keep the saga from answering and its time-out from ending it.
+        // Run off the grain's scheduler, so that a step that blocks its thread does not delay the saga's responses or timers.
         var result = await Task.Run(run.RunAsync);
         if (driver == _driver)
             Ended(driver, step, run, result);
 
-        // The driver has asked for its attempts until here.
+        // Remove the run only now, because the driver reads its trace when the step ends.
         if (_runs.GetValueOrDefault(step) == run)
             _runs.Remove(step);
         if (driver == _driver)
@@ -96,9 +96,7 @@ internal sealed partial class SagaGrain
         return result;
     }
 
-    /// <summary>
-    /// Runs the user's code for as long as an attempt may take. What is still running then goes on without anybody who listens.
-    /// </summary>
+    /// <summary>Runs the user's code with a timeout. Code that ignores the cancellation keeps running, and its result is lost.</summary>
     private async Task<(StepEnd? End, Exception? Failure)> CallAsync(
         SagaDriver driver, DefinedStep defined, SagaStepIdentity identity, StepRun run, CancellationToken cancellationToken)
     {
@@ -124,12 +122,12 @@ internal sealed partial class SagaGrain
         }
         catch (Exception e)
         {
-            // Not hidden: whatever the step threw is the attempt's end, and is shown and logged with it.
+            // Any exception is the attempt's result. The caller logs it and shows it in the status.
             return (null, e);
         }
     }
 
-    /// <summary>Tells the driver of a success, together with what the step made of the state; what is wrong with that, or null.</summary>
+    /// <summary>Reports a success to the driver, with the step's state change and messages. Returns an error, or null.</summary>
     private string? TryFinish(SagaDriver driver, int step, StepEnd end)
     {
         if (driver != _driver)
@@ -141,7 +139,7 @@ internal sealed partial class SagaGrain
         }
         catch (Exception e)
         {
-            // Not hidden: the attempt fails with it.
+            // The user's update function may throw anything, which fails the attempt.
             return $"The update of the state failed: {e.GetType().Name}: {e.Message}";
         }
 
@@ -162,7 +160,7 @@ internal sealed partial class SagaGrain
         return null;
     }
 
-    /// <summary>What a step has changed of the state, for people; states that cannot be written as JSON do not tell it.</summary>
+    /// <summary>Computes a step's state change for the history. The change is lost if a state cannot be written as JSON.</summary>
     private (StateDelta? Delta, bool IsLost) Difference(SagaRecord record, byte[] data) =>
         ReferenceEquals(record.Data, data) ? (null, false)
         : Json(record) is { } before && Json(record with { Data = data }) is { } after ? (StateDelta.Between(before, after), false)
@@ -175,13 +173,13 @@ internal sealed partial class SagaGrain
         var text = Short(error ?? Text(failure!));
         if (failure is SagaStepRefusedException refusal)
         {
-            // A refusal after an effect elsewhere, as by the second of two registers, leaves something to undo.
+            // A refusal after a partial effect still needs compensation, for example when the second of two registers refuses.
             run.Failed(text, isUnknown: refusal.HasTakenEffect);
             run.IsClosed = refusal.IsClosed && !refusal.HasTakenEffect;
             var isCompensationOrBeyond = mustSucceed && !_definition!.Steps[step].IsPivot;
             return PostAsync(() =>
             {
-                // What must succeed is tried on; of a pivot a refusal ends it, if it is sure that none of its attempts has happened.
+                // An operation that must succeed is retried. A refusal ends a pivot only if none of its attempts can have taken effect.
                 if (!isCompensationOrBeyond
                     && (!mustSucceed || (driver.Wanted.State == SagaState.Running && driver.IsSure(step, run.HadUnknown, run.IsClosed))))
                     return AttemptResult.Refused;
@@ -243,7 +241,7 @@ internal sealed partial class SagaGrain
         }
         catch (Exception e)
         {
-            // Not hidden: logged, shown with the saga, and tried again.
+            // The error appears in the saga's status, and the delivery is retried.
             logger.MessageFailed(e, Id, message.Key);
             services.Telemetry.Delivered(taken: false);
             Post(() =>
@@ -262,7 +260,7 @@ internal sealed partial class SagaGrain
         return true;
     });
 
-    /// <summary>Does something on the grain's scheduler.</summary>
+    /// <summary>Runs a function on the grain's scheduler.</summary>
     private Task<T> PostAsync<T>(Func<T> action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.None, _scheduler);
 

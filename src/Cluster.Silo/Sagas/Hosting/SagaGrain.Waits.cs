@@ -6,10 +6,10 @@ namespace Cluster.Silo.Sagas.Hosting;
 /// <summary>Due times, sleep, signals and termination.</summary>
 internal sealed partial class SagaGrain
 {
-    /// <summary>A saga is active this long before it is due, which is several of its shard's checks. Its own timer then wakes it.</summary>
+    /// <summary>How early a saga is activated before it is due. This spans several shard checks. Its own timer then wakes it.</summary>
     private static readonly TimeSpan WakeAhead = TimeSpan.FromMinutes(2);
 
-    /// <summary>A sleeping saga that nobody has called for a whole tick is deactivated.</summary>
+    /// <summary>A sleeping saga that receives no call for a whole tick is deactivated.</summary>
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(3);
 
     private ITimer? _alarm;
@@ -18,7 +18,7 @@ internal sealed partial class SagaGrain
     /// <summary>Whether the shard has called, and so lists the saga. Listing it again would make the shard forget that it sleeps.</summary>
     private bool _wasResumed;
 
-    /// <summary>Until when the saga needs no activation; null when it needs one now.</summary>
+    /// <summary>The time until which the saga needs no activation, or null if it needs one now.</summary>
     private DateTimeOffset? SleepsUntil =>
         _driver is { IsIdle: true, IsPaused: false, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
 
@@ -28,7 +28,7 @@ internal sealed partial class SagaGrain
             var step = StepFor(record, signal);
             var accepted = signal with { At = Now };
 
-            // After the end, only a repetition succeeds.
+            // After the saga has ended, only a duplicate signal succeeds.
             return _driver is { } driver
                 ? driver.Signal(step, accepted)
                 : SagaWaits.Accept(record, step, accepted, isUnchecked: false, SagaRules.Standard).Refusal;
@@ -43,11 +43,11 @@ internal sealed partial class SagaGrain
     }
 
     /// <summary>
-    /// Applies a request, and answers once the record that the answer rests on is durable. This holds for refusals, too: a time-out that
-    /// is not stored yet may still lose against a signal at another activation. If another activation has written, it decides again.
+    /// Applies a request, and responds once the resulting record is durable. Refusals wait too, because a timeout that is not yet stored
+    /// can still lose to a signal at another activation. If another activation has written, the request is applied again.
     /// </summary>
-    /// <param name="decide">Tells the driver; returns why the request is refused, or null.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
+    /// <param name="decide">Applies the request to the driver. Returns the reason for a refusal, or null.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     private async Task DecideAsync(Func<SagaRecord, string?> decide, CancellationToken cancellationToken)
     {
         while (true)
@@ -83,8 +83,8 @@ internal sealed partial class SagaGrain
         }
     }
 
-    /// <summary>The step that waits for a signal.</summary>
-    /// <exception cref="ArgumentException">There is none, or the payload has the wrong shape.</exception>
+    /// <summary>Returns the index of the step that waits for the signal.</summary>
+    /// <exception cref="ArgumentException">There is no such step, or the payload has the wrong shape.</exception>
     private int StepFor(SagaRecord record, SagaSignal signal)
     {
         var waits = record.Steps.Index().Where(step => step.Item.Kind == SagaStepKind.Signal).ToList();
@@ -94,7 +94,7 @@ internal sealed partial class SagaGrain
             throw new ArgumentException($"The saga {Id} has no signal '{signal.Name}'. It takes {names}.");
         }
 
-        // A repetition succeeds even if the payload's type has changed since the step read it.
+        // A duplicate succeeds even if the payload's type has changed since the step read it.
         var isRepeated = record.Steps[index].Signal is { } first
             && first.BaseTypes == signal.BaseTypes && SagaPayload.AreEqual(first.Payload, signal.Payload);
         if (!isRepeated && _definition?.Steps[index] is { } defined && SagaCatalog.CheckSignal(defined, signal) is { } cause)
@@ -106,7 +106,7 @@ internal sealed partial class SagaGrain
         return index;
     }
 
-    /// <summary>An idle driver has written nothing, so it would not notice that a second activation has moved the saga on.</summary>
+    /// <summary>Drops an idle driver if another activation has advanced the saga. An idle driver has no write that could fail.</summary>
     private async Task RefreshAsync(CancellationToken cancellationToken)
     {
         if (_driver is not { IsIdle: true, Durable: { } known } driver)
@@ -119,7 +119,7 @@ internal sealed partial class SagaGrain
         }
     }
 
-    /// <summary>The timer never runs longer than a tick, so it follows a clock that is set.</summary>
+    /// <summary>Sets the timer for at most one tick, so that it follows adjustments of the clock.</summary>
     private void SetAlarm()
     {
         if (_driver is not { IsPaused: false, Wanted.DueAt: { } due })

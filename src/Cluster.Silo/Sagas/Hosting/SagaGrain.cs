@@ -11,8 +11,8 @@ using Orleans.Serialization;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// A saga. Its record in a strong register is the truth, and every write of it is a compare-and-set: of two activations that drive the same
-/// saga, the one that took over last goes on and the other stops at its next write.
+/// Hosts one saga. Its record in a strong register is the source of truth, and every write is a compare-and-set. If two activations drive
+/// the same saga, the one that took over last continues, and the other stops at its next write.
 /// </summary>
 [Reentrant]
 [GrainType("saga")]
@@ -22,7 +22,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
-    /// <summary>What the index takes a saga for that has not settled, unless it is told otherwise.</summary>
+    /// <summary>The status that the index assumes for an unsettled saga until the saga reports another.</summary>
     private static readonly (SagaState State, bool NeedsAttention) AsListed = (SagaState.Running, false);
 
     private readonly string _activation = Guid.NewGuid().ToString("N")[..8];
@@ -46,7 +46,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private string Revision => Known is { State: SagaState.Terminated } ? TerminatedRevision : $"{_activation}.{_changes}";
 
-    /// <summary>What is known to be durable.</summary>
+    /// <summary>The latest record that is known to be durable.</summary>
     private SagaRecord? Known => _driver?.Durable ?? _loaded;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
@@ -61,9 +61,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         StopDriving();
     }
 
-    /// <summary>
-    /// Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.
-    /// </summary>
+    /// <summary>Cancels the token source but does not dispose it, because background work may still use its token.</summary>
     public void Dispose()
     {
         _stopping.Cancel();
@@ -111,7 +109,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             return null;
         }
 
-        // Only a client of an earlier version asks on: it does not know that this state is final, and would wait for ever.
+        // Only an older client keeps polling. It does not know that this state is final, and would wait forever.
         if (known == TerminatedRevision && record.State == SagaState.Terminated)
             throw new ClusterException($"The saga {Id} has no result. {record.Failure}");
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
@@ -171,7 +169,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         await RefreshAsync(cancellationToken);
         await LoadAsync(cancellationToken);
 
-        // The shard that checks may not have heard of it: it keeps what it is told in memory.
+        // Report the status again. The shard keeps it only in memory and may have lost it.
         _noted = AsListed;
         Note();
         return SleepsUntil;
@@ -179,8 +177,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Reads the record, and drives the saga if it has not ended.</summary>
-    /// <exception cref="QuorumUnreachableException">It cannot be read now.</exception>
+    /// <summary>Loads the record, and drives the saga if it has not settled.</summary>
+    /// <exception cref="QuorumUnreachableException">The record cannot be read now.</exception>
     private async Task LoadAsync(CancellationToken cancellationToken)
     {
         _wasCalled = true;
@@ -199,7 +197,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             else if (_loaded is not null)
             {
                 (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);
-                _ = ObserveAsync(SettleAsync(_loaded)); // the index may have missed the end, when the silo died between the two writes
+                _ = ObserveAsync(SettleAsync(_loaded)); // The silo may have crashed between the last write and the index update.
             }
         }
         finally
@@ -254,7 +252,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         (_definition, _problem) = services.Catalog.Find(record, services.Serializer);
         if (_definition is null)
         {
-            // Another silo may know it, or this one after its next start: the shard's watch calls again.
+            // Another silo may have the saga's code, or this one after a restart. The shard's next check tries again.
             logger.Blocked(Id, _problem!);
             Note();
             this.DeactivateSoon(() => _driver?.Wanted.Outbox is not [{ Purpose: MessagePurpose.ReportToParent }]);
@@ -274,7 +272,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
         else if (!_wasResumed)
         {
-            // An idle saga writes no claim, after which it would be listed.
+            // A saga is normally indexed after its claim, but an idle saga writes no claim.
             _ = ObserveAsync(ListAsync(record));
         }
 
@@ -297,7 +295,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
     private StepTrace? TraceOf(int step) => _runs.GetValueOrDefault(step)?.Trace;
 
-    /// <summary>Tells the index how the saga stands, for those who look for it.</summary>
+    /// <summary>Reports the saga's status to its index shard, for searches.</summary>
     private void Note()
     {
         if (_stopping.IsCancellationRequested || Known is not { IsSettled: false } record)
@@ -365,7 +363,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         }
         catch (Exception)
         {
-            // as the status says: what cannot be written as JSON is left out, and the user's own properties may throw what they like
+            // The user's getters may throw anything. The status omits a state that cannot be written as JSON.
             return null;
         }
     }

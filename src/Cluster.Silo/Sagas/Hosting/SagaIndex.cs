@@ -3,18 +3,18 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// The entries of a shard: sagas that have not settled, on pages that each fit into a register, and the last ones that have. Only says what
-/// is to be on which page.
+/// A shard's index of all unsettled sagas and the most recently settled ones. Each page fits into one register. This class assigns entries
+/// to pages and does no I/O.
 /// </summary>
 internal sealed class SagaIndex
 {
-    /// <summary>Entries of a page: of the longest identities and kinds they take 60 of the 64 KiB that a register holds.</summary>
+    /// <summary>The capacity of a page. With the longest IDs and kinds, a page takes 60 of a register's 64 KiB.</summary>
     public const int PageEntries = 180;
 
-    /// <summary>Pages of unsettled sagas.</summary>
+    /// <summary>The number of pages for unsettled sagas.</summary>
     public const int Pages = 32;
 
-    /// <summary>The page of those that have settled.</summary>
+    /// <summary>The page that holds the settled sagas.</summary>
     public const int Settled = Pages;
 
     private readonly Dictionary<string, SagaEntry>[] _pages =
@@ -22,27 +22,26 @@ internal sealed class SagaIndex
 
     public IEnumerable<SagaEntry> Unsettled => _pages.Take(Pages).SelectMany(page => page.Values);
 
-    /// <summary>Each saga once: one that is just moving to another page stands on both.</summary>
+    /// <summary>All entries, without duplicates. A saga that is moving between pages can be on both.</summary>
     public IEnumerable<SagaEntry> All => _pages.Reverse().SelectMany(page => page.Values).DistinctBy(entry => entry.Id);
 
-    /// <summary>Since when all sagas that have settled are listed; null while none was dropped for want of room.</summary>
+    /// <summary>The time since which the list of settled sagas is complete, or null if their page is not yet full.</summary>
     public DateTimeOffset? SettledSince => _pages[Settled].Count < PageEntries ? null : _pages[Settled].Values.Min(entry => entry.EndedAt);
 
     public bool IsUnsettled(string sagaId) => _pages.Take(Pages).Any(page => page.ContainsKey(sagaId));
 
     public IReadOnlyList<SagaEntry> Page(int number) => [.. _pages[number].Values];
 
-    /// <summary>A page as it was read.</summary>
     public void Load(int number, IEnumerable<SagaEntry> entries) =>
         _pages[number] = entries.ToDictionary(entry => entry.Id, StringComparer.Ordinal);
 
-    /// <summary>Lists a saga, and says which pages change, in the order in which they are to be written.</summary>
-    /// <exception cref="ClusterException">Too many sagas are under way.</exception>
+    /// <summary>Records a saga. Returns the changed pages in the order in which they must be written.</summary>
+    /// <exception cref="ClusterException">The shard has too many unsettled sagas.</exception>
     public IReadOnlyList<int> Record(SagaEntry entry) => entry.IsSettled ? Settle(entry) : Add(entry);
 
     private int[] Add(SagaEntry entry)
     {
-        // One that has ended stays so, unless its identity is used again after the cluster has forgotten it.
+        // A settled saga stays settled, unless its ID is reused after its record has expired.
         var isUsedAgain = _pages[Settled].TryGetValue(entry.Id, out var earlier) && earlier.StartedAt < entry.StartedAt;
         if ((earlier is not null && !isUsedAgain) || _pages.Take(Pages).Any(page => page.ContainsKey(entry.Id)))
             return [];

@@ -1,4 +1,4 @@
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>A class derived from <see cref="Cluster.Sagas.Saga"/> that the silo is to run.</summary>
+/// <summary>Registers a class derived from <see cref="Cluster.Sagas.Saga"/> with the silo.</summary>
 internal sealed record SagaRegistration(Type Type);

@@ -5,7 +5,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>What the grains of sagas share on a silo.</summary>
+/// <summary>The services that a silo's saga grains share.</summary>
 internal sealed class SagaServices(
     SagaCatalog catalog,
     OutboxRoutes outbox,

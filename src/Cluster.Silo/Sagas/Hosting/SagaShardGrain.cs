@@ -7,8 +7,8 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// The index of a shard's sagas, in strong registers. One round of writes is under way at a time, and whatever is recorded meanwhile shares
-/// the next. A write that meets another activation's is redone upon what that one wrote.
+/// Keeps the index of a shard's sagas in strong registers. One batch of writes is in flight at a time, and entries that arrive meanwhile
+/// form the next. After a conflict with another activation, the grain reloads the index and retries the batch.
 /// </summary>
 [Reentrant]
 [GrainType("sagashard")]
@@ -23,7 +23,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     private readonly SemaphoreSlim _writing = new(1);
     private readonly RegisterVersion[] _versions = new RegisterVersion[SagaIndex.Pages + 1];
 
-    /// <summary>How sagas stand that have not settled, when it is not as the index has it.</summary>
+    /// <summary>The reported status of unsettled sagas, which overrides the stored entries.</summary>
     private readonly Dictionary<string, (SagaState State, bool NeedsAttention)> _notes = new(StringComparer.Ordinal);
     private readonly SagaSleepers _sleepers = new(services.Time);
     private SagaIndex? _index;
@@ -39,9 +39,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) =>
         await _stopping.CancelAsync();
 
-    /// <summary>
-    /// Work that is under way looks at the token for a while yet, so its source is cancelled here and left to the collector.
-    /// </summary>
+    /// <summary>Cancels the token source but does not dispose it, because background work may still use its token.</summary>
     public void Dispose() => _stopping.Cancel();
 
     public async Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken)
@@ -78,7 +76,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     public Task NoteAsync(string sagaId, SagaState state, bool needsAttention)
     {
-        // It may come after the saga has settled.
+        // The notification may arrive after the saga has settled.
         if (_index?.IsUnsettled(sagaId) != false)
             _notes[sagaId] = (state, needsAttention);
         return Task.CompletedTask;
@@ -94,7 +92,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
 
     public Task<IReadOnlyList<SagaKind>> ListKindsAsync(CancellationToken cancellationToken) => Task.FromResult(services.Catalog.Kinds);
 
-    /// <summary>Writes what waits, all of it together. Does not throw: who waits is told.</summary>
+    /// <summary>Writes all pending entries as one batch. Does not throw: a failure goes to the waiting callers.</summary>
     private async Task WriteWaitingAsync()
     {
         await _writing.WaitAsync();
@@ -107,7 +105,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         }
         catch (Exception e)
         {
-            // Not hidden: every caller gets it. What the pages hold is read anew before the next write.
+            // The cached pages may differ from the stored ones, so reload them before the next write.
             _index = null;
             batch.ForEach(item => item.Done.TrySetException(e));
         }
@@ -124,7 +122,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             var index = await LoadAsync(_stopping.Token);
             List<int> changed = [.. entries.SelectMany(index.Record).Distinct()];
 
-            // The page that a saga comes to before the one that it leaves: in between it is on both, never on none.
+            // Write a saga's new page before its old one, so that the saga is always on at least one page.
             changed.Sort(static (one, other) => other.CompareTo(one));
             if (await WritePagesAsync(index, changed))
             {
@@ -191,14 +189,14 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             _checkAgain = false;
             try
             {
-                // As it stands in the registers now: another activation may have written.
+                // Reload the index, because another activation may have written it.
                 if (_writing.CurrentCount > 0)
                     _index = null;
                 var unsettled = (await LoadAsync(_stopping.Token)).Unsettled.Select(entry => entry.Id);
                 var version = MembershipVersion;
                 foreach (var some in _sleepers.ToResume(unsettled, version).Chunk(ResumedAtOnce))
                 {
-                    // Not "|=": that would overwrite a check that is asked for during the calls.
+                    // "|=" would overwrite a check that is requested during the calls.
                     if ((await Task.WhenAll(some.Select(id => ResumeAsync(id, version)))).Contains(false))
                         _checkAgain = true;
 
@@ -212,7 +210,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
-                // Not hidden: logged and tried again; registers may have no quorum for a while.
+                // Retry, because the registers may have lost their quorum temporarily.
                 logger.WatchFailed(e, Shard);
                 _checkAgain = true;
             }

@@ -1,14 +1,14 @@
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// The sagas of a shard that only wait, so that its checks need not activate them. This is a cache: losing it costs one call for each
-/// saga. An entry ends when the saga writes again, when the cluster's membership changes, and after an hour at the latest.
+/// Tracks a shard's sleeping sagas, so that its checks need not activate them. This is a cache: losing it costs one call per saga. An entry
+/// expires when the saga writes again, when the cluster's membership changes, or after an hour at most.
 /// </summary>
 internal sealed class SagaSleepers(TimeProvider time)
 {
     private readonly Dictionary<string, (long Membership, DateTimeOffset Until)> _sagas = new(StringComparer.Ordinal);
 
-    /// <summary>The sagas that need a call, first those that were not asleep: after a crash, they are the ones that have work.</summary>
+    /// <summary>Returns the sagas that need a call. Sleepers come last, because the others have work to do after a crash.</summary>
     public string[] ToResume(IEnumerable<string> sagas, long membership)
     {
         var now = time.GetUtcNow();
@@ -17,21 +17,21 @@ internal sealed class SagaSleepers(TimeProvider time)
         bool IsDue(string id) => !_sagas.TryGetValue(id, out var known) || known.Membership != membership || known.Until <= now;
     }
 
-    /// <summary>Calls a saga, and remembers until when it needs no other call. One call for a saga is under way at a time.</summary>
+    /// <summary>Calls a saga and records how long it sleeps. Calls for the same saga must not overlap.</summary>
     public async Task ResumeAsync(string id, long membership, Func<Task<DateTimeOffset?>> resume)
     {
         _sagas[id] = (membership, DateTimeOffset.MinValue);
         var answer = await resume();
 
-        // An entry that was removed meanwhile means that the saga woke up, and the answer may be older than that.
+        // If the entry was removed during the call, the saga has woken up and the response may be stale.
         if (_sagas.Remove(id) && answer is { } until)
         {
-            // Spread, so that sagas which were called together are not due together.
+            // Add jitter, so that sagas that were called together do not become due together.
             var latest = time.GetUtcNow() + TimeSpan.FromSeconds(Random.Shared.Next(1800, 3600));
             _sagas[id] = (membership, until < latest ? until : latest);
         }
     }
 
-    /// <summary>The saga has written its record.</summary>
+    /// <summary>Called when the saga has written its record.</summary>
     public void Wake(string id) => _sagas.Remove(id);
 }

@@ -53,7 +53,7 @@ internal sealed class SagaTelemetry : IDisposable
         return activity;
     }
 
-    /// <summary>Counts a saga that was accepted, and begins the trace that its steps belong to. Returns the trace's parent.</summary>
+    /// <summary>Counts an accepted saga and starts its trace. Returns the trace parent for its steps.</summary>
     public string? Started(string kind)
     {
         _started.Add(1, new TagList { { "kind", kind } });

@@ -4,16 +4,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Sagas.Hosting;
 
-/// <summary>Sees to it that every saga that has not ended has a driver: each shard looks after its own.</summary>
+/// <summary>Ensures that every unfinished saga has a driver, by asking each shard to check its sagas.</summary>
 internal sealed class SagaWatch(
     IGrainFactory grains, SagaCatalog catalog, IClusterMembershipService membership, TimeProvider time, ILogger<SagaGrain> logger)
         : DriverWatch<int>(membership, time)
 {
     protected override bool IsUsed => catalog.Kinds.Count > 0;
 
-    /// <summary>
-    /// Sagas that are defined wrongly fail the silo's start, not the first use: the catalog that was asked for here has made them all.
-    /// </summary>
+    /// <summary>The injected catalog has built every saga, so an invalid definition fails at startup instead of at first use.</summary>
     public override Task StartAsync(CancellationToken cancellationToken) =>
         catalog.Kinds.Count >= 0 ? base.StartAsync(cancellationToken) : Task.CompletedTask;
 

@@ -6,12 +6,12 @@ using Polly.Retry;
 namespace Cluster.Silo.Sagas.Hosting;
 
 /// <summary>
-/// Tries one step, or one compensation, until it ends or is withdrawn: attempts, pauses that grow, time-outs. Runs off any grain's
-/// scheduler, since the code of steps may block.
+/// Retries one step, compensation or message delivery with backoff until it ends or is withdrawn. Runs off the grain's scheduler, because
+/// the user's code may block.
 /// </summary>
 internal sealed class StepRun : IDisposable
 {
-    /// <summary>So many attempts are told of, the last ones.</summary>
+    /// <summary>The number of recent attempts that the trace keeps.</summary>
     private const int KeptAttempts = 3;
 
     private readonly CancellationTokenSource _withdrawn;
@@ -26,11 +26,11 @@ internal sealed class StepRun : IDisposable
     private CancellationTokenSource? _pause;
     private bool _isWaiting;
 
-    /// <param name="retry">Attempts and pauses.</param>
+    /// <param name="retry">The retry limit and the backoff.</param>
     /// <param name="attempt">Makes one attempt.</param>
-    /// <param name="changed">Called when there is news of the attempts.</param>
+    /// <param name="changed">Called when an attempt starts or a retry is scheduled.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="stopping">Ends everything, with the silo.</param>
+    /// <param name="stopping">Canceled when the grain deactivates.</param>
     public StepRun(
         RetryStrategyOptions<AttemptResult> retry, Func<StepRun, CancellationToken, Task<AttemptResult>> attempt, Action changed,
         TimeProvider time, CancellationToken stopping)
@@ -44,17 +44,17 @@ internal sealed class StepRun : IDisposable
             return ValueTask.CompletedTask;
         };
 
-        // Polly's retry makes one retry at least.
+        // Polly's retry strategy requires at least one retry.
         var pipeline = new ResiliencePipelineBuilder<AttemptResult> { TimeProvider = time };
         _pipeline = retry.MaxRetryAttempts > 0 ? pipeline.AddRetry(retry).Build() : pipeline.Build();
     }
 
-    /// <summary>How many attempts were begun.</summary>
+    /// <summary>The number of attempts started.</summary>
     public int Attempts { get; private set; }
 
     public string? LastError { get; private set; }
 
-    /// <summary>Whether an attempt ended without anybody knowing what it did.</summary>
+    /// <summary>Whether any attempt had an unknown outcome.</summary>
     public bool HadUnknown { get; private set; }
 
     /// <summary>Whether the participant has closed the step.</summary>
@@ -62,7 +62,7 @@ internal sealed class StepRun : IDisposable
 
     public DateTimeOffset? NextAttemptAt { get; private set; }
 
-    /// <summary>The attempts as they stand.</summary>
+    /// <summary>A snapshot of the attempts so far.</summary>
     public StepTrace Trace
     {
         get
@@ -89,7 +89,7 @@ internal sealed class StepRun : IDisposable
             }
             catch (OperationCanceledException) when (pause.IsCancellationRequested)
             {
-                // An operator does not want to wait: the next attempt now, and the pauses from the shortest on.
+                // An operator requested a retry. Start the next attempt now and reset the backoff.
             }
             finally
             {
@@ -99,7 +99,7 @@ internal sealed class StepRun : IDisposable
         }
     }
 
-    /// <summary>Begins the next attempt now, if one is waited for.</summary>
+    /// <summary>Ends the current backoff delay, if any, so that the next attempt starts now.</summary>
     public void Hurry()
     {
         lock (_gate)
@@ -109,10 +109,10 @@ internal sealed class StepRun : IDisposable
         }
     }
 
-    /// <summary>Makes no other attempt, and asks the one under way to end.</summary>
+    /// <summary>Cancels the current attempt and prevents further ones.</summary>
     public void Withdraw() => _withdrawn.Cancel();
 
-    /// <summary>The attempt under way was given the state as it was after this run of a step.</summary>
+    /// <summary>Records the number of the run that produced the current attempt's input state.</summary>
     public void Given(int input)
     {
         lock (_gate)

@@ -2,14 +2,14 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>A saga's history as people see it, made of its record and of what is known of the attempts under way.</summary>
+/// <summary>Builds a saga's history from its record and its running attempts.</summary>
 internal static class HistoryView
 {
-    /// <summary>How the steps went, in the order in which they began.</summary>
+    /// <summary>Returns the runs of all steps, ordered by start time.</summary>
     /// <param name="record">The saga.</param>
-    /// <param name="state">The user's state as JSON, as it is now; null when it cannot be written so.</param>
-    /// <param name="operationOf">What a step is to do when it is not compensated.</param>
-    /// <param name="traceOf">The attempts of a step that is under way, if it is here.</param>
+    /// <param name="state">The user's current state as JSON, or null if it cannot be written as JSON.</param>
+    /// <param name="operationOf">Returns a step's forward operation.</param>
+    /// <param name="traceOf">Returns the attempts of a step that is running in this activation, or null.</param>
     public static IReadOnlyList<SagaStepRun> Of(
         SagaRecord record, string? state, Func<int, SagaOperation> operationOf, Func<int, StepTrace?> traceOf)
     {
@@ -30,7 +30,7 @@ internal static class HistoryView
                 : run.Error ?? run.Trace.LastError ?? (IsLast(record, run) ? record.Steps[run.Step].Error : null),
         });
 
-        // What is under way, and what an earlier version of the platform has ended without a note.
+        // Steps without a run record: they are still running, or an earlier release ended them.
         var others = Enumerable.Range(0, record.Steps.Count)
             .Where(step => record.Steps[step].StartedAt is not null && !record.Runs.Any(run => run.Step == step && IsLast(record, run)))
             .Select(step =>
@@ -54,7 +54,7 @@ internal static class HistoryView
         return [.. ended.Concat(others).OrderBy(run => run.StartedAt)];
     }
 
-    /// <summary>Whether a run is the one that the step's own record tells of.</summary>
+    /// <summary>Whether the run is the step's latest, which the step's own record describes.</summary>
     private static bool IsLast(SagaRecord record, StepRunRecord run) => run.IsCompensation == IsCompensation(record.Steps[run.Step].State);
 
     private static bool IsCompensation(SagaStepState state) =>
@@ -68,8 +68,8 @@ internal static class HistoryView
     };
 
     /// <summary>
-    /// The user's state as it was after each run that has ended, by its number, and at the beginning, 0: found from the last one backwards,
-    /// as far as it is known what each has changed.
+    /// Reconstructs the user's state after each finished run, keyed by run number; 0 is the initial state. Works backward from the current
+    /// state, and stops at the first run whose change was lost.
     /// </summary>
     private static Dictionary<int, string> States(SagaRecord record, string? state)
     {

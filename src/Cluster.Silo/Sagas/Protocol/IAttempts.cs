@@ -1,11 +1,11 @@
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What a driver knows of the attempts of its saga's steps.</summary>
+/// <summary>A driver's view of the attempts of its saga's steps.</summary>
 internal interface IAttempts
 {
-    /// <summary>Whether an attempt of the step is under way here.</summary>
+    /// <summary>Whether this driver is currently attempting the step.</summary>
     bool IsUnderWay(int step);
 
-    /// <summary>Whether this driver or one before it may have begun an attempt of the step.</summary>
+    /// <summary>Whether this driver or an earlier one may have attempted the step.</summary>
     bool MayHaveBegun(int step);
 }

@@ -55,7 +55,7 @@ internal static class SagaChildren
         record with { Outbox = [.. record.Outbox, new OutboxMessage($"{purpose}{step}", []) { Purpose = purpose, Step = step }] };
 }
 
-/// <summary>How far a step has come with its child saga.</summary>
+/// <summary>A step's progress with its child saga.</summary>
 internal enum ChildPhase
 {
     None,

@@ -3,18 +3,12 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// The course of a saga: what a record becomes when everything that can begin without waiting has begun. A pure function, so what a saga
-/// does next depends on nothing but its plan and what is durable of it (Garcia-Molina and Salem, "Sagas", SIGMOD 1987, section 4: backward
-/// and forward recovery).
+/// The saga's transition function, which marks every step or compensation that can start now. It is pure, so the next action depends only
+/// on the plan, the record, the running attempts and the time. See Garcia-Molina and Salem, "Sagas", SIGMOD 1987, section 4 (backward and
+/// forward recovery).
 /// </summary>
 internal static class SagaCourse
 {
-    /// <summary>Moves the record on.</summary>
-    /// <param name="plan">The steps.</param>
-    /// <param name="record">Where the saga stands.</param>
-    /// <param name="attempts">What the driver knows of its attempts.</param>
-    /// <param name="now">The time to note.</param>
-    /// <param name="rules">The rules to obey.</param>
     public static SagaRecord Advance(SagaPlan plan, SagaRecord record, IAttempts attempts, DateTimeOffset now, SagaRules rules)
     {
         if (record.State == SagaState.Running && Failed(record) is { } failed)
@@ -27,7 +21,7 @@ internal static class SagaCourse
         if (record.State != SagaState.Running)
             return record.State == SagaState.Compensating ? Backward(plan, record, attempts, now, rules) : record;
 
-        // A wait that ends lets the next stage begin, or turns the saga back.
+        // A wait that ends can start the next stage or a rollback, so advance again.
         record = Forward(plan, record, now);
         var waited = SagaWaits.Advance(plan, record, now);
         return ReferenceEquals(waited, record) ? record : Advance(plan, waited, attempts, now, rules);
@@ -68,7 +62,7 @@ internal static class SagaCourse
         if ((rules.AwaitsAttempts && running.Any(attempts.IsUnderWay)) || record.Steps.Any(step => step.AwaitsChild))
             return record;
 
-        // What was begun and is not under way: nobody is left who would tell how it ended.
+        // These steps are marked as running but have no active attempt, so no outcome will ever be reported.
         foreach (var step in running)
         {
             record = attempts.MayHaveBegun(step)

@@ -2,16 +2,16 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What becomes of attempts and messages.</summary>
+/// <summary>Handles the outcomes of attempts and deliveries.</summary>
 internal sealed partial class SagaDriver
 {
-    /// <summary>A step is done, or a compensation; with what it made of the user's state and what it sends.</summary>
+    /// <summary>Records that a step or compensation succeeded, with its state change and its messages.</summary>
     /// <param name="step">The step.</param>
-    /// <param name="change">Gives the new state for the one that is there.</param>
-    /// <param name="messages">What it sends.</param>
+    /// <param name="change">Computes the new state from the current one.</param>
+    /// <param name="messages">The messages to add to the outbox.</param>
     /// <param name="now">The time.</param>
-    /// <param name="delta">How the new state differs from the one before, for people.</param>
-    /// <param name="hasLostChange">Whether it differs, and nobody can say how.</param>
+    /// <param name="delta">The state change, for the history.</param>
+    /// <param name="hasLostChange">Whether the state changed, but no delta could be computed.</param>
     public void Succeeded(
         int step, Func<byte[], byte[]> change, IReadOnlyList<OutboxMessage> messages, DateTimeOffset now, StateDelta? delta = null,
         bool hasLostChange = false)
@@ -37,21 +37,21 @@ internal sealed partial class SagaDriver
     }
 
     /// <summary>
-    /// Whether a participant's refusal means that nothing of the step has happened. That this attempt did nothing is not enough: one before
-    /// it, by this driver (<paramref name="hadUnknown"/>) or by those that it took over from, may have arrived, or may yet; unless the
-    /// participant has closed the step.
+    /// Whether a refusal proves that the step had no effect. A refusal covers only its own attempt, unless the participant has closed the
+    /// step. An earlier attempt by this driver (<paramref name="hadUnknown"/>) or a previous one may have arrived, or may still be in
+    /// flight.
     /// </summary>
     public bool IsSure(int step, bool hadUnknown, bool isClosed) =>
         isClosed || !_rules.DoubtsRefusals || !(hadUnknown || _inherited.Contains(step));
 
     /// <summary>
-    /// The participant refused, and the step is not tried again. Not to be said of a pivot when that is not sure, nor beyond the point of
-    /// no return: those must go on being tried.
+    /// Records a refusal, which ends the step. Do not call this for a pivot that may have taken effect, or after the point of no return.
+    /// Those steps must be retried.
     /// </summary>
     public void Refused(int step, string error, bool hadUnknown, bool isClosed, DateTimeOffset now) =>
         Fail(step, IsSure(step, hadUnknown, isClosed) ? SagaStepState.Refused : SagaStepState.Failed, error, now);
 
-    /// <summary>The step was tried as often as it may be, or was withdrawn; whether anything of it happened is not known.</summary>
+    /// <summary>Records that the step ran out of attempts or was withdrawn. Its outcome is unknown.</summary>
     public void GaveUp(int step, string error, DateTimeOffset now) => Fail(step, SagaStepState.Failed, error, now);
 
     /// <summary>The step was withdrawn before its first attempt.</summary>
@@ -62,7 +62,7 @@ internal sealed partial class SagaDriver
             "It was withdrawn before its first attempt.",
             now);
 
-    /// <summary>What must succeed keeps failing: noted for people to see. It goes on being tried.</summary>
+    /// <summary>Flags an operation that must succeed but keeps failing, so that operators see it. Retries continue.</summary>
     public void Stuck(int step, string error)
     {
         if (_wanted.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
@@ -84,7 +84,7 @@ internal sealed partial class SagaDriver
                 Error = $"{error} Finish or undo its work yourself, then skip this step.",
             });
 
-    /// <summary>A message was taken.</summary>
+    /// <summary>Removes a delivered message from the outbox.</summary>
     public void Delivered(string key)
     {
         _delivering.Remove(key);
@@ -97,7 +97,7 @@ internal sealed partial class SagaDriver
             _wanted = _wanted.End(step, old => old with { State = state, Error = error }, now, TraceOf(step, now));
     }
 
-    /// <summary>What is known of a step's attempts, the last of which has just ended.</summary>
+    /// <summary>Returns the trace of a step whose last attempt has just ended.</summary>
     private StepTrace? TraceOf(int step, DateTimeOffset now) =>
         _traceOf?.Invoke(step) is { } trace
             ? trace with { Last = [.. trace.Last.Select(attempt => attempt with { EndedAt = attempt.EndedAt ?? now })] }

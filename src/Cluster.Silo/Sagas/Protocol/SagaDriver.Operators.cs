@@ -2,13 +2,13 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What operators do. Each returns what is wrong with it, or null.</summary>
+/// <summary>Operator interventions. Each method returns the reason for a refusal, or null.</summary>
 internal sealed partial class SagaDriver
 {
-    /// <summary>So many interventions are kept, the last ones.</summary>
+    /// <summary>The number of recent interventions that the record keeps.</summary>
     private const int KeptInterventions = 20;
 
-    /// <summary>Tries now what waits for its next attempt.</summary>
+    /// <summary>Immediately retries the steps that are waiting for their next attempt.</summary>
     public string? Retry(string? name, string by, string reason, DateTimeOffset now)
     {
         var steps = _underWay.Keys.Where(step => name is null || _plan.Steps[step].Name == name).ToList();
@@ -26,9 +26,7 @@ internal sealed partial class SagaDriver
         return null;
     }
 
-    /// <summary>
-    /// Takes a step, or its compensation, as carried out. An attempt that is under way is withdrawn and may still take effect.
-    /// </summary>
+    /// <summary>Treats a step or its compensation as done. A running attempt is withdrawn, but may still take effect.</summary>
     public string? Skip(string name, string by, string reason, DateTimeOffset now)
     {
         if (Find(name, out var missing) is not { } step)
@@ -48,7 +46,7 @@ internal sealed partial class SagaDriver
         return null;
     }
 
-    /// <summary>Turns back, if that is still possible.</summary>
+    /// <summary>Starts a rollback, if that is still possible.</summary>
     public string? Cancel(string by, string reason, DateTimeOffset now)
     {
         if (_wanted.State != SagaState.Running)
@@ -65,7 +63,7 @@ internal sealed partial class SagaDriver
         return null;
     }
 
-    /// <summary>Takes a signal for a step. Neither answer may be given before <see cref="NextWrite"/> is durable.</summary>
+    /// <summary>Accepts or refuses a signal. The caller must not respond before <see cref="NextWrite"/> is durable.</summary>
     public string? Signal(int step, SagaSignal signal)
     {
         (_wanted, var refusal) = SagaWaits.Accept(_wanted, step, signal, IsPaused, _rules);

@@ -6,10 +6,10 @@ namespace Cluster.Silo.Sagas.Protocol;
 internal sealed partial class SagaDriver
 {
     /// <summary>
-    /// Ends the saga as it is and drops its messages. It uses nothing of the plan, so it works for a saga whose code is gone. A saga
-    /// that has ended, but whose messages nobody takes, keeps its outcome and only loses those messages.
+    /// Ends the saga without compensation and drops its messages. This does not use the plan, so it works for a saga whose code is gone. A
+    /// finished saga with undelivered messages keeps its outcome and loses only those messages.
     /// </summary>
-    /// <returns>Why that is not possible, or null.</returns>
+    /// <returns>The reason for a refusal, or null.</returns>
     public string? Terminate(string by, string reason, DateTimeOffset now)
     {
         var messages = _wanted.Outbox.Count(message => message.Purpose == MessagePurpose.User);
@@ -26,7 +26,7 @@ internal sealed partial class SagaDriver
             _wanted = _wanted with { State = SagaState.Terminated, EndedAt = now, Failure = $"{order} {Remains()}{dropped}{cause}" };
         }
 
-        // Nobody waits for these attempts: a step that hangs is a reason to terminate.
+        // Do not wait for these attempts, because a hung step may be the reason for the termination.
         _effects.AddRange(_underWay.Keys.Select(step => new SagaEffect.Withdraw(step)));
         _underWay.Clear();
         return null;
@@ -50,7 +50,7 @@ internal sealed partial class SagaDriver
 
     private string Remains()
     {
-        // A skip takes the operator's word: the step's attempts may have happened, and a skipped compensation may not have.
+        // A skip proves nothing: a skipped step may have taken effect, and a skipped compensation may not have.
         var done = Names(SagaStepState.Done);
         var unknown = Names(SagaStepState.Failed, SagaStepState.Skipped, SagaStepState.CompensationSkipped);
         return $"Steps that stay done: {(done.Length == 0 ? "none" : done)}."

@@ -3,13 +3,11 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// Drives one saga: takes in what became of writes, attempts and messages, and gives out what is to be done next. It holds two records, the
-/// one that is durable and the one that is wanted. One write is under way at a time; what changes meanwhile shares the next. Nothing is
-/// attempted that the durable record does not tell of.
+/// The state machine of one saga. It receives the outcomes of writes, attempts and deliveries, and returns the effects to execute next. It
+/// holds a durable record and a desired one. One write is in flight at a time, and changes made meanwhile share the next. An attempt starts
+/// only after the durable record marks its step as started.
 /// </summary>
-/// <remarks>
-/// Not safe for use by several threads. A driver that takes over writes first (a claim), so that two drivers of one saga never both go on.
-/// </remarks>
+/// <remarks>Not thread-safe. A driver that takes over first writes a claim, which fences out the previous driver.</remarks>
 internal sealed partial class SagaDriver : IAttempts
 {
     private readonly SagaPlan _plan;
@@ -18,11 +16,11 @@ internal sealed partial class SagaDriver : IAttempts
     private readonly Func<int, StepTrace?>? _traceOf;
     private readonly List<SagaEffect> _effects = [];
 
-    // Steps with an effect given out that has not ended, and whether it is withdrawn.
+    // The steps with an unfinished Run or Compensate effect. The value is true once the effect is withdrawn.
     private readonly Dictionary<int, bool> _underWay = [];
     private readonly HashSet<string> _delivering = new(StringComparer.Ordinal);
 
-    // Steps that were running when this driver took over: what earlier attempts did, nobody knows.
+    // The steps that were running when this driver took over. The outcome of their earlier attempts is unknown.
     private readonly HashSet<int> _inherited = [];
     private readonly HashSet<int> _begun = [];
     private SagaRecord _wanted;
@@ -31,13 +29,13 @@ internal sealed partial class SagaDriver : IAttempts
     private bool _isFenced;
     private bool _isSettled;
 
-    /// <summary>A driver of a saga that was read from the storage, or is to be written there for the first time.</summary>
-    /// <param name="id">Never used before.</param>
+    /// <summary>Creates a driver for a stored saga or a new one.</summary>
+    /// <param name="id">A unique ID for this driver.</param>
     /// <param name="plan">The steps.</param>
-    /// <param name="record">What was read, or a new saga whose steps all wait.</param>
-    /// <param name="isNew">Whether the record is not in the storage yet.</param>
-    /// <param name="rules">The rules to obey; the standard ones by default.</param>
-    /// <param name="traceOf">Tells what is known of the attempts of a step under way, for people.</param>
+    /// <param name="record">The stored record, or a new one in which no step has started.</param>
+    /// <param name="isNew">Whether the record has yet to be stored.</param>
+    /// <param name="rules">The protocol rules, or null for the standard ones.</param>
+    /// <param name="traceOf">Returns the attempts of a running step, for the history.</param>
     public SagaDriver(Guid id, SagaPlan plan, SagaRecord record, bool isNew, SagaRules? rules = null, Func<int, StepTrace?>? traceOf = null)
     {
         (_id, _plan, _rules, _wanted, _traceOf) = (id, plan, rules ?? SagaRules.Standard, record, traceOf);
@@ -56,22 +54,22 @@ internal sealed partial class SagaDriver : IAttempts
         _isSettled = !isNew && record.IsSettled;
     }
 
-    /// <summary>What this driver knows to be durable: null until its first write is, unless it took over an idle saga.</summary>
+    /// <summary>The latest durable record. Null until this driver's first write completes, unless it took over an idle saga.</summary>
     public SagaRecord? Durable { get; private set; }
 
-    /// <summary>What is to become durable.</summary>
+    /// <summary>The desired record, including changes that are not yet durable.</summary>
     public SagaRecord Wanted => _wanted;
 
-    /// <summary>The number of the write that will carry all that was said so far.</summary>
+    /// <summary>The number of the write that covers all changes so far.</summary>
     public long NextWrite => NeedsSaving ? _writes + 1 : _writes;
 
     /// <summary>The number of the last write that is durable.</summary>
     public long LastWrite { get; private set; }
 
-    /// <summary>Another driver has written: this one does nothing more.</summary>
+    /// <summary>Whether another driver has written. A fenced driver produces no more effects.</summary>
     public bool IsFenced => _isFenced;
 
-    /// <summary>The saga only waits, and that is durable: this driver can be dropped and another made later.</summary>
+    /// <summary>Whether the saga is durably waiting, so that this driver can be dropped and another created later.</summary>
     public bool IsIdle => _saving is null && _underWay.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
 
     /// <summary>The driver has no plan. It stores signals and terminations and reports to the parent, but runs no step.</summary>
@@ -79,7 +77,7 @@ internal sealed partial class SagaDriver : IAttempts
 
     private bool NeedsSaving => (_saving ?? Durable) is not { } written || !SameButStamp(written, _wanted);
 
-    /// <summary>Moves on, and gives what is to be done.</summary>
+    /// <summary>Advances the saga and returns the effects to execute.</summary>
     public IReadOnlyList<SagaEffect> Advance(DateTimeOffset now)
     {
         if (_isFenced || _isSettled)
@@ -105,7 +103,7 @@ internal sealed partial class SagaDriver : IAttempts
         return effects;
     }
 
-    /// <summary>The write that was asked for is durable.</summary>
+    /// <summary>Records that the pending write is durable.</summary>
     public void Saved()
     {
         Durable = _saving;
@@ -113,14 +111,14 @@ internal sealed partial class SagaDriver : IAttempts
         _saving = null;
     }
 
-    /// <summary>The write that was asked for has not happened and cannot: somebody else's is there.</summary>
+    /// <summary>Records that the pending write failed because another driver has written.</summary>
     public void Fenced() => _isFenced = true;
 
     bool IAttempts.IsUnderWay(int step) => _underWay.ContainsKey(step);
 
     bool IAttempts.MayHaveBegun(int step) => _begun.Contains(step) || _inherited.Contains(step);
 
-    /// <summary>Gives out what the durable record allows and nobody has begun.</summary>
+    /// <summary>Emits the attempts and deliveries that the durable record allows and that are not already running.</summary>
     private void Begin()
     {
         if ((_rules.RunsDurableStepsOnly ? Durable : _wanted) is not { } allowed)

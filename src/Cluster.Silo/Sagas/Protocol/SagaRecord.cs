@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What is durable of a saga.</summary>
+/// <summary>The durable state of a saga.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaRecord")]
 internal sealed record SagaRecord
 {
@@ -12,7 +12,7 @@ internal sealed record SagaRecord
     [Id(1)]
     public required int Version { get; init; }
 
-    /// <summary>Tells this saga from an earlier one of the same identity that the cluster has forgotten; a part of all keys.</summary>
+    /// <summary>Distinguishes this saga from an expired one with the same ID. It is part of every step key.</summary>
     [Id(2)]
     public required string Incarnation { get; init; }
 
@@ -22,11 +22,11 @@ internal sealed record SagaRecord
     [Id(4)]
     public required IReadOnlyList<StepRecord> Steps { get; init; }
 
-    /// <summary>The user's state as the serializer writes it.</summary>
+    /// <summary>The user's serialized state.</summary>
     [Id(5)]
     public required byte[] Data { get; init; }
 
-    /// <summary>Why it turned back or was terminated.</summary>
+    /// <summary>The reason why the saga rolled back or was terminated.</summary>
     [Id(6)]
     public string? Failure { get; init; }
 
@@ -48,7 +48,7 @@ internal sealed record SagaRecord
     [Id(12)]
     public WriteStamp Stamp { get; init; }
 
-    /// <summary>How steps and compensations went that have ended, in that order; see <see cref="SagaRuns"/>.</summary>
+    /// <summary>The finished steps and compensations, in order of completion. See <see cref="SagaRuns"/>.</summary>
     [Id(13)]
     public IReadOnlyList<StepRunRecord> Runs { get; init; } = [];
 
@@ -61,17 +61,17 @@ internal sealed record SagaRecord
 
     public bool IsFinal => State is SagaState.Completed or SagaState.Compensated or SagaState.Terminated;
 
-    /// <summary>Nothing is left to do, messages included.</summary>
+    /// <summary>Whether the saga has ended and has no undelivered messages.</summary>
     public bool IsSettled => IsFinal && Outbox.Count == 0;
 
     /// <summary>The earliest due time of the steps that wait, or null.</summary>
     public DateTimeOffset? DueAt => State == SagaState.Running ? Steps.Where(step => step.IsAsleep).Min(step => step.DueAt) : null;
 
-    /// <summary>Nothing is to be done before a due time or a signal.</summary>
+    /// <summary>Whether the saga has no work until a due time, a signal or a child's report.</summary>
     public bool IsIdle => DueAt is not null && Outbox.Count == 0
         && Steps.All(step => step.State != SagaStepState.Running || step is { IsAsleep: true, DueAt: not null });
 
-    /// <summary>The refusal for a request that comes after the end.</summary>
+    /// <summary>The error for a request that arrives after the saga has ended.</summary>
     public string EndedText => $"The saga has ended: it is {State.ToString().ToLowerInvariant()}.";
 
     /// <summary>Whether a step needs attention. A step that has not begun matters only while the saga goes forward.</summary>

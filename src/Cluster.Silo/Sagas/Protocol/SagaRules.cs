@@ -1,29 +1,27 @@
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>
-/// The rules of a driver, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.
-/// </summary>
+/// <summary>The driver's safety rules. The simulation disables each in turn to verify that its checks detect the fault.</summary>
 internal abstract class SagaRules
 {
-    /// <summary>The rules as they are.</summary>
+    /// <summary>The production rules.</summary>
     public static SagaRules Standard { get; } = new StandardRules();
 
-    /// <summary>Whether a step waits until it is durable that it may have happened.</summary>
+    /// <summary>Whether a step runs only after its start is durable.</summary>
     public virtual bool RunsDurableStepsOnly => true;
 
-    /// <summary>Whether a driver that takes over writes before it does anything, so that the one before it can write no more.</summary>
+    /// <summary>Whether a driver that takes over writes first, to fence out the previous driver.</summary>
     public virtual bool ClaimsFirst => true;
 
-    /// <summary>Whether a refusal is believed only when no earlier attempt has an outcome that nobody knows.</summary>
+    /// <summary>Whether a refusal is trusted only if no earlier attempt has an unknown outcome.</summary>
     public virtual bool DoubtsRefusals => true;
 
-    /// <summary>Whether a stage is undone only when all later ones are.</summary>
+    /// <summary>Whether a stage is compensated only after all later stages.</summary>
     public virtual bool CompensatesInReverse => true;
 
-    /// <summary>Whether a step that was given up with an unknown outcome is undone.</summary>
+    /// <summary>Whether a step that was abandoned with an unknown outcome is compensated.</summary>
     public virtual bool CompensatesUnknown => true;
 
-    /// <summary>Whether a saga turns back only once its running attempts have ended.</summary>
+    /// <summary>Whether compensation starts only after the running attempts have ended.</summary>
     public virtual bool AwaitsAttempts => true;
 
     /// <summary>Whether a driver that takes over keeps the due times of waits.</summary>
@@ -32,10 +30,10 @@ internal abstract class SagaRules
     /// <summary>Whether a signal that comes before its wait is stored.</summary>
     public virtual bool KeepsEarlySignals => true;
 
-    /// <summary>Whether a wait that has a signal takes no other.</summary>
+    /// <summary>Whether a wait that has a signal refuses a different one.</summary>
     public virtual bool KeepsFirstSignal => true;
 
-    /// <summary>Whether a wait that has timed out takes no signal.</summary>
+    /// <summary>Whether a wait that has timed out refuses signals.</summary>
     public virtual bool RefusesLateSignals => true;
 
     /// <summary>Whether a step that a termination interrupts counts as possibly in effect.</summary>

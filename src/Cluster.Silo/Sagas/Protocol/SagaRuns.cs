@@ -3,26 +3,26 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What a saga's record tells people of how its steps went. It gives way to all else: a record must fit into a register.</summary>
+/// <summary>Maintains the step history in a saga's record. The history is trimmed first to fit the record into a register.</summary>
 internal static class SagaRuns
 {
-    /// <summary>The most that it takes.</summary>
+    /// <summary>The maximum size of the history.</summary>
     public const int MostBytes = 16 << 10;
 
-    /// <summary>The most that a record takes together with it, 2 KiB below what a register holds.</summary>
+    /// <summary>The maximum size of a record with its history: 2 KiB below a register's limit.</summary>
     private const int MostRecordBytes = 62 << 10;
 
-    /// <summary>More than the serializer adds to the texts of a part.</summary>
+    /// <summary>An upper bound on the serialized size of an object, excluding its strings.</summary>
     private const int PartBytes = 48;
 
-    /// <summary>Ends a step, or its compensation, and notes how it went.</summary>
+    /// <summary>Ends a step or its compensation, and appends the run to the history.</summary>
     /// <param name="record">The saga.</param>
     /// <param name="step">The step.</param>
-    /// <param name="change">Gives the step as it has ended.</param>
+    /// <param name="change">Computes the record of the ended step.</param>
     /// <param name="now">The time.</param>
-    /// <param name="trace">Its attempts, where they are known.</param>
-    /// <param name="delta">What it changed of the user's state.</param>
-    /// <param name="hasLostChange">Whether it has changed the state though there is no <paramref name="delta"/>.</param>
+    /// <param name="trace">The step's attempts, if known.</param>
+    /// <param name="delta">The change to the user's state.</param>
+    /// <param name="hasLostChange">Whether the state changed although there is no <paramref name="delta"/>.</param>
     public static SagaRecord End(
         this SagaRecord record, int step, Func<StepRecord, StepRecord> change, DateTimeOffset now, StepTrace? trace = null,
         StateDelta? delta = null, bool hasLostChange = false)
@@ -52,12 +52,12 @@ internal static class SagaRuns
         };
     }
 
-    /// <summary>The number of the last run that has ended; 0 when none has.</summary>
+    /// <summary>The number of the last finished run, or 0 if there is none.</summary>
     public static int LastRun(this SagaRecord record) => record.Runs.Count == 0 ? 0 : record.Runs[^1].Number;
 
     /// <summary>
-    /// The record with as much of its runs as there is room for. The longest texts go first, then the oldest runs, and the last stays for
-    /// its number.
+    /// Trims the history to fit the size limits. Drops the longest strings first, then the oldest runs. The last run is always kept,
+    /// because the next run's number derives from it.
     /// </summary>
     public static SagaRecord Fitted(this SagaRecord record)
     {

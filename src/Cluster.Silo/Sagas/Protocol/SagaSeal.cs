@@ -3,10 +3,10 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// Keeps silos of earlier versions from driving a record that they would damage. They would drop due times and signals, and take a
-/// terminated saga for one that has not ended. They leave a saga alone whose step names differ from their code's, and print those names.
-/// So such a record is stored with one more step, whose name no code can have. Release 0.3.0 removes one such step, and would
-/// drop the parent of a child saga, or roll back over an unchecked signal that it cannot read. Those records get two.
+/// Keeps older silos from driving a record that they would damage. They would drop due times and signals, and treat a terminated saga as
+/// unfinished. They do not run a saga whose step names differ from their code's, and they log those names. Such a record is therefore
+/// stored with an extra step that has an invalid name. Release 0.3.0 removes one such step, and would drop the parent of a child saga, or
+/// roll back because of an unchecked signal that it cannot read. Those records get two extra steps.
 /// </summary>
 internal static class SagaSeal
 {

@@ -5,7 +5,7 @@ using Cluster.Sagas;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// Delays and signals, as pure functions of the record. A signal and its time-out both change the same step of the same record, so the
+/// Delays and signals, as pure functions of the record. A signal and its timeout both change the same step of the same record, so the
 /// one that is written first wins.
 /// </summary>
 internal static class SagaWaits
@@ -24,7 +24,7 @@ internal static class SagaWaits
         return record;
     }
 
-    /// <summary>Stores a signal at its step. A repetition changes nothing and is no error, even after the saga's end.</summary>
+    /// <summary>Stores a signal in its step. A duplicate succeeds without effect, even after the saga has ended.</summary>
     /// <returns>The record to store, and why the signal is refused, or null.</returns>
     public static (SagaRecord Record, string? Refusal) Accept(
         SagaRecord record, int step, SagaSignal signal, bool isUnchecked, SagaRules rules)
@@ -37,7 +37,7 @@ internal static class SagaWaits
                 : $"The saga already has the signal '{signal.Name}' with another payload, from {first.By}. A wait takes one signal.");
         }
 
-        // A paused saga stores no timeouts, but its due times hold.
+        // A paused saga stores no timeouts, but its due times still apply.
         if (waiting is { IsAsleep: true, IsOverdue: false } && waiting.DueAt <= signal.At)
         {
             record = record.With(step, old => old with { IsOverdue = true });

@@ -5,19 +5,19 @@ using System.Text.Json.Nodes;
 namespace Cluster.Silo.Sagas.Protocol;
 
 /// <summary>
-/// What a step changed of the user's state, as the way back: a saga keeps its last state whole, and the earlier ones are found from it. A
-/// step mostly fills in what was empty, so that this is shorter than the way forward.
+/// A reverse delta of the user's state. A saga stores its latest state in full and reconstructs earlier states from it. Steps mostly fill
+/// in empty members, so a reverse delta is smaller than a forward one.
 /// </summary>
 /// <param name="Before">
-/// The earlier values of the members that were changed or removed, as a JSON object; the whole earlier state when one of both is no object.
+/// The old values of the changed and removed members, as a JSON object. The whole old state if either state is not an object.
 /// </param>
-/// <param name="Added">The members that came anew; null when <paramref name="Before"/> is the whole state.</param>
+/// <param name="Added">The names of the added members, or null if <paramref name="Before"/> is the whole state.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.StateDelta")]
 internal sealed record StateDelta([property: Id(0)] string Before, [property: Id(1)] IReadOnlyList<string>? Added)
 {
     private static readonly JsonSerializerOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>The difference of two states; null when there is none.</summary>
+    /// <summary>Returns the delta between two states, or null if they are equal.</summary>
     public static StateDelta? Between(string before, string after)
     {
         var (old, now) = (JsonNode.Parse(before), JsonNode.Parse(after));
@@ -43,7 +43,7 @@ internal sealed record StateDelta([property: Id(0)] string Before, [property: Id
         return Text(state);
     }
 
-    /// <summary>What the step made of the members that it changed, given the state after it. Of a removed one that is null.</summary>
+    /// <summary>Returns the new values of the changed members, given the state after the step. A removed member is null.</summary>
     public string Result(string after)
     {
         if (Added is null || JsonNode.Parse(after) is not JsonObject state)

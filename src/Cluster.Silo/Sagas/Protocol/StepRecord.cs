@@ -2,35 +2,33 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What is durable of a step.</summary>
+/// <summary>The durable state of a step.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.StepRecord")]
 internal sealed record StepRecord
 {
-    /// <summary>Its name, so that a saga is shown, and its steps are compared, where its class is not known.</summary>
+    /// <summary>Stored so that a silo can compare the steps with its code, and display the saga without its class.</summary>
     [Id(5)]
     public string Name { get; init; } = "";
 
     [Id(0)]
     public SagaStepState State { get; init; }
 
-    /// <summary>Why it was refused or given up, or why it does not succeed though it must.</summary>
+    /// <summary>The reason why the step was refused, was abandoned or is stuck.</summary>
     [Id(1)]
     public string? Error { get; init; }
 
-    /// <summary>Since when it is tried, forward or backward.</summary>
+    /// <summary>When the step or its compensation started.</summary>
     [Id(2)]
     public DateTimeOffset? StartedAt { get; init; }
 
     [Id(3)]
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>It must succeed and has failed several times: an operator should look. It goes on being tried.</summary>
+    /// <summary>Whether the step needs an operator, for example because it must succeed but keeps failing. Retries continue.</summary>
     [Id(4)]
     public bool IsStuck { get; init; }
 
-    /// <summary>
-    /// Its stage and whether it is the pivot, so that a saga is drawn where its class is not known; null in records of the first release.
-    /// </summary>
+    /// <summary>Stored with the pivot flag, so that the saga can be drawn without its class. Null in records of release 0.1.0.</summary>
     [Id(6)]
     public int? Stage { get; init; }
 
@@ -40,7 +38,7 @@ internal sealed record StepRecord
     [Id(8)]
     public SagaStepKind Kind { get; init; }
 
-    /// <summary>When its wait ends; <see cref="DefinedWait.Never"/> without a time-out. Set once, by the write that begins it.</summary>
+    /// <summary>When the wait ends, or <see cref="DefinedWait.Never"/> without a timeout. Set by the write that starts the wait.</summary>
     [Id(9)]
     public DateTimeOffset? DueAt { get; init; }
 
@@ -76,9 +74,9 @@ internal sealed record StepRecord
     [Id(18)]
     public ChildPhase Child { get; init; }
 
-    /// <summary>Its child saga may have started, so only the child's outcome or an operator can end the step.</summary>
+    /// <summary>Whether the child saga may have started. If so, only the child's outcome or an operator can end the step.</summary>
     public bool AwaitsChild => State == SagaStepState.Running && Child != ChildPhase.None;
 
-    /// <summary>It has begun, and waits for its due time, its signal or its child saga.</summary>
+    /// <summary>Whether the step has started and is waiting for its due time, its signal or its child saga.</summary>
     public bool IsAsleep => State == SagaStepState.Running && Kind != SagaStepKind.Action && Signal is null && !HasTimedOut;
 }

@@ -2,11 +2,11 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>How a step went that has ended, or its compensation. For people: nothing that a saga does depends on it.</summary>
+/// <summary>The history entry of a finished step or compensation. It is for display only and never affects the saga.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.StepRunRecord")]
 internal sealed record StepRunRecord
 {
-    /// <summary>Which of all that have ended, from 1.</summary>
+    /// <summary>The run's position in order of completion, starting at 1.</summary>
     [Id(0)]
     public required int Number { get; init; }
 
@@ -28,15 +28,15 @@ internal sealed record StepRunRecord
     [Id(6)]
     public StepTrace Trace { get; init; } = StepTrace.None;
 
-    /// <summary>What it changed of the user's state; null when nothing.</summary>
+    /// <summary>The change to the user's state, or null if there was none or it was lost.</summary>
     [Id(7)]
     public StateDelta? Change { get; init; }
 
-    /// <summary>It has changed the state, and how is not kept.</summary>
+    /// <summary>Whether the run changed the state, but the delta is not stored.</summary>
     [Id(8)]
     public bool HasLostChange { get; init; }
 
-    /// <summary>Why it failed, where the last attempt does not say it.</summary>
+    /// <summary>The reason for the failure, if it differs from the last attempt's error.</summary>
     [Id(9)]
     public string? Error { get; init; }
 }

@@ -2,12 +2,11 @@ using Cluster.Sagas;
 
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>What is known of the attempts of a step.</summary>
-/// <param name="Attempts">How many there were; 0 when that is not known.</param>
-/// <param name="Last">The last of them.</param>
+/// <summary>A summary of a step's attempts.</summary>
+/// <param name="Attempts">The number of attempts, or 0 if unknown.</param>
+/// <param name="Last">The most recent attempts.</param>
 /// <param name="Input">
-/// After which of the runs that have ended the last one was given the state, see <see cref="StepRunRecord.Number"/>; null when that is not
-/// known.
+/// The <see cref="StepRunRecord.Number"/> of the run that produced the last attempt's input state, or null if unknown.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.StepTrace")]
 internal sealed record StepTrace(

@@ -1,7 +1,7 @@
 namespace Cluster.Silo.Sagas.Protocol;
 
-/// <summary>Names one write of a record, so that a driver which does not know what became of its write finds out by reading.</summary>
-/// <param name="Driver">The driver, never the same twice.</param>
-/// <param name="Number">Its writes, counted.</param>
+/// <summary>Identifies one write of a record, so that a driver can resolve an unknown outcome by reading the record.</summary>
+/// <param name="Driver">The driver's unique ID.</param>
+/// <param name="Number">The write's sequence number within that driver.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.WriteStamp")]
 internal readonly record struct WriteStamp([property: Id(0)] Guid Driver, [property: Id(1)] long Number);

@@ -5,7 +5,7 @@ internal sealed record DefinedStep
 {
     public required string Name { get; init; }
 
-    /// <summary>What its key is made of: its own name, or of a confirmation the name of the branch.</summary>
+    /// <summary>The name used in the step's key: the branch's name for a confirmation, otherwise the step's own.</summary>
     public required string Branch { get; init; }
 
     public required int Stage { get; init; }
@@ -20,7 +20,7 @@ internal sealed record DefinedStep
 
     public bool IsPivot { get; init; }
 
-    /// <summary>What it waits for; null for an action.</summary>
+    /// <summary>The step's wait, or null for an action.</summary>
     public DefinedWait? Wait { get; init; }
 
     public DefinedChild? Child { get; init; }

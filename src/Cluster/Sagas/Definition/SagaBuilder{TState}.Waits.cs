@@ -94,7 +94,7 @@ public sealed partial class SagaBuilder<TState>
         return this;
     }
 
-    /// <summary>Checks a time-out; null when there is none.</summary>
+    /// <summary>Validates a timeout. Returns null if it is infinite.</summary>
     internal Func<TState, TimeSpan>? FixedTimeout(string name, TimeSpan timeout)
     {
         if (timeout == Timeout.InfiniteTimeSpan)

@@ -3,10 +3,10 @@ using Orleans.Serialization;
 
 namespace Cluster.Sagas;
 
-/// <summary>A saga's steps, ready to be carried out.</summary>
+/// <summary>A saga's validated steps, ready to run.</summary>
 internal sealed record SagaDefinition
 {
-    /// <summary>The largest state, as Orleans' serializer writes it.</summary>
+    /// <summary>The maximum size of the serialized state.</summary>
     public const int MaxStateBytes = 32 << 10;
 
     public required string Name { get; init; }
@@ -17,10 +17,9 @@ internal sealed record SagaDefinition
 
     public required int PointOfNoReturn { get; init; }
 
-    /// <summary>The type of its state.</summary>
     public required Type State { get; init; }
 
-    /// <summary>Rewrites a caller's initial state as this build's type. Throws if these bytes are no state of the saga.</summary>
+    /// <summary>Rewrites a caller's initial state as this build's type. Throws if the bytes are not a valid state.</summary>
     public required Func<byte[], Serializer, byte[]> FromCaller { get; init; }
 
     /// <summary>Rewrites a stored state with this build's description of its type. Throws if it cannot be carried over.</summary>

@@ -1,4 +1,4 @@
 namespace Cluster.Sagas;
 
-/// <summary>What names an attempt's step.</summary>
+/// <summary>Identifies the step and the operation of an attempt.</summary>
 internal sealed record SagaStepIdentity(string SagaId, string Name, string Key, SagaOperation Operation);

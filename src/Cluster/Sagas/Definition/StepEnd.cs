@@ -1,4 +1,4 @@
 namespace Cluster.Sagas;
 
-/// <summary>What a step that succeeded leaves: a change of the state, and messages.</summary>
+/// <summary>The result of a successful step: a state change and the messages to send.</summary>
 internal sealed record StepEnd(Func<byte[], byte[]> Change, IReadOnlyList<(string Key, byte[] Content)> Messages);

@@ -1,5 +1,5 @@
 namespace Cluster.Sagas;
 
-/// <summary>What a ledger remembers of one step.</summary>
+/// <summary>A ledger's record of one step.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.LedgerEntry")]
 internal readonly record struct LedgerEntry([property: Id(0)] LedgerMark Mark, [property: Id(1)] DateTimeOffset At);

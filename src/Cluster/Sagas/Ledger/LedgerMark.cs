@@ -1,12 +1,12 @@
 namespace Cluster.Sagas;
 
-/// <summary>How far a step has come at a participant. The numbers are stored, in databases too.</summary>
+/// <summary>A step's progress at a participant. The numeric values are persisted, including in users' databases.</summary>
 internal enum LedgerMark
 {
     None = 0,
     Ran = 1,
     Confirmed = 2,
 
-    /// <summary>Undone, or closed before it could happen.</summary>
+    /// <summary>The step was undone, or was closed before it could take effect.</summary>
     Compensated = 3,
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Sagas;
 
-/// <summary>The one rule of all barriers: what a request means, given what was done for its step before.</summary>
+/// <summary>The transition table of all step barriers. It maps a step's mark and a request to a verdict and a new mark.</summary>
 internal static class LedgerRules
 {
     public static (LedgerVerdict Verdict, LedgerMark Mark) Judge(LedgerMark mark, SagaOperation operation) => (operation, mark) switch

@@ -47,8 +47,7 @@ public static class StepBarrier
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentException.ThrowIfNullOrEmpty(key);
 
-        // The row comes first, so that of two requests for a new step the second waits here, on the first one's row, and then sees its
-        // mark.
+        // Insert the row first. If two requests for a new step race, the second blocks on the first one's row and then sees its mark.
         await ExecuteAsync(
             transaction, "INSERT INTO cluster_step_barrier (step_key, mark) VALUES (@key, 0) ON CONFLICT (step_key) DO NOTHING", key, null,
             cancellationToken).ConfigureAwait(false);

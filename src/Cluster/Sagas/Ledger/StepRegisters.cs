@@ -5,8 +5,8 @@ namespace Cluster.Sagas;
 /// <summary>Extension methods with which saga steps change registers exactly once.</summary>
 public static class StepRegisters
 {
-    // Older than any attempt that may still be under way: the longest time-out of a step is an hour, and a saga's silos that are all down
-    // for longer come back within days.
+    // Entries must outlive any attempt that may still arrive. A step's timeout is at most an hour, and a cluster that is down is assumed to
+    // return within days.
     private static readonly TimeSpan Remembered = TimeSpan.FromDays(7);
 
     /// <summary>
@@ -47,7 +47,7 @@ public static class StepRegisters
         var found = await register.ReadAsync(cancellationToken: cancellationToken).ConfigureAwait(true);
         while (true)
         {
-            // What was read is this call's own: nobody else sees it before the compare-and-set.
+            // The value read is a private copy, so changes to it are invisible until the compare-and-set.
             var guarded = found.Value ?? new Guarded<T>();
             var now = TimeProvider.System.GetUtcNow();
             guarded.Ledger.Forget(now - Remembered);

@@ -1,37 +1,37 @@
 namespace Cluster.Sagas;
 
-/// <summary>One saga; the key is its identity. It drives the saga while that has not ended.</summary>
+/// <summary>Drives one saga until it ends. The grain key is the saga's ID.</summary>
 [Alias("Cluster.Sagas.ISagaGrain")]
 internal interface ISagaGrain : IGrainWithStringKey
 {
-    /// <summary>Makes the saga durable and starts it, unless there is one. Says whether it was this request that started it.</summary>
+    /// <summary>Stores and starts the saga, unless it exists. Returns whether this request started it.</summary>
     /// <exception cref="ArgumentException">
-    /// The kind is not known or is another than the saga's, or the state cannot be read or is too large.
+    /// The kind is unknown or differs from the existing saga's, or the state is unreadable or too large.
     /// </exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> StartAsync(SagaStart start, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The saga as it stands, or null when there is none. Answers at once unless <paramref name="known"/> is its revision; then when it
-    /// changes, or after <paramref name="wait"/>.
+    /// Returns the saga's status, or null if the saga does not exist. If <paramref name="known"/> is the current revision, first waits up
+    /// to <paramref name="wait"/> for a change.
     /// </summary>
     [Alias("GetStatus"), Idempotent]
     Task<SagaStatus?> GetStatusAsync(string? known, TimeSpan wait, CancellationToken cancellationToken);
 
-    /// <summary>How the steps went, in the order in which they began, or null when there is no such saga.</summary>
+    /// <summary>Returns the runs of all steps by start time, or null if the saga does not exist.</summary>
     [Alias("GetHistory"), Idempotent]
     Task<IReadOnlyList<SagaStepRun>?> GetHistoryAsync(CancellationToken cancellationToken);
 
     /// <summary>Retries, skips or cancels; returns when that is durable.</summary>
     /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
-    /// <exception cref="SagaInterventionException">That cannot be done to the saga as it stands.</exception>
+    /// <exception cref="SagaInterventionException">The saga's current state does not allow the action.</exception>
     [Alias("Intervene")]
     Task InterveneAsync(SagaOrder order, CancellationToken cancellationToken);
 
     /// <summary>Gives the saga a signal; returns when that is durable.</summary>
     /// <exception cref="ArgumentException">The saga has no such signal, or the payload has the wrong shape.</exception>
     /// <exception cref="SagaNotFoundException">There is no such saga.</exception>
-    /// <exception cref="SagaInterventionException">The saga does not take the signal any more.</exception>
+    /// <exception cref="SagaInterventionException">The saga no longer accepts the signal.</exception>
     [Alias("Signal"), Idempotent]
     Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken);
 
@@ -53,15 +53,15 @@ internal interface ISagaGrain : IGrainWithStringKey
     [Alias("ReportChild"), Idempotent]
     Task ReportChildAsync(ChildReport report, CancellationToken cancellationToken);
 
-    /// <summary>Sees to it that the saga is driven. Does nothing else, and nothing if there is none.</summary>
-    /// <returns>Until when it sleeps and needs no other call, or null. Earlier silos return nothing, which Orleans reads as null.</returns>
+    /// <summary>Ensures that the saga has a driver. Does nothing if the saga does not exist.</summary>
+    /// <returns>The time until which the saga needs no call, or null. Older silos return nothing, which Orleans reads as null.</returns>
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:05")]
     Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>A request to start a saga, with its state in one of two forms.</summary>
 /// <param name="Kind">The saga's name.</param>
-/// <param name="Request">Names the request, so that whoever repeats it is told whether it was this one that started the saga.</param>
+/// <param name="Request">A unique request ID, so that a retry can learn whether this request started the saga.</param>
 /// <param name="Serialized">The state as Orleans' serializer wrote it.</param>
 /// <param name="Json">The state as JSON.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaStart")]
@@ -80,7 +80,7 @@ internal sealed record ChildReport(
     [property: Id(2)] string? Failure,
     [property: Id(3)] byte[] Data);
 
-/// <summary>What an operator orders.</summary>
+/// <summary>An operator's request.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaOrder")]
 internal sealed record SagaOrder(
     [property: Id(0)] SagaAction Action, [property: Id(1)] string? Step, [property: Id(2)] string By, [property: Id(3)] string Reason);
@@ -91,6 +91,6 @@ internal enum SagaAction
     Skip,
     Cancel,
 
-    /// <summary>Never sent to <see cref="ISagaGrain.InterveneAsync"/>: earlier silos take any unknown action for a cancel.</summary>
+    /// <summary>Never sent to <see cref="ISagaGrain.InterveneAsync"/>, because older silos treat an unknown action as a cancel.</summary>
     Terminate,
 }

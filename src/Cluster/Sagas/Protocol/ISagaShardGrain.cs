@@ -2,33 +2,27 @@ using Orleans.Concurrency;
 
 namespace Cluster.Sagas;
 
-/// <summary>The index of a part of all sagas; keys 0 to <see cref="SagaShards.Count"/> - 1.</summary>
+/// <summary>One shard of the saga index. The keys are 0 to <see cref="SagaShards.Count"/> - 1.</summary>
 [Alias("Cluster.Sagas.ISagaShardGrain")]
 internal interface ISagaShardGrain : IGrainWithIntegerKey
 {
-    /// <summary>Lists a saga, durably: as unsettled, or as ended. One that has ended stays so.</summary>
+    /// <summary>Durably records a saga as unsettled or settled. A settled saga stays settled.</summary>
     [Alias("Record"), Idempotent]
     Task RecordAsync(SagaEntry entry, CancellationToken cancellationToken);
 
-    /// <summary>The newest sagas first.</summary>
+    /// <summary>Lists the shard's sagas, unsettled ones first. Each group is newest first.</summary>
     [Alias("List"), Idempotent]
     Task<IReadOnlyList<SagaEntry>> ListAsync(int limit, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Looks through the shard's sagas. The newest of those found come first; before them those that have not ended, and before all the one
-    /// whose identity is just what was searched.
-    /// </summary>
+    /// <summary>Searches the shard. An exact ID match comes first, then unfinished sagas. Each group is newest first.</summary>
     [Alias("Find"), Idempotent]
     Task<SagaShardList> FindAsync(SagaFilter filter, int limit, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// How a saga stands that has not settled, for who looks for it. Not durable, and may get lost: the saga tells it again when it is
-    /// checked.
-    /// </summary>
+    /// <summary>Reports an unsettled saga's status, for searches. The report may be lost, so the saga repeats it at each check.</summary>
     [Alias("Note"), OneWay]
     Task NoteAsync(string sagaId, SagaState state, bool needsAttention);
 
-    /// <summary>Sees to it that every saga that has not ended is driven. Returns at once; what cannot be reached is tried again.</summary>
+    /// <summary>Ensures that every unsettled saga has a driver. Returns immediately, and retries failures in the background.</summary>
     [Alias("Check"), Idempotent, ResponseTimeout("00:00:05")]
     Task CheckAsync(CancellationToken cancellationToken);
 
@@ -51,9 +45,9 @@ internal sealed record SagaEntry(
     public SagaStatus Status => new(Id, Kind, Version, State, null, null, StartedAt, EndedAt, null, [], 0, [], null);
 }
 
-/// <summary>What one shard of the index found.</summary>
-/// <param name="Entries">The first of them, in the order of lists.</param>
-/// <param name="Total">How many there are.</param>
+/// <summary>The search results of one shard.</summary>
+/// <param name="Entries">The sorted matches, up to the limit.</param>
+/// <param name="Total">The total number of matches.</param>
 /// <param name="EndedSince">See <see cref="SagaList.EndedSince"/>.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sagas.SagaShardList")]
 internal sealed record SagaShardList(

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Sagas;
 
-/// <summary>The state of a saga as people write and read it: camel case, enumerations by name.</summary>
+/// <summary>Converts a saga's state to and from JSON (camel case, enums by name).</summary>
 internal static class SagaJson
 {
     public static JsonSerializerOptions Options { get; } = Create();

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Sagas;
 
-/// <summary>What sagas and their steps may be called.</summary>
+/// <summary>Validates saga IDs and the names of sagas and steps.</summary>
 internal static partial class SagaNames
 {
     public static bool IsKind(string name) => Kind().IsMatch(name);
@@ -11,7 +11,7 @@ internal static partial class SagaNames
 
     public static bool IsId(string id) => Id().IsMatch(id);
 
-    /// <exception cref="ArgumentException">It is no identity of a saga.</exception>
+    /// <exception cref="ArgumentException">The string is not a valid saga ID.</exception>
     public static string CheckedId(string id)
     {
         ArgumentException.ThrowIfNullOrEmpty(id);

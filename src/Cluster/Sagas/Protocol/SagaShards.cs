@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Cluster.Sagas;
 
-/// <summary>Which shard of the index lists a saga: FNV-1a over its identity, fixed for ever.</summary>
+/// <summary>Maps a saga to its index shard by the FNV-1a hash of its ID. The mapping must never change.</summary>
 internal static class SagaShards
 {
     public const int Count = 64;

@@ -6,15 +6,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace Cluster.Sagas;
 
-/// <summary>What people need to write a saga's first state as JSON.</summary>
+/// <summary>Generates a template and a schema that help users write a saga's initial state as JSON.</summary>
 internal static class SagaStateForm
 {
-    /// <summary>As states are read, but for numbers, which may also be texts: that would only make the schema longer.</summary>
+    /// <summary>Like the options for reading states, but without quoted numbers, which would only lengthen the schema.</summary>
     private static readonly JsonSerializerOptions SchemaOptions = new(SagaJson.Options) { NumberHandling = JsonNumberHandling.Strict };
 
     /// <summary>
-    /// An example with all members that can be given, with the values that they have when they are left out; and the JSON schema. Null
-    /// where the type cannot be read from JSON.
+    /// Returns an example that lists every settable member with its default value, and the JSON schema. Both are null if the type cannot be
+    /// read from JSON.
     /// </summary>
     public static (string? Example, string? Schema) Of(Type state)
     {
@@ -26,15 +26,15 @@ internal static class SagaStateForm
         }
         catch (Exception)
         {
-            // The serializer cannot read the type, or a property of the user's own threw: no reason for a silo not to start. Starting such
-            // a saga from JSON tells why.
+            // The serializer cannot read the type, or a user's property threw. This must not keep the silo from starting. Starting such a
+            // saga from JSON reports the error.
             return (null, null);
         }
     }
 
     /// <param name="type">The declared type.</param>
-    /// <param name="value">The value that is there when nothing is given, or null.</param>
-    /// <param name="within">The types that this value is a part of, so that one which contains itself comes to an end.</param>
+    /// <param name="value">The default value, or null.</param>
+    /// <param name="within">The enclosing types, which stop the recursion for a type that contains itself.</param>
     private static JsonNode? Example(Type type, object? value, IReadOnlyList<Type> within)
     {
         var info = SagaJson.Options.GetTypeInfo(type);
@@ -65,7 +65,7 @@ internal static class SagaStateForm
         return example;
     }
 
-    /// <summary>A value of which nothing was given but what must be.</summary>
+    /// <summary>Creates an instance with only its required members set.</summary>
     private static object? Unset(JsonTypeInfo info)
     {
         try
@@ -78,7 +78,7 @@ internal static class SagaStateForm
         }
         catch (Exception)
         {
-            return null; // A constructor may refuse empty values, with whatever it throws; then the types alone tell.
+            return null; // A constructor may throw anything for empty values. The example then uses only the types.
         }
     }
 
