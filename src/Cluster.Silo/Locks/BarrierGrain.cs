@@ -8,8 +8,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A barrier's grain: writes the record, keeps who waits waiting, and has the locks watched that tell that participants live. It stays
-/// while it has participants; after a crash the first call of one of them, who each ask every two seconds, brings it back.
+/// Stores a barrier's record, serves its participants' long polls, and watches their liveness locks. A waiting participant polls every two
+/// seconds, which keeps the grain active and reactivates it after a crash.
 /// </summary>
 [Reentrant]
 [GrainType("barrier")]
@@ -67,7 +67,7 @@ internal sealed class BarrierGrain([FromKeyedServices("Default")] IGrainStorage 
         return result;
     }
 
-    /// <summary>Watches over all who take part now, and nobody else.</summary>
+    /// <summary>Starts and stops watches so that they match the current participants.</summary>
     private void Watch()
     {
         var members = _barrier.Current.Members.Select(member => member.Id).ToHashSet();

@@ -42,7 +42,7 @@ public static class ClusterLocksSiloBuilderExtensions
         services.AddSingleton<LockRecordKeeper>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LockRecordKeeper>());
 
-        // The silo's own session, for grains that take locks or have to know who lives.
+        // The silo's own session, for grains that acquire locks or watch liveness locks.
         services.TryAddSingleton(
             provider => LockSession.WithDefaults(provider.GetRequiredService<IGrainFactory>(), provider.GetRequiredService<Links>()));
         services.AddSingleton<LifeWatch>();

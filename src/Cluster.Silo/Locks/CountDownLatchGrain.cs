@@ -7,13 +7,13 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A latch's grain: writes the record, and keeps who waits waiting. A second activation is told from storage what the first one wrote.
+/// Stores a latch's record and serves its waiters' long polls. Duplicate activations see each other's changes through storage.
 /// </summary>
 [Reentrant]
 [GrainType("countdownlatch")]
 internal sealed class CountDownLatchGrain([FromKeyedServices("Default")] IGrainStorage storage) : Grain, ICountDownLatchGrain
 {
-    /// <summary>How long a question waits for something to happen; less than its caller waits for the answer.</summary>
+    /// <summary>The maximum duration of a long poll. It must be shorter than the caller's response timeout.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
 
     private DurableRecord<LatchRecord> _latch = null!;

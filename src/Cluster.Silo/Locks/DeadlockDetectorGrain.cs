@@ -8,9 +8,9 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Moves messages for the <see cref="DeadlockFinder"/>. It looks when a shard says that an owner waits, twice in a short time, and then
-/// ever less often for as long as owners wait; where none does it is idle. Nothing rests on there being one: two pick the same victim, and
-/// what is lost with one that crashes the shards tell again.
+/// Does the messaging for the <see cref="DeadlockFinder"/>. When a shard reports a waiting owner, the grain scans twice in quick
+/// succession, then backs off until no owner waits. It need not be a singleton: duplicate activations pick the same victim, and the shards
+/// repeat their reports, so a crash loses nothing.
 /// </summary>
 [Reentrant]
 [GrainType("deadlockdetector")]
@@ -20,7 +20,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>A shard or client that takes longer is left out: a deadlock that it is part of is found when it is back.</summary>
+    /// <summary>A scan skips shards and clients that take longer. Their deadlocks are found once they respond again.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
 
     private readonly DeadlockFinder _finder = new();
@@ -49,7 +49,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
 
     public Task SuspectTransactionsAsync()
     {
-        // No circle is of items alone.
+        // Waits for transactional items cannot form a cycle on their own.
         if (_suspects.Count > 0)
             LookSoon();
         return Task.CompletedTask;
@@ -116,9 +116,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
         }
     }
 
-    /// <summary>
-    /// What of a client's claims the client itself confirms: a shard may not have heard yet what it has let go of, or gave up.
-    /// </summary>
+    /// <summary>Returns the claims that their client confirms. A release or withdrawal may not have reached the shard yet.</summary>
     private async Task<IEnumerable<ClaimEntry>> ConfirmAsync(IGrouping<(Guid Session, string Route), ClaimEntry> ofClient)
     {
         ClaimEntry[] entries = [.. ofClient];

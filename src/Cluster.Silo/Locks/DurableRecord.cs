@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A grain's record, changed by pure functions and written by ETag: a change that meets another activation's is redone upon what that one
-/// wrote. Changes that come while a write is under way go together in the next one. For use on the grain's own scheduler.
+/// A grain's record, changed by pure functions and written with an ETag check. After a conflict, changes are reapplied to the other
+/// activation's record. Changes that arrive during a write are batched into the next. Use only on the grain's scheduler.
 /// </summary>
 internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, GrainId grain) where T : class, new()
 {
@@ -19,7 +19,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
     private bool _isWriting;
     private bool _isUncertain = true;
 
-    /// <summary>As it was last read or written here.</summary>
+    /// <summary>The record as this activation last read or wrote it.</summary>
     public T Current { get; private set; } = new();
 
     /// <summary>Returns after <paramref name="patience"/>, or sooner when the record has changed.</summary>
@@ -27,7 +27,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
         await _changed.Task.WaitAsync(patience)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
-    /// <summary>Looks into storage, where another activation may have written.</summary>
+    /// <summary>Rereads the record, which another activation may have changed.</summary>
     public Task RefreshAsync() => _refreshing is { IsCompleted: false } ? _refreshing : _refreshing = ReadForAllAsync();
 
     private async Task ReadForAllAsync()
@@ -48,7 +48,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
     }
 
     /// <summary>
-    /// Changes the record, and gives the function's result when the change is durable. The function may be called more than once.
+    /// Applies a change, and returns the function's result once the change is durable. The function may be called more than once.
     /// </summary>
     public Task<TResult> ChangeAsync<TResult>(Func<T, (T Changed, TResult Result)> change)
     {
@@ -74,7 +74,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
             }
             catch (Exception e)
             {
-                // Whether it is written is not known: those who asked are told that it failed, and ask again with the same operation.
+                // The write's outcome is unknown. The callers receive the failure and retry the same idempotent operation.
                 _isUncertain = true;
                 foreach (var change in batch)
                     change.Fail(e);

@@ -3,16 +3,14 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>
-/// Clients that want to be told when a lock has another holder. They ask anew every few seconds; in between they are told.
-/// </summary>
+/// <summary>Notifies watching clients when a lock's holder changes. Clients renew their watches every few seconds.</summary>
 internal sealed partial class HostedShard
 {
     private static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<LockKey, Watch> _watches = [];
 
-    /// <summary>Who holds a lock exclusively.</summary>
+    /// <summary>Starts or renews a watch, and returns the lock's exclusive holder.</summary>
     public HolderNews WatchHolder(LockKey key, string watcher)
     {
         lock (_gate)
@@ -24,7 +22,7 @@ internal sealed partial class HostedShard
         }
     }
 
-    /// <summary>After each thing that the shard did. Costs nothing while nobody watches.</summary>
+    /// <summary>Notifies watchers of changes. Runs after every step of the shard, and is free without watchers.</summary>
     private void TellWatchers()
     {
         if (_watches.Count == 0 || _shard!.IsStopped)
@@ -56,10 +54,10 @@ internal sealed partial class HostedShard
 
     private sealed class Watch(HolderNews told)
     {
-        /// <summary>What the watchers know, or have been told to ask for.</summary>
+        /// <summary>The holder as of the last response or change notification.</summary>
         public HolderNews Told { get; set; } = told;
 
-        /// <summary>Routes of clients, and until when each is to be told.</summary>
+        /// <summary>The expiry time of each watch, by client route.</summary>
         public Dictionary<string, TimeSpan> Watchers { get; } = [];
     }
 }

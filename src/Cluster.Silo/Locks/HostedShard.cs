@@ -9,14 +9,14 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Runs one activation of a shard on a silo: gives its state machine messages and time, one at a time, and does for it what takes longer.
-/// Safe for use by many threads at once, since messages for a shard arrive with those for its neighbours.
+/// Runs one shard activation on a silo: feeds its state machine messages and ticks one at a time, and performs its I/O. Thread-safe,
+/// because a shard's messages can arrive through any shard grain on the silo.
 /// </summary>
 internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
 {
     private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
 
-    /// <summary>Enough for living clients. A dead one is awaited until its lease ends, which is too long for a list.</summary>
+    /// <summary>Enough for live clients to check in. Waiting for a dead client's lease to expire is too slow for a list.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
 
     private readonly long _startedAt = Stopwatch.GetTimestamp();
@@ -40,7 +40,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes an epoch for a new activation and begins it. <paramref name="ended"/> is called when it can serve no longer.
+    /// Acquires a new epoch and starts the activation. Calls <paramref name="ended"/> when the activation can no longer serve.
     /// </summary>
     /// <exception cref="InconsistentStateException">Another activation took the epoch at the same time.</exception>
     public static async Task<HostedShard> StartAsync(int index, LockHost host, LockShardStorage storage, Action ended)
@@ -63,7 +63,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         return hosted;
     }
 
-    /// <summary>Passes a message to the shard; false when it serves no longer.</summary>
+    /// <summary>Passes a message to the shard. Returns false if the shard has stopped.</summary>
     public bool Receive(LockRequest request, LockOutbox outbox)
     {
         lock (_gate)
@@ -111,14 +111,14 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             return _shard!.Waits(ofOwners, _host.Now);
     }
 
-    /// <summary>Refuses a claim that could wait for ever, if it still waits in this epoch.</summary>
+    /// <summary>Refuses a deadlock victim's claim, if it is still waiting in this epoch.</summary>
     public void RefuseDeadlocked(long epoch, Guid session, long claim, long upgradeAttempt, string cycle) => Do((shard, now) =>
     {
         if (shard.Epoch == epoch && shard.RefuseDeadlocked(session, claim, upgradeAttempt, cycle, now))
             _host.Logger.Deadlock(shard.Index, cycle);
     });
 
-    /// <summary>Puts out who holds a lock, and returns when that is written down and done; null when nobody holds it.</summary>
+    /// <summary>Revokes a lock from its holders. Completes once the break is stored, or with null if it is not held.</summary>
     public Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason)
     {
         var done = new TaskCompletionSource<LockBreakRecord?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -132,7 +132,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         return done.Task;
     }
 
-    /// <summary>Ends the activation in order: what it knows is written for the next one.</summary>
+    /// <summary>Stops the activation gracefully and stores its state for the successor.</summary>
     public async Task HandOverAsync()
     {
         LockShardRecord record;
@@ -151,12 +151,12 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         }
         catch (Exception e)
         {
-            // The next activation recovers as after a crash; only that takes longer.
+            // The next activation falls back to crash recovery, which is slower but safe.
             _host.Logger.HandOverFailed(e, _shard!.Index, record.Epoch);
         }
     }
 
-    /// <summary>Says nothing any more.</summary>
+    /// <summary>Stops the shard without a handover. It sends no more messages.</summary>
     public void Silence()
     {
         lock (_gate)
@@ -166,7 +166,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
 
     void ILockShardHost.Send(string route, LockReply reply) => _outbox!.Add(route, reply);
 
-    // Off whatever grain's scheduler the message came in on: that grain may be a neighbour's, and gone before storage answers.
+    // Leave the current grain scheduler: it may belong to another shard's grain, which may deactivate before storage responds.
     void ILockShardHost.Check() => _ = Task.Run(CheckAsync);
 
     void ILockShardHost.Save(LockShardRecord record) => _saving = Task.Run(() => SaveAsync(record));
@@ -222,7 +222,8 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     }
 
     /// <summary>
-    /// A write that failed may have taken effect, or an earlier one did: whether the record is this activation's own tells.
+    /// Rereads the record after a failed write. That write or an earlier one may have taken effect, so only the record's epoch and owner
+    /// show whether this activation was replaced.
     /// </summary>
     private async Task FindOutAsync()
     {

@@ -2,15 +2,15 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Looks over all shards of locks for owners that wait for each other in a circle. There is one; its key is 0.</summary>
+/// <summary>Detects deadlocks among lock owners across all shards. There is one grain, with key 0.</summary>
 [Alias("Cluster.Silo.Locks.IDeadlockDetectorGrain")]
 internal interface IDeadlockDetectorGrain : IGrainWithIntegerKey
 {
-    /// <summary>In a shard an owner has begun to wait a while ago.</summary>
+    /// <summary>Reports that an owner has been waiting in the shard for some time.</summary>
     [Alias("Suspect"), OneWay]
     Task SuspectAsync(int shard);
 
-    /// <summary>A transaction has begun to wait for an item a while ago. Of importance while an owner waits for a lock.</summary>
+    /// <summary>Reports that a transaction has been waiting for an item. Ignored unless an owner is waiting for a lock.</summary>
     [Alias("SuspectTransactions"), OneWay]
     Task SuspectTransactionsAsync();
 }

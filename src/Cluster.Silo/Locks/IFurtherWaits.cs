@@ -3,14 +3,12 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Waits that are not for locks, and may close a circle with some that are.</summary>
+/// <summary>A source of waits for resources other than locks, which can form a cycle together with lock waits.</summary>
 internal interface IFurtherWaits
 {
-    /// <summary>Who holds and who waits now, over all silos that answer in time.</summary>
+    /// <summary>Collects the current holders and waiters from all silos that respond in time.</summary>
     Task<IEnumerable<GraphEntry>> CollectAsync(TimeSpan patience);
 
-    /// <summary>
-    /// Those of the attempts whose code runs, as their coordinators say; without those whose coordinator does not answer in time.
-    /// </summary>
+    /// <summary>Returns the attempts that their coordinators confirm as running within the timeout.</summary>
     Task<IReadOnlySet<TransactionId>> FindRunningAsync(IEnumerable<TransactionOrigin> attempts, TimeSpan patience);
 }

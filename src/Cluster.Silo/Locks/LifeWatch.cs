@@ -6,20 +6,20 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Tells grains when somebody is gone who holds a lock for as long as it lives: waits for that lock, and has got it then. So a crash is
-/// noticed by the lease of locks and an orderly end at once, and there is one kind of keep-alive in the cluster.
+/// Notifies grains when the holder of a liveness lock is gone, by queuing for that lock. A crash is detected when the lease expires, and a
+/// graceful exit immediately, so the cluster needs no second keep-alive mechanism.
 /// </summary>
 internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
 {
     private static readonly TimeSpan TellAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Calls <paramref name="gone"/> once the lock is to be had, again and again until it succeeds; disposing of the watch ends it.
+    /// Calls <paramref name="gone"/> once the lock is free, and retries until the call succeeds. Dispose the result to stop watching.
     /// </summary>
     public IDisposable Watch(string lifeLock, Func<Task> gone)
     {
         var end = new CancellationTokenSource();
-        _ = Task.Run(() => WatchAsync(lifeLock, gone, end.Token), CancellationToken.None); // the session is no grain's
+        _ = Task.Run(() => WatchAsync(lifeLock, gone, end.Token), CancellationToken.None); // the session must run off the grain scheduler
         return new End(end);
     }
 
@@ -35,7 +35,7 @@ internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // nobody wants to know any more
+            // The watch was disposed.
         }
     }
 

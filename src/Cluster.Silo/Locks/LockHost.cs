@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>The shards that are active on this silo. Messages for them arrive together, through any one's grain.</summary>
+/// <summary>The shards that are active on this silo. The grain of any of them accepts message batches for all of them.</summary>
 internal sealed class LockHost : IDisposable
 {
     private readonly HostedShard?[] _shards = new HostedShard?[LockShards.Count];
@@ -40,7 +40,7 @@ internal sealed class LockHost : IDisposable
     public ILogger Logger { get; }
 
     /// <summary>
-    /// The silo's monotonic clock: a silo that was suspended finds that it may no longer grant before it has looked into storage.
+    /// The silo's monotonic clock. It advances during a suspension, so a resumed silo must check storage before it grants again.
     /// </summary>
     public TimeSpan Now => Time.GetElapsedTime(_began);
 
@@ -55,7 +55,7 @@ internal sealed class LockHost : IDisposable
         {
             Volatile.Write(ref _shards[index], shard);
 
-            // Its activation has outlasted the silo.
+            // The shard finished activating after the silo stopped.
             if (_isSilent)
                 shard.Silence();
         }
@@ -70,7 +70,7 @@ internal sealed class LockHost : IDisposable
         }
     }
 
-    /// <summary>What the active shards have, and what they and those before them have done on this silo.</summary>
+    /// <summary>Sums the statistics of the active shards and the cumulative counters of this silo's former shards.</summary>
     public LockStatistics Count()
     {
         lock (_gate)
@@ -94,7 +94,7 @@ internal sealed class LockHost : IDisposable
         return new LockBatchReply(_id, outbox.Answers(), elsewhere is null ? [] : [.. elsewhere]);
     }
 
-    /// <summary>Shards that were not handed over by now say nothing any more.</summary>
+    /// <summary>Stops all shards that have not been handed over.</summary>
     public void Silence()
     {
         lock (_gate)
@@ -105,7 +105,7 @@ internal sealed class LockHost : IDisposable
         }
     }
 
-    /// <summary>A stop that was cut short has not silenced the shards.</summary>
+    /// <summary>Also stops the shards, in case the silo's shutdown was aborted before it did so.</summary>
     public void Dispose()
     {
         Silence();

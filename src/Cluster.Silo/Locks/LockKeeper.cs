@@ -8,7 +8,7 @@ using Orleans.Placement;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Brings all calls about a lock to the same silo's <see cref="LockKeeper"/>, whichever client sends them.</summary>
+/// <summary>Routes all clients' calls for a lock to the same silo's <see cref="LockKeeper"/>.</summary>
 [Reentrant, Immovable, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType("lockkeeper")]
 internal sealed class LockKeeperGrain(LockKeeper keeper) : Grain, ILockKeeperGrain
@@ -21,17 +21,17 @@ internal sealed class LockKeeperGrain(LockKeeper keeper) : Grain, ILockKeeperGra
     public Task<bool> ReleaseAsync(string name, string request, long token) => Task.FromResult(keeper.Release((name, request), token));
 }
 
-/// <summary>Holds locks for callers that have no session, and releases each when the time that its caller was promised is over.</summary>
+/// <summary>Holds locks for callers that have no session, and releases each lock when its caller's lease expires.</summary>
 /// <remarks>
-/// A promise never reaches beyond the lease that the shard has confirmed to the keeper's session. That session is never closed: when this
-/// silo stops or crashes, the shard waits out the lease, and so every promise holds.
+/// A caller's lease never outlasts the lease that the shard has confirmed to the keeper's session. That session is never closed. If this
+/// silo stops or crashes, the shard waits for the session's lease to expire, so all callers' leases remain valid.
 /// </remarks>
 internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposable
 {
     /// <summary>How long one call waits for a grant.</summary>
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a request that waits outlasts its caller's last call.</summary>
+    /// <summary>How long a waiting request stays queued after its caller's last poll.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
 
     private readonly LockSession _session = LockSession.WithDefaults(grains, links);
@@ -59,7 +59,7 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
             if (_kept.GetValueOrDefault(key) != kept)
                 return new LeaseReply(null, IsPending: true);
 
-            // Read first: a grant that arrives after this line must not be taken for a refusal.
+            // Read first: a grant that arrives after this line must not be mistaken for a refusal.
             var isAnswered = kept.Grant.IsCompleted;
             if (Promise(kept) is { } lease)
                 return new LeaseReply(lease, IsPending: false);
@@ -90,7 +90,7 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
         }
     }
 
-    /// <summary>Falls silent, and releases nothing.</summary>
+    /// <summary>Stops the session without releasing any locks.</summary>
     public void Dispose() => _session.Dispose();
 
     private Kept? Find((string Name, string Request) key, long token) =>
@@ -144,7 +144,7 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
         kept.Timer.Dispose();
         kept.Withdrawal.Cancel();
 
-        // The grant may be on its way.
+        // A grant may already be in flight.
         _ = kept.Grant.ContinueWith(
             _ => kept.Handle?.Dispose(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }

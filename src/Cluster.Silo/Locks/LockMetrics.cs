@@ -3,9 +3,7 @@ using Cluster.Locks;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>
-/// The silo's part of the meter <c>Cluster.Locks</c>. Shards count for themselves; they are asked when somebody collects.
-/// </summary>
+/// <summary>The silo's instruments of the meter <c>Cluster.Locks</c>. They read the shards' own counters on collection.</summary>
 internal sealed class LockMetrics : IDisposable
 {
     private readonly Meter _meter;

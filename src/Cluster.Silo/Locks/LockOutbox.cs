@@ -4,8 +4,8 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Gathers what shards have to say while one message is handled: answers to who sent it go back with the call, the rest goes out in one
-/// message to each client.
+/// Collects the shards' replies while one message is handled. Replies to the caller are returned in the response. The others are sent as
+/// one message per client.
 /// </summary>
 internal sealed class LockOutbox(string? caller = null)
 {
@@ -28,7 +28,7 @@ internal sealed class LockOutbox(string? caller = null)
 
     public LockReply[] Answers() => [.. _answers];
 
-    /// <summary>Sends what is not for the caller. What gets lost is repeated by the shards.</summary>
+    /// <summary>Sends the replies for clients other than the caller. The shards resend any that are lost.</summary>
     public void Send(IGrainFactory grains)
     {
         if (_others is null)

@@ -9,8 +9,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// Keeps the records of all shards where all silos can use them, and their epochs noted in the other store. Every silo does so.
-/// What it believes of the other silos decides only where a record is; nothing that is safe rests on it.
+/// Keeps each shard's record in a store that all silos can use, and a note of its epoch in the other store. Runs on every silo. Its view of
+/// the other silos only decides where records are stored; safety does not depend on it.
 /// </summary>
 internal sealed class LockRecordKeeper(
     IServiceProvider services,
@@ -22,7 +22,7 @@ internal sealed class LockRecordKeeper(
     TimeProvider time,
     IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
-    /// <summary>Silos that start together get in each other's way now and then, which is not worth a warning.</summary>
+    /// <summary>Silos that start together occasionally conflict, which is not worth a warning.</summary>
     private const int FailuresUntilWarning = 3;
 
     private static readonly TimeSpan RoundInterval = Schedule.LockRecords.Interval;
@@ -35,7 +35,7 @@ internal sealed class LockRecordKeeper(
     private RecordHome? _reached;
     private int _roundsAsTwo;
 
-    /// <summary>Where this silo has last seen the records of all shards; null until it has.</summary>
+    /// <summary>The store in which this silo last found all shards' records, or null before the first full pass.</summary>
     public RecordHome? Reached => _reached;
 
     public RecordStores StoresOf(int shard) => new(
@@ -44,23 +44,23 @@ internal sealed class LockRecordKeeper(
         trustsRow: !preference.WantsRegisters);
 
     /// <summary>
-    /// Compares a shard's two stores before its first activation since this silo started: the registers of all silos may have been put
-    /// back from a copy. A database that is away does not hold the activation up for long.
+    /// Reconciles a shard's two stores before its first activation on this silo, because all silos' registers may have been restored from a
+    /// copy. An unavailable database delays the activation only briefly.
     /// </summary>
     public async Task PrepareAsync(int shard)
     {
         if (!preference.WantsRegisters || Volatile.Read(ref _wasCompared[shard]))
             return;
 
-        // Waits for the registers, so that the patience is for the row.
+        // Wait for the registers first, so that the timeout below applies to the row.
         await StoresOf(shard).FindAsync();
         var comparing = Task.Run(() => ReconcileAsync(shard, Wanted()));
-        comparing.Ignore(); // the loop tries again, and reports what lasts
+        comparing.Ignore(); // the loop retries, and logs persistent failures
         await ((Task)comparing).WaitAsync(RowPatience, host.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    /// <summary>Has the new epoch of a shard noted soon.</summary>
+    /// <summary>Schedules a shard's new epoch to be noted in the standby store.</summary>
     public void Note(int shard) => Volatile.Write(ref _isDue[shard], true);
 
     protected override async Task RunAsync(CancellationToken stopping)
@@ -110,13 +110,13 @@ internal sealed class LockRecordKeeper(
     }
 
     /// <summary>
-    /// A new silo that is alone writes no register before a lock is used: its map can give way to that of silos that come with
-    /// registers only while it has none (decision 32).
+    /// A new silo that is alone writes no register until a lock is used. It can adopt the map of silos that join with existing registers
+    /// only while it has none of its own (decision 32).
     /// </summary>
     private bool MayWrite(RegisterConfigurations configurations, RecordHome? wanted) => configurations.Serving.IsCompleted
         && (wanted == RecordHome.Row || host.Shards > 0 || configurations.Latest!.Shards[0].Members.Count >= 3);
 
-    /// <summary>Not at once: a cluster of three has two replicas while one of its silos restarts.</summary>
+    /// <summary>Warns only after a delay, because a cluster of three has two replicas while one silo restarts.</summary>
     private void WarnOfTwoSilos(RegisterMap? map)
     {
         _roundsAsTwo = _reached == RecordHome.Register && map?.Shards[0].Members.Count == 2 ? _roundsAsTwo + 1 : 0;
@@ -148,13 +148,13 @@ internal sealed class LockRecordKeeper(
         var (live, hasWritten) = await StoresOf(shard).ReconcileAsync(wanted);
         Volatile.Write(ref _wasCompared[shard], true);
 
-        // The wait for unknown holders begins with the activation. This way all shards wait now, and not each at its first use.
+        // The wait for unknown holders starts on activation. Activate now, so that shards do not each wait on first use.
         if (live.Record.IsAfterLoss)
             host.Grains.GetGrain<ILockShardGrain>(shard).CountAsync().Ignore();
         return hasWritten;
     }
 
-    /// <summary>The row if a silo cannot or will not use registers; null while that is not known of all silos.</summary>
+    /// <summary>Chooses the row if any silo lacks or declines registers. Returns null if that is not known yet.</summary>
     private RecordHome? Wanted()
     {
         if (!preference.WantsRegisters)

@@ -6,7 +6,7 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Says in the silo's manifest whether it wants the records of lock shards in registers. Earlier releases say nothing.</summary>
+/// <summary>Publishes in the silo's manifest that it wants shard records in registers. Earlier releases omit the property.</summary>
 internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPropertiesProvider
 {
     public const string Property = "cluster-records-in-registers";
@@ -14,8 +14,8 @@ internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPr
     public bool HasRegisters => services.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RegisterDispatcher));
 
     /// <summary>
-    /// With fewer than three replicas, the crash of one silo would stop locks. So would a restart of all silos whose names Orleans drew:
-    /// none finds its registers again.
+    /// With fewer than three replicas, one silo's crash would make locks unavailable. So would a restart of all silos if Orleans generated
+    /// their names, because none would find its registers again.
     /// </summary>
     public bool WantsRegisters => HasRegisters
         && services.GetRequiredService<IOptions<ClusterLocksOptions>>().Value.KeepInRegisters

@@ -4,7 +4,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>What a restore writes for a lock shard, so that its tokens are above those that were given out after the backup.</summary>
+/// <summary>Builds a lock shard's restored record, so that new tokens exceed those issued after the backup.</summary>
 internal static class LockRestore
 {
     /// <summary>
@@ -21,8 +21,8 @@ internal static class LockRestore
         var known = copies.OfType<string>().Select(json => JsonSerializer.Deserialize<LockShardRecord>(json)!);
         var record = LockShardRecord.AfterLoss([.. known.Select(copy => copy.Kept ?? copy), new() { Epoch = LockToken.Epoch(aboveToken) }]);
 
-        // The margin grows with age, so that a second restore of a backup lands above the first one. It grows ever more slowly, so that
-        // an old backup does not use the epochs up: 9,400 for a day, 180,000 for a year.
+        // The margin grows with age, so that a second restore of a backup gets a higher epoch than the first. It grows sublinearly, so that
+        // an old backup does not exhaust the epochs: 9,400 for a day, 180,000 for a year.
         var epoch = record.Epoch + (long)(32 * Math.Sqrt(Math.Max(0, age.TotalSeconds)));
         return epoch < LockToken.MaxEpoch
             ? JsonSerializer.Serialize(record with { Epoch = epoch })

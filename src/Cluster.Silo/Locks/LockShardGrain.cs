@@ -10,8 +10,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A shard's grain: gives the shard a home, and takes it away in order. <see cref="LockShardPlacement"/> chooses its silo, and it
-/// stays: messages for it may arrive through a neighbour, which Orleans does not see.
+/// Hosts a shard, and hands it over on deactivation. <see cref="LockShardPlacement"/> chooses the silo. The grain is never collected as
+/// idle, because Orleans does not see the messages that reach the shard through other shards' grains.
 /// </summary>
 /// <remarks>Silos of earlier releases place it by hash.</remarks>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
@@ -20,7 +20,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 {
     public const string TypeName = "lockshard";
 
-    /// <summary>How long an activation goes on trying: registers are served a moment after a silo has started.</summary>
+    /// <summary>How long activation is retried. Registers become available shortly after the silo starts.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -85,7 +85,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
 
     public Task<LockBreakRecord[]> BreaksAsync() => Task.FromResult(_shard!.Breaks());
 
-    /// <summary>Called from any thread: the grain goes when it is its turn.</summary>
+    /// <summary>Returns a callback that requests deactivation and is safe to call from any thread.</summary>
     private Action Deactivate()
     {
         var context = GrainContext;

@@ -10,8 +10,8 @@ using Cluster.Silo.Registers.Hosting;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// A shard's register, which holds the row's JSON, deflated. This silo's own proposers carry the operations out: the register's home may
-/// be the very silo whose crash moved the shard here.
+/// A shard's register, which holds the row's JSON, deflated. This silo's own proposers execute the operations, because the register's home
+/// may be the silo whose crash moved the shard here.
 /// </summary>
 internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterConfigurations configurations, int shard) : IRecordStore
 {
@@ -61,7 +61,7 @@ internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterC
 
     private async Task<RegisterReply> ExecuteAsync(RegisterOp op)
     {
-        // Off the grain's scheduler, on which the work of the replicas must not continue.
+        // Replica work must not continue on the grain's scheduler.
         var reply = await Task.Run(() => dispatcher.ExecuteHereAsync(op));
         if (reply.Kind is RegisterReplyKind.Done or RegisterReplyKind.Mismatch)
             return reply;

@@ -4,7 +4,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Reads and writes the record of one shard for one activation, each write naming the version of the last.</summary>
+/// <summary>Reads and writes a shard's record for one activation. Each write is conditional on the previous version.</summary>
 internal sealed class LockShardStorage(RecordStores stores)
 {
     private StoredRecord? _last;
@@ -12,11 +12,10 @@ internal sealed class LockShardStorage(RecordStores stores)
     /// <summary>Reads the record and remembers its version for the next write.</summary>
     public async Task<LockShardRecord> ReadForWriteAsync() => (_last = await stores.FindAsync()).Record;
 
-    /// <summary>Reads the record.</summary>
     public async Task<LockShardRecord> ReadAsync() => (await stores.FindAsync()).Record;
 
-    /// <summary>Writes the record over the one that was last read for it or written.</summary>
-    /// <exception cref="InconsistentStateException">There is another record by now.</exception>
+    /// <summary>Replaces the record that was last written or read for writing.</summary>
+    /// <exception cref="InconsistentStateException">Another activation has written the record since.</exception>
     public async Task WriteAsync(LockShardRecord record) => _last = await stores.TryReplaceAsync(_last!, record)
         ?? throw new InconsistentStateException("Another activation has written the record of the lock shard.");
 

@@ -4,7 +4,7 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Locks;
 
 /// <summary>
-/// When the silo has stopped nothing can be sent any more: whatever is left of its locks falls silent, before its services are gone.
+/// Stops the silo's remaining shards and lock sessions once it can no longer send messages, before its services are disposed.
 /// </summary>
 internal sealed class LocksEnd(LockHost host, LockSession session, LockKeeper keeper) : ILifecycleParticipant<ISiloLifecycle>
 {

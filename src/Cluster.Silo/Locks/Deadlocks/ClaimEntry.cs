@@ -4,17 +4,11 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Locks.Deadlocks;
 
-/// <summary>One claim to one lock. Only such a wait can be refused.</summary>
-/// <param name="Shard">The shard of the lock.</param>
-/// <param name="Epoch">The shard's epoch when it was seen.</param>
-/// <param name="Lock">The lock.</param>
-/// <param name="Contender">The claim.</param>
-/// <param name="Holds">See <see cref="GraphEntry"/>.</param>
-/// <param name="Place">See <see cref="GraphEntry"/>.</param>
+/// <summary>A lock claim, as observed in one epoch of its shard. Only claims can be deadlock victims.</summary>
 internal sealed record ClaimEntry(int Shard, long Epoch, LockKey Lock, Contender Contender, bool Holds, int Place)
     : GraphEntry(Holds, Place)
 {
-    /// <summary>The transaction is over, and its code goes on alone: whoever ran it does not wait for that.</summary>
+    /// <summary>Whether the transaction has ended while its code still runs. Its caller no longer waits for that code.</summary>
     public bool IsTransactionOver { get; init; }
 
     public override Resource Resource => new((Shard, Lock.IsSemaphore), Lock.ToString());

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Locks.Deadlocks;
 
-/// <summary>Owners and transactions that wait for each other in a circle.</summary>
-/// <param name="Victim">The wait that is to be refused.</param>
-/// <param name="Cycle">The whole circle, for people.</param>
+/// <summary>A cycle of owners and transactions that wait for each other.</summary>
+/// <param name="Victim">The waiting claim to refuse.</param>
+/// <param name="Cycle">A human-readable description of the cycle.</param>
 internal sealed record Deadlock(ClaimEntry Victim, string Cycle);

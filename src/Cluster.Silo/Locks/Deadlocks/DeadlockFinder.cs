@@ -4,22 +4,20 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// Finds those that can wait for ever in what is collected from shards and participants one after another, and takes for true only what two
-/// collections in a row have in common. A plain class; collections go in, the graph of the deadlocked comes out.
+/// Finds deadlocks in scans of the shards and participants, using only the entries that two consecutive scans share. Does no I/O.
 /// </summary>
 /// <remarks>
-/// A collection is of no single moment: a circle in it may be made of waits that never were at the same time. But what both have was there
-/// all the time from the end of the first to the beginning of the second, and a circle at one moment is one for ever (K. M. Chandy, L.
-/// Lamport, "Distributed Snapshots", 1985, on stable properties; J. Misra, "Detecting Termination of Distributed Computations Using
-/// Markers", 1983, on looking twice). What a shard or participant has not been told yet remains: the clients have the last word, see
-/// <see cref="ClaimQuestion"/> and <see cref="Confirmed"/>.
+/// A scan is not a snapshot, so a cycle in it may consist of waits that never coexisted. Entries in both scans existed from the end of the
+/// first to the start of the second, and a deadlock is a stable property (K. M. Chandy, L. Lamport, "Distributed Snapshots", 1985; on
+/// scanning twice, J. Misra, "Detecting Termination of Distributed Computations Using Markers", 1983). A release may still be in flight to
+/// a shard or participant, so the clients must confirm the result: see <see cref="ClaimQuestion"/> and <see cref="Confirmed"/>.
 /// </remarks>
 internal sealed class DeadlockFinder
 {
     private HashSet<object> _last = [];
 
     /// <summary>
-    /// Takes a collection that was begun after the last one was complete. Gives who is deadlocked in both, or null when nobody is.
+    /// Processes a scan, which must have started after the previous one completed. Returns the entries deadlocked in both, or null.
     /// </summary>
     public WaitGraph? Look(IEnumerable<GraphEntry> collected)
     {
@@ -29,12 +27,12 @@ internal sealed class DeadlockFinder
         return graph.Deadlocked();
     }
 
-    /// <summary>What is left when clients and coordinators were asked, after <see cref="Look"/>.</summary>
-    /// <param name="entries">Who seemed to be deadlocked.</param>
-    /// <param name="standing">The claims that stand, as their clients say.</param>
+    /// <summary>Restricts the result of <see cref="Look"/> to the entries that clients and coordinators confirm.</summary>
+    /// <param name="entries">The entries that appeared to be deadlocked.</param>
+    /// <param name="standing">The claims that their clients confirmed.</param>
     /// <param name="running">
-    /// The attempts at transactions whose code runs, as their coordinators say: the items of any other are let go of, and nobody waits for
-    /// it.
+    /// The transaction attempts that their coordinators report as running. Any other attempt will release its items, and no longer blocks
+    /// its caller.
     /// </param>
     public static WaitGraph Confirmed(
         IEnumerable<GraphEntry> entries, IReadOnlySet<ClaimEntry> standing, IReadOnlySet<TransactionId> running) => new(entries

@@ -3,8 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// One who does one thing at a time, holds and waits: a node of the graph of who waits for whom. An owner of locks, an attempt at a
-/// transaction, or a claim that is on its own.
+/// Identifies a node of the wait-for graph: a sequential flow of control that holds and waits for resources. It is a lock owner, a
+/// transaction attempt, or a claim that belongs to neither.
 /// </summary>
 internal readonly record struct FlowId(Guid Session, long Owner, long Claim, TransactionId Transaction)
 {

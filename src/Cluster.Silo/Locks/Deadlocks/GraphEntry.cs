@@ -4,35 +4,35 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Locks.Deadlocks;
 
-/// <summary>One who holds a resource or waits for it, where it stands.</summary>
-/// <param name="Holds">Whether it holds; otherwise it waits.</param>
-/// <param name="Place">Its place among those that wait for the resource, or among those that hold it.</param>
+/// <summary>A holder or waiter of a resource.</summary>
+/// <param name="Holds">True for a holder, false for a waiter.</param>
+/// <param name="Place">Its position among the resource's holders or waiters.</param>
 internal abstract record GraphEntry(bool Holds, int Place)
 {
     public abstract Resource Resource { get; }
 
     /// <summary>
-    /// What does not change for as long as it holds, or waits, and is never used again: one that is seen twice has held, or waited, all the
-    /// time between.
+    /// A key that is constant during one hold or wait and is never reused. An entry that two scans see therefore held, or waited, for the
+    /// whole time between them.
     /// </summary>
     public abstract object Identity { get; }
 
-    /// <summary>Who lets go of it, when nothing is waited for any more.</summary>
+    /// <summary>The flow that will release the resource once that flow is no longer blocked.</summary>
     public abstract FlowId Keeper { get; }
 
-    /// <summary>Who does not go on while it waits: its keeper, and those that wait for the keeper to end.</summary>
+    /// <summary>The flows that this wait blocks: its keeper, and those that wait for the keeper to finish.</summary>
     public abstract IReadOnlyList<FlowId> Halts { get; }
 
     /// <summary>The transaction whose code holds or waits; null when there is none.</summary>
     public abstract TransactionOrigin? Transaction { get; }
 
-    /// <summary>Whether it holds the resource already, and waits to be alone.</summary>
+    /// <summary>Whether the entry already holds the resource and is waiting for exclusive access.</summary>
     public virtual bool IsUpgrade => false;
 
-    /// <summary>Whether a holder keeps this one out.</summary>
+    /// <summary>Whether the holder conflicts with this entry.</summary>
     public abstract bool IsKeptOutBy(GraphEntry holder);
 
-    /// <summary>Whether it can hold together with these holders.</summary>
+    /// <summary>Whether this entry can be granted alongside these holders.</summary>
     public virtual bool FitsBeside(IReadOnlyList<GraphEntry> holders) => !holders.Any(IsKeptOutBy);
 
     public static IEnumerable<GraphEntry> Of(ShardWaits waits) => waits.Locks.SelectMany(contended =>

@@ -4,14 +4,9 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// A transaction at one item of a participant. Where it waits, that is for an older transaction, or for a prepared one (wound-wait): so no
-/// circle is of such waits alone.
+/// A transaction that holds or waits for a participant's item. A transaction waits only for older or prepared ones (wound-wait), so these
+/// waits cannot form a cycle on their own.
 /// </summary>
-/// <param name="Participant">The participant.</param>
-/// <param name="Item">The item.</param>
-/// <param name="Contender">The transaction's session.</param>
-/// <param name="Holds">See <see cref="GraphEntry"/>.</param>
-/// <param name="Place">See <see cref="GraphEntry"/>.</param>
 internal sealed record ItemEntry(string Participant, string Item, ItemContender Contender, bool Holds, int Place) : GraphEntry(Holds, Place)
 {
     public override Resource Resource => new(Participant, $"item '{Item}' of {Participant}");
@@ -29,7 +24,7 @@ internal sealed record ItemEntry(string Participant, string Item, ItemContender 
 
     public override string ToString() => Transaction.ToString();
 
-    /// <summary>The owner of locks that waits for a transaction to end.</summary>
+    /// <summary>Returns the lock owner, if any, that is waiting for the transaction to finish.</summary>
     public static IEnumerable<FlowId> Caller(TransactionOrigin transaction) =>
         transaction.Owner is { } owner ? [FlowId.OfOwner(owner.Session, owner.Number)] : [];
 }

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Locks.Deadlocks;
 
-/// <summary>What is held and waited for: a lock, a semaphore, or an item of a participant of transactions.</summary>
-/// <param name="Home">Where it is kept.</param>
-/// <param name="Name">Its name, as people know it.</param>
+/// <summary>A lock, a semaphore, or an item of a transaction participant.</summary>
+/// <param name="Home">Identifies the shard or participant that manages it.</param>
+/// <param name="Name">The display name.</param>
 internal readonly record struct Resource(object Home, string Name)
 {
     public override string ToString() => Name;

@@ -3,9 +3,9 @@ using System.Text;
 namespace Cluster.Silo.Locks.Deadlocks;
 
 /// <summary>
-/// Who waits for whom at one moment, and who of them can wait for ever. One who waits for nothing will let go of all it holds; who is
-/// granted by that waits for one thing less, and so on. Whoever is never granted is deadlocked: the reduction of R. C. Holt, "Some Deadlock
-/// Properties of Computer Systems" (1972), which is right for semaphores as well, where no circle alone tells a deadlock.
+/// A wait-for graph that finds deadlocks by reduction (R. C. Holt, "Some Deadlock Properties of Computer Systems", 1972). A flow that is
+/// not blocked releases everything it holds, which may unblock other flows, and so on. The remaining waiters are deadlocked. Reduction is
+/// also correct for semaphores, where a cycle does not imply a deadlock.
 /// </summary>
 internal sealed class WaitGraph
 {
@@ -32,10 +32,9 @@ internal sealed class WaitGraph
         }
     }
 
-    /// <summary>All in it that hold or wait.</summary>
     public IEnumerable<GraphEntry> Entries => _queues.Values.SelectMany(queue => queue.Holders.Concat(queue.Waiters));
 
-    /// <summary>What is left when all who can get on have got on; null when that is nobody.</summary>
+    /// <summary>Reduces the graph in place. Returns it if deadlocked waiters remain, otherwise null.</summary>
     public WaitGraph? Deadlocked()
     {
         Reduce();
@@ -43,8 +42,8 @@ internal sealed class WaitGraph
     }
 
     /// <summary>
-    /// Picks a victim of each circle until nobody is deadlocked: of those that wait for a lock and hold what others wait for, who has
-    /// waited for the shortest time. There is one in each circle: it is not of waits for items alone, nor within one queue.
+    /// Picks a victim in each cycle until no deadlock remains. The victim is the newest lock waiter whose flow holds a resource that others
+    /// wait for. Every cycle has one, because a cycle cannot consist only of item waits or lie within one queue.
     /// </summary>
     public IReadOnlyList<Deadlock> BreakAll()
     {
@@ -85,7 +84,7 @@ internal sealed class WaitGraph
         }
     }
 
-    /// <summary>Grants from the head of the queue for as long as somebody fits. Gives whose waits ended.</summary>
+    /// <summary>Grants from the head of the queue until a waiter conflicts. Returns the flows whose waits ended.</summary>
     private List<FlowId> Advance(Queue queue)
     {
         var granted = new List<FlowId>();
@@ -121,9 +120,7 @@ internal sealed class WaitGraph
         held.Add(entry);
     }
 
-    /// <summary>
-    /// Walks from wait to wait until it comes to one that it has been at. After a reduction nobody waits for one that can get on.
-    /// </summary>
+    /// <summary>Follows wait-for edges until a wait repeats. After reduction, every waiter waits for a blocked flow.</summary>
     private List<Step> FindCycle()
     {
         var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.Halts.Select(flow => (flow, wait)))
@@ -147,7 +144,7 @@ internal sealed class WaitGraph
         text.Append(named);
         foreach (var (wait, waitsFor) in cycle)
         {
-            // Who holds and who waits for that one may be two: an owner and the transaction that it runs.
+            // A holder and the next waiter in the cycle may differ: an owner holds, and the transaction that it runs waits.
             if (text.Length > named.Length)
                 text.Append(wait.ToString() == named ? ", which" : $", for whom {wait}");
             named = waitsFor.ToString();
@@ -172,9 +169,7 @@ internal sealed class WaitGraph
 
         public List<GraphEntry> Waiters { get; } = [];
 
-        /// <summary>
-        /// One that has to let go, or to be granted, before this one is granted: a holder that keeps it out, or else who is just before it.
-        /// </summary>
+        /// <summary>Returns an entry that blocks the waiter: a conflicting holder, or else the waiter just ahead of it.</summary>
         public GraphEntry WaitsFor(GraphEntry wait) =>
             Holders.Find(wait.IsKeptOutBy) ?? Waiters[Waiters.IndexOf(wait) - 1];
     }

@@ -24,7 +24,7 @@ internal sealed partial class LockShardBalancer(
         {
             while (membership.CurrentSnapshot is var snapshot && snapshot.Version != balanced)
             {
-                // A shard that moved while it recovers from a crash would begin its wait for silent clients again.
+                // Moving a shard during crash recovery would restart its wait for unresponsive clients.
                 await Task.Delay(2 * (host.Times.Lease + host.Times.Authority), host.Time, stopping);
                 if (membership.CurrentSnapshot.Version == snapshot.Version && await TryTakeAsync(snapshot, stopping).WaitAsync(stopping))
                     balanced = snapshot.Version;

@@ -16,7 +16,7 @@ internal sealed class LockShardPlacement : PlacementStrategy, IPlacementStrategy
         (result = grainType == ShardType ? this : null) is not null;
 }
 
-/// <summary>Carries out <see cref="LockShardPlacement"/>.</summary>
+/// <summary>Implements <see cref="LockShardPlacement"/>.</summary>
 internal sealed class LockShardDirector(IClusterMembershipService membership) : IPlacementDirector
 {
     public Task<SiloAddress> OnAddActivation(PlacementStrategy strategy, PlacementTarget target, IPlacementContext context)

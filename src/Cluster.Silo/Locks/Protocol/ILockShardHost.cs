@@ -2,29 +2,25 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>What a shard needs from whoever runs it. Both kinds of storage request are answered later, by a call of the shard.</summary>
+/// <summary>The I/O that a shard needs from its host. Storage requests complete later, through a callback to the shard.</summary>
 internal interface ILockShardHost
 {
     /// <summary>Sends a message to a client. It may get lost.</summary>
     void Send(string route, LockReply reply);
 
     /// <summary>
-    /// Reads the record, and answers <see cref="LockShard.Checked"/> with the time at which the read began when it still is this
-    /// activation's, <see cref="LockShard.Stop"/> when it is not, <see cref="LockShard.CheckFailed"/> when it cannot be read.
+    /// Reads the record. Calls <see cref="LockShard.Checked"/> with the read's start time if this activation still owns the record,
+    /// <see cref="LockShard.Stop"/> if it does not, or <see cref="LockShard.CheckFailed"/> if the read fails.
     /// </summary>
     void Check();
 
     /// <summary>
-    /// Writes the record over this activation's last one, and answers <see cref="LockShard.Saved"/> with the time at which the write
-    /// began, <see cref="LockShard.Stop"/> when another activation has written, <see cref="LockShard.SaveFailed"/> when it is not known to
-    /// be written.
+    /// Replaces this activation's last record. Calls <see cref="LockShard.Saved"/> with the write's start time on success,
+    /// <see cref="LockShard.Stop"/> if another activation has written, or <see cref="LockShard.SaveFailed"/> if the outcome is unknown.
     /// </summary>
     void Save(LockShardRecord record);
 
-    /// <summary>
-    /// Asks that somebody who sees all shards look whether owners wait for each other in a circle: one who waits here has begun to wait a
-    /// while ago. The request may get lost.
-    /// </summary>
+    /// <summary>Requests a deadlock scan because an owner has been waiting here for some time. The request may be lost.</summary>
     void Suspect();
 
     /// <summary>Asks to be handed over to a new activation, because this epoch has few tokens left or is below an earlier one.</summary>

@@ -4,12 +4,12 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>A session's claim to a lock, as the shard knows it: it waits in a queue or it holds.</summary>
+/// <summary>The shard's view of a session's claim on a lock. A claim is either a waiter or a holder.</summary>
 internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
 {
     public ShardSession Session { get; } = session;
 
-    /// <summary>The client's number for it.</summary>
+    /// <summary>The claim number that the client assigned.</summary>
     public long Id { get; } = id;
 
     public LockTerms Terms { get; } = terms;
@@ -20,10 +20,9 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
 
     public string? OwnerName { get; init; }
 
-    /// <summary>The transaction whose code asked; null when there is none.</summary>
+    /// <summary>The transaction that requested the lock, if any.</summary>
     public TransactionOrigin? Transaction { get; init; }
 
-    /// <summary>Whether somebody said whose it is.</summary>
     public bool IsOwned => Owner != 0 || Transaction is not null;
 
     public bool TellWanted { get; init; }
@@ -33,10 +32,10 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
     /// <summary>When it began to wait or to hold, on the shard's clock.</summary>
     public TimeSpan Since { get; set; }
 
-    /// <summary>The place in the queue; earlier places have smaller numbers, over all activations. 0 when it was granted at once.</summary>
+    /// <summary>Orders waiters across all activations, lowest first. 0 if the claim was granted without waiting.</summary>
     public long Ticket { get; set; }
 
-    /// <summary>Of a waiter: its client was told the place.</summary>
+    /// <summary>Whether the waiter's queue position has been sent to its client.</summary>
     public bool KnowsPlace { get; set; }
 
     /// <summary>The fencing token of a holder, 0 for a waiter.</summary>
@@ -44,7 +43,7 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
 
     public bool Holds => Token != 0;
 
-    /// <summary>Was granted upgradeable and has become exclusive.</summary>
+    /// <summary>Whether an upgradeable claim has become exclusive.</summary>
     public bool Upgraded { get; set; }
 
     public long UpgradeAttempt { get; set; }
@@ -53,16 +52,16 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
 
     public LockMode Mode => Upgraded ? LockMode.Exclusive : Terms.Mode;
 
-    /// <summary>It waits: to hold, or as a holder to be upgraded.</summary>
+    /// <summary>Whether the claim is waiting for a grant or an upgrade.</summary>
     public bool Waits => Waiting is not null || Queue.Upgrading == this;
 
-    /// <summary>The holder was told that somebody waits.</summary>
+    /// <summary>Whether the holder has been notified of a waiter.</summary>
     public bool WasToldWanted { get; set; }
 
-    /// <summary>The link on which the client last confirmed it, when it was not made on that link.</summary>
+    /// <summary>The link on which the client last reclaimed this claim.</summary>
     public int ConfirmedOn { get; set; }
 
-    /// <summary>Its place in the list of waiters, so that a cancelled wait is removed without a search.</summary>
+    /// <summary>The claim's node in the waiter list, so that a canceled wait is removed without a search.</summary>
     public LinkedListNode<LockClaim>? Waiting { get; set; }
 
     public override string ToString() =>

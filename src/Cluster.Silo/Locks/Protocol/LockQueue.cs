@@ -4,9 +4,8 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// Who holds one lock or semaphore and who waits for it, in strict order of arrival: nobody is granted while somebody who came earlier
-/// waits, readers included. The one exception is a holder that upgrades: it goes before all waiters, who could not get the lock before it
-/// anyway.
+/// The holders and waiters of one lock or semaphore. Grants are strictly FIFO, even for readers. The only exception is an upgrading holder,
+/// which goes ahead of all waiters; they could not have acquired the lock before it anyway.
 /// </summary>
 internal sealed class LockQueue(LockKey key, LockRules rules)
 {
@@ -19,23 +18,23 @@ internal sealed class LockQueue(LockKey key, LockRules rules)
 
     public IReadOnlyCollection<LockClaim> Waiters => _waiters;
 
-    /// <summary>The upgradeable holder that waits to be alone.</summary>
+    /// <summary>The upgradeable holder that is waiting for the other holders to release.</summary>
     public LockClaim? Upgrading { get; private set; }
 
-    /// <summary>In this epoch a client has claimed it back exclusively: nobody else can still hold it from an earlier one.</summary>
+    /// <summary>Whether a client has reclaimed the lock exclusively in this epoch, which rules out unknown holders.</summary>
     public bool IsSettled { get; set; }
 
     public bool IsEmpty => _holders.Count == 0 && _waiters.Count == 0;
 
-    /// <summary>The limit that the present users of a semaphore agree on, or 0 when it is not in use.</summary>
+    /// <summary>The limit that the semaphore's current users agree on, or 0 if it is not in use.</summary>
     public int Limit => (_holders.Count > 0 ? _holders[0] : _waiters.First?.Value)?.Terms.Limit ?? 0;
 
     public int PermitsHeld => _holders.Sum(h => h.Terms.Permits);
 
-    /// <summary>The token that readers who join the present holders share with them, or 0 when there is nobody to join.</summary>
+    /// <summary>The token that new readers share with the current holders, or 0 if there are no holders.</summary>
     public long SharedToken { get; private set; }
 
-    /// <summary>Whether a claim that has just arrived can be granted without overtaking anybody.</summary>
+    /// <summary>Whether a new claim can be granted without overtaking a waiter.</summary>
     public bool IsOpenTo(LockClaim claim) => Upgrading is null && _waiters.Count == 0 && rules.Admits(this, claim);
 
     /// <summary>The claim to be granted next, or null while the first in the queue has to wait.</summary>
@@ -46,9 +45,7 @@ internal sealed class LockQueue(LockKey key, LockRules rules)
         return rules.NextWaiter(_waiters) is { } next && rules.Admits(this, next) ? next : null;
     }
 
-    /// <summary>
-    /// Puts a claim in the place that its ticket gives it: the end, but for one that was claimed back from an earlier epoch.
-    /// </summary>
+    /// <summary>Inserts a claim in ticket order. It goes last unless it was reclaimed from an earlier epoch.</summary>
     public void Enqueue(LockClaim claim)
     {
         var before = _waiters.Last;
@@ -87,7 +84,7 @@ internal sealed class LockQueue(LockKey key, LockRules rules)
 
     public void BeginUpgrade(LockClaim claim) => Upgrading = claim;
 
-    /// <summary>Takes an upgrade back, granted or not: the claim is upgradeable again.</summary>
+    /// <summary>Cancels a pending or granted upgrade. The claim becomes upgradeable again.</summary>
     public void CancelUpgrade(LockClaim claim)
     {
         if (claim == Upgrading)

@@ -4,15 +4,15 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// The rules that make a lock a lock, one method each. They are apart from the machinery that obeys them so that the simulation can
-/// break each in turn and see that it is noticed.
+/// The rules that lock correctness depends on, one per method. They are separate from the state machine so that the simulation can break
+/// each one and verify that the fault is detected.
 /// </summary>
 internal abstract class LockRules
 {
-    /// <summary>The rules as they are.</summary>
+    /// <summary>The production rules.</summary>
     public static LockRules Standard { get; } = new StandardRules();
 
-    /// <summary>Whether a claim can hold together with the present holders.</summary>
+    /// <summary>Whether a claim is compatible with the current holders.</summary>
     public virtual bool Admits(LockQueue queue, LockClaim claim)
     {
         switch (claim.Mode)
@@ -32,12 +32,11 @@ internal abstract class LockRules
         }
     }
 
-    /// <summary>Who is the next to be granted.</summary>
     public virtual LockClaim? NextWaiter(LinkedList<LockClaim> waiters) => waiters.First?.Value;
 
     /// <summary>
-    /// The token of a grant. Readers that join a group share its token: a resource that accepts only tokens not older than the newest it
-    /// has seen must not turn away a reader because another reader came later.
+    /// Chooses a grant's token. Concurrent readers share one token. Otherwise a resource that rejects tokens below the highest it has seen
+    /// would reject a reader because another one joined later.
     /// </summary>
     public virtual long Token(LockQueue queue, LockClaim claim, long fresh) =>
         claim.Mode is LockMode.Shared or LockMode.Upgradeable && claim != queue.Upgrading && queue.SharedToken != 0
@@ -45,19 +44,19 @@ internal abstract class LockRules
             : fresh;
 
     /// <summary>
-    /// Whether a new activation may grant from a queue. While clients of the one before have still to check in, one of them may hold
-    /// what looks free; only a lock that a client has claimed back exclusively is surely nobody else's. Even that one is not granted before
-    /// <paramref name="windowOver"/>, so that waiters who come back a moment later still find their places.
+    /// Whether a new activation may grant from a queue. Until all clients of its predecessor have checked in, one of them may hold a lock
+    /// that looks free. Only an exclusively reclaimed lock is sure to have no unknown holder. Even that lock is not granted before
+    /// <paramref name="windowOver"/>, so that waiters that reconnect slightly later keep their positions.
     /// </summary>
     public virtual bool MayGrant(LockQueue queue, int awaited, bool windowOver) => awaited == 0 || (queue.IsSettled && windowOver);
 
     /// <summary>
-    /// Whether a waiter may be told its place in the queue. Not while an earlier activation may still grant: whoever asked there could come
-    /// before one who had been told its place here before.
+    /// Whether the shard may confirm a waiter's queue position. It must not while an earlier activation can still grant, because a later
+    /// request to that activation could overtake the waiter.
     /// </summary>
     public virtual bool MayTellPlace(bool isAlone) => isAlone;
 
-    /// <summary>Whether an operation of a link was applied before.</summary>
+    /// <summary>Whether an operation on a link is a duplicate.</summary>
     public virtual bool WasApplied(long number, long appliedThrough) => number <= appliedThrough;
 
     private sealed class StandardRules : LockRules;

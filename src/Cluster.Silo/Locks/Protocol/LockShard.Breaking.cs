@@ -3,16 +3,15 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>Forcing a lock open. The audit trail is written first: a break that nobody can read about did not happen.</summary>
+/// <summary>Breaks locks. The audit trail is written first, so that no break takes effect unrecorded.</summary>
 internal sealed partial class LockShard
 {
     private readonly List<LockBreakRecord> _breaks;
     private readonly List<(LockBreakRecord Break, Action<LockBreakRecord> Done)> _pendingBreaks = [];
 
     /// <summary>
-    /// Puts out everyone who holds the lock now, once that is written down, and tells <paramref name="done"/>; gives null when nobody holds
-    /// it. A holder that is put out learns of it with the next message; until then only its token, which is older than any to come, keeps
-    /// it out.
+    /// Stores the break, then revokes the lock from its current holders and calls <paramref name="done"/>. Returns null if the lock is not
+    /// held. A former holder is notified with the next message. Until then, only its outdated fencing token keeps it from the resource.
     /// </summary>
     public LockBreakRecord? Break(LockKey key, string by, string reason, DateTimeOffset at, Action<LockBreakRecord> done, TimeSpan now)
     {
@@ -32,7 +31,7 @@ internal sealed partial class LockShard
 
     private void CompleteBreaks(TimeSpan now)
     {
-        // Those asked for while the write was under way are not in it: the next one carries them.
+        // The completed write lacks any breaks that were requested while it ran. Wait for the next write.
         if (_saveWanted)
             return;
         foreach (var (broken, done) in _pendingBreaks)

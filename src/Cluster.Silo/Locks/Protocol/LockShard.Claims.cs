@@ -3,12 +3,12 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>Claims that are made, granted and ended.</summary>
+/// <summary>Creates, grants and ends claims.</summary>
 internal sealed partial class LockShard
 {
     private const int MostTokensAtOnce = 1 << 22;
 
-    /// <summary>An epoch that has no more counters than this left is given up for the next; there is time enough for that.</summary>
+    /// <summary>The activation retires when its epoch has this many tokens left, which is ample for the handover.</summary>
     private const long CountersSpared = 1L << 32;
 
     private bool _retiring;
@@ -27,7 +27,7 @@ internal sealed partial class LockShard
                 CheckedIn(session, now);
                 break;
             default:
-                // The claim may be gone: lost or refused while the operation was under way.
+                // The claim may have been lost or refused while the operation was in flight.
                 if (session.Claims.TryGetValue(op.Claim, out var claim))
                     Apply(op, claim, now);
                 break;
@@ -62,7 +62,7 @@ internal sealed partial class LockShard
                 Tell(claim, new LockEvent { Kind = LockEventKind.Tokens, Claim = claim.Id, Token = TakeTokens(more), Tokens = more });
                 break;
             default:
-                break; // asked for when the claim was in another state than the client knew
+                break; // the client's view of the claim was out of date
         }
     }
 
@@ -108,9 +108,7 @@ internal sealed partial class LockShard
         return claim;
     }
 
-    /// <param name="claim">A claim with a ticket.</param>
-    /// <param name="known">The ticket that its client knows, from an earlier activation; 0 for none.</param>
-    /// <param name="now">The time.</param>
+    /// <summary>Queues a claim that has a ticket. <c>known</c> is the client's ticket from an earlier activation, or 0.</summary>
     private void Enqueue(LockClaim claim, long known, TimeSpan now)
     {
         claim.Queue.Enqueue(claim);
@@ -120,9 +118,9 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Who knows its place finds it again after a crash. While the activation before this one may not have noticed that it was replaced,
-    /// who asks there comes before those who came here first: so those hear of their places when that is over, and who has lost an earlier
-    /// place hears just that.
+    /// Sends a waiter its ticket, with which it can reclaim its position after a crash. Until the previous activation has noticed that it
+    /// was replaced, its clients can overtake waiters here, so new tickets are withheld. Meanwhile, a waiter that lost its earlier position
+    /// receives ticket 0.
     /// </summary>
     private void TellPlace(LockClaim claim, long known, TimeSpan now)
     {
@@ -157,7 +155,7 @@ internal sealed partial class LockShard
         Ticket = upgrade ? claim.UpgradeAttempt : 0,
     });
 
-    /// <summary>Grants to whoever is next, for as long as somebody can be.</summary>
+    /// <summary>Grants claims in queue order until one has to wait.</summary>
     private void GrantNext(LockQueue queue, TimeSpan now)
     {
         while (queue.Next() is { } next && MayGrant(queue, now))
@@ -194,7 +192,7 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// A name in no use takes no memory; but until all clients of the last epoch are back, it matters whether it is settled.
+    /// Removes an empty queue. Queues are kept while clients have yet to check in, because recovery needs to know which are settled.
     /// </summary>
     private void Forget(LockQueue queue)
     {

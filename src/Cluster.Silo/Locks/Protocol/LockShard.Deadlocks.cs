@@ -4,15 +4,15 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// The shard's part in finding deadlocks: it tells when an owner has waited for a while, shows who waits for whom, and refuses whom the
-/// finder picks. Where no owner waits, nothing is done.
+/// The shard's part in deadlock detection: it reports owners that have waited for some time, lists holders and waiters, and refuses the
+/// victims. It does no work unless an owner is waiting.
 /// </summary>
 internal sealed partial class LockShard
 {
     private readonly HashSet<LockClaim> _ownersWaiting = [];
     private TimeSpan _suspectAt = TimeSpan.MaxValue;
 
-    /// <summary>The locks that somebody waits for; with <paramref name="ofOwners"/> only those that an owner waits for.</summary>
+    /// <summary>Returns the contended locks; with <paramref name="ofOwners"/>, only those that an owner is waiting for.</summary>
     public ShardWaits Waits(bool ofOwners, TimeSpan now)
     {
         IEnumerable<LockQueue> queues = _queues.Values.Where(q => q.Waiters.Count > 0 || q.Upgrading is not null);
@@ -25,9 +25,7 @@ internal sealed partial class LockShard
         return new ShardWaits(Index, Epoch, [.. queues.Select(q => Contended(q, now))]);
     }
 
-    /// <summary>
-    /// Refuses a claim that waits in this epoch, because it could wait for ever. False when there is no such wait any more.
-    /// </summary>
+    /// <summary>Refuses a deadlock victim's claim or upgrade. Returns false if it is no longer waiting.</summary>
     public bool RefuseDeadlocked(Guid sessionId, long claimId, long upgradeAttempt, string cycle, TimeSpan now)
     {
         if (_stopped
@@ -85,7 +83,7 @@ internal sealed partial class LockShard
         age,
         claim.Transaction);
 
-    /// <summary>Somebody has begun to wait. Most waits are over before it is worth a message.</summary>
+    /// <summary>Schedules a report to the deadlock detector. The delay saves a message for most waits, which are short.</summary>
     private void BeganToWait(LockClaim claim, TimeSpan now)
     {
         if (!claim.IsOwned)
@@ -110,10 +108,10 @@ internal sealed partial class LockShard
         if (began.Exists(at => at + _settings.SuspectAfter <= now))
         {
             _host.Suspect();
-            SuspectAt(now + _settings.SuspectAgainAfter); // whoever was told may have crashed
+            SuspectAt(now + _settings.SuspectAgainAfter); // the detector may crash
         }
 
-        // One message for all whose time comes within a short while.
+        // Coalesce reports that are due at nearly the same time.
         foreach (var at in began.Where(at => at + _settings.SuspectAfter > now))
             SuspectAt(Later(at + _settings.SuspectAfter, now + (_settings.SuspectAfter / 4)));
     }

@@ -3,7 +3,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>Looking at the locks without changing them.</summary>
+/// <summary>Read-only queries.</summary>
 internal sealed partial class LockShard
 {
     private long _grants;
@@ -11,20 +11,18 @@ internal sealed partial class LockShard
     private long _expired;
     private long _broken;
 
-    /// <summary>Clients of the activation before that have not checked in yet.</summary>
+    /// <summary>The number of the previous activation's clients that have not checked in yet.</summary>
     public int Awaited => _awaited;
 
-    /// <summary>The locks that were forced open, oldest first.</summary>
+    /// <summary>The audit trail of broken locks, oldest first.</summary>
     public IReadOnlyList<LockBreakRecord> Breaks => _breaks;
 
-    /// <summary>
-    /// The locks in use, as far as this activation knows: until all clients of the last have checked in, there may be more.
-    /// </summary>
+    /// <summary>The locks in use. The list may be incomplete until all clients of the previous activation have checked in.</summary>
     public IEnumerable<LockQueue> Locks() => _queues.Values.Where(q => !q.IsEmpty);
 
     /// <summary>
-    /// Who holds a lock exclusively, or null for nobody; false while that is not known, because clients of the activation before, one of
-    /// which may hold it, have not checked in.
+    /// Gets a lock's exclusive holder, or null if it has none. Returns false if the holder is unknown because clients of the previous
+    /// activation have yet to check in.
     /// </summary>
     public bool TryGetHolder(LockKey key, out LockClaim? holder)
     {
@@ -41,9 +39,7 @@ internal sealed partial class LockShard
         .Take(limit)
         .Select(q => Describe(q, now));
 
-    /// <summary>
-    /// The locks in use that a filter asks for: the first <paramref name="limit"/> in order of names, and how many there are.
-    /// </summary>
+    /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     public LockList Find(LockFilter filter, int limit, TimeSpan now)
     {
         var found = Locks().Where(q => IsAskedFor(q, filter)).ToList();
@@ -51,7 +47,7 @@ internal sealed partial class LockShard
             [.. found.OrderBy(q => q.Key.Name, StringComparer.Ordinal).Take(limit).Select(q => Describe(q, now))], found.Count);
     }
 
-    /// <summary>Counts what there is and what has happened in this activation. Takes time for each name in use.</summary>
+    /// <summary>Returns this activation's statistics. The cost is linear in the number of names in use.</summary>
     public LockStatistics Count() => new(
         _queues.Values.Sum(q => (long)q.Holders.Count), _queues.Values.Sum(q => (long)q.Waiters.Count), _grants, _handOffs, _expired,
         _broken);

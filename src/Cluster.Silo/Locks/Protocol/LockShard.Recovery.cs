@@ -4,8 +4,8 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// Taking over from another activation. After an orderly hand-over everything is known at once. After a crash the record names the
-/// clients, and each says what it has when it checks in.
+/// Takes over from another activation. After a graceful handover, the record contains all claims. After a crash, it lists only the clients,
+/// and each client reports its claims when it checks in.
 /// </summary>
 internal sealed partial class LockShard
 {
@@ -84,13 +84,13 @@ internal sealed partial class LockShard
     {
         if (session.Claims.TryGetValue(op.Claim, out var known))
         {
-            // It was handed over, and may have been granted since.
+            // The claim was handed over, and may have been granted since.
             known.ConfirmedOn = session.Link;
             if (op.Terms!.Mode == LockMode.Upgradeable)
-                known.Queue.CancelUpgrade(known); // what the client still wants of it follows as an operation of its own
+                known.Queue.CancelUpgrade(known); // the client resends the upgrade if it still wants it
             known.KnowsPlace = op.Ticket == known.Ticket;
             if (op.Token == 0 && known.Ticket != 0 && !known.KnowsPlace)
-                TellPlace(known, op.Ticket, now); // it had lost its place before the hand-over, and was not told
+                TellPlace(known, op.Ticket, now); // it lost its position before the handover, and was not notified
             if (op.Token == 0 && known.Holds)
                 TellGranted(known, 1, upgrade: false);
             known.WasToldWanted = false;
@@ -131,8 +131,7 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Two clients claim what only one can hold. That happens only when the lock was forced open shortly before the crash: the newer token
-    /// is the right one.
+    /// Resolves conflicting reclaims, which occur only if the lock was broken shortly before the crash. The newer token should win.
     /// </summary>
     private bool PutOutOlder(LockClaim claim)
     {
@@ -157,7 +156,7 @@ internal sealed partial class LockShard
         GrantNext(claim.Queue, now);
     }
 
-    /// <summary>Whether the session was a client of an earlier activation, from which it may have its place in a queue.</summary>
+    /// <summary>Whether the session was a client of an earlier activation, and so may reclaim queue positions.</summary>
     private static bool IsExpected(ShardSession session) => session.State is SessionState.Awaited or SessionState.HandedOver;
 
     private void Lose(LockOp op, ShardSession session, LockReason reason)
@@ -173,7 +172,7 @@ internal sealed partial class LockShard
             if (claim.ConfirmedOn == session.Link)
                 GrantNext(claim.Queue, now);
             else
-                EndClaim(claim, now); // let go of while the shard changed hands
+                EndClaim(claim, now); // released during the handover
         }
 
         var wasAwaited = session.State == SessionState.Awaited;
@@ -226,7 +225,7 @@ internal sealed partial class LockShard
         GrantEverywhere(now);
     }
 
-    /// <summary>Grants what could not be granted until now.</summary>
+    /// <summary>Makes the grants that were deferred during recovery or a lapse of authority.</summary>
     private void GrantEverywhere(TimeSpan now)
     {
         foreach (var queue in _queues.Values.ToArray())

@@ -2,7 +2,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>Clients that come, go on, and go: greeting, lease, the stream of operations, expiry.</summary>
+/// <summary>The session lifecycle: greeting, lease renewal, the stream of operations, and expiry.</summary>
 internal sealed partial class LockShard
 {
     private void Greet(LockRequest request, TimeSpan now)
@@ -14,13 +14,13 @@ internal sealed partial class LockShard
         }
 
         if (request.Link < session.Link)
-            return; // a greeting from the past
+            return; // a greeting from an earlier link
 
         session.Route = request.Route;
         session.Label = request.Label ?? "";
         if (request.Link > session.Link)
         {
-            // A client that starts over has given up what it had here, unless it is here for the first time in this epoch.
+            // A client that starts a new link has abandoned its claims, unless it has yet to check in with this activation.
             if (session.State is not (SessionState.Awaited or SessionState.HandedOver))
                 EndClaims(session, now);
             if (session.State == SessionState.Open)
@@ -134,7 +134,7 @@ internal sealed partial class LockShard
             AskForSave();
         if (session.State == SessionState.Awaited)
             OneLessAwaited(now);
-        session.State = SessionState.Joining; // no message to it any more
+        session.State = SessionState.Joining; // so that Flush sends it nothing
     }
 
     private void EndClaims(ShardSession session, TimeSpan now)

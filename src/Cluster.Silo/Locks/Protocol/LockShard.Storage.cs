@@ -2,7 +2,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>What the shard asks of storage: whether it is still the one, and to write down who its clients are.</summary>
+/// <summary>Storage requests: checking that the activation still owns the record, and saving its list of clients.</summary>
 internal sealed partial class LockShard
 {
     private readonly List<LockRequest> _deferred = [];
@@ -17,17 +17,17 @@ internal sealed partial class LockShard
     private long _heardEpoch;
     private TimeSpan _heardAt;
 
-    /// <summary>A check has found no successor although a client had heard of one before: storage has lost data.</summary>
+    /// <summary>Whether storage has lost data: a client reported a higher epoch, but a later check found no successor.</summary>
     private bool IsOutdated => _heardEpoch > Epoch && _checkedAt > _heardAt;
 
-    /// <summary>A check that began at <paramref name="beganAt"/> has found the epoch to be this activation's.</summary>
+    /// <summary>Called when a check that began at <paramref name="beganAt"/> confirms this activation's epoch.</summary>
     public void Checked(TimeSpan beganAt, TimeSpan now)
     {
         _checking = false;
         Confirmed(beganAt, now);
     }
 
-    /// <summary>Storage could not be read: asks again a little later.</summary>
+    /// <summary>Called when a check could not read storage. Schedules a retry.</summary>
     public void CheckFailed(TimeSpan now)
     {
         _checking = false;
@@ -38,14 +38,14 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// The record whose write began at <paramref name="beganAt"/> is written; that no other was in its place is a check as well.
+    /// Called when a write that began at <paramref name="beganAt"/> succeeds. The write was conditional, so it also counts as a check.
     /// </summary>
     public void Saved(TimeSpan beganAt, TimeSpan now)
     {
         _saving = false;
         if (_stopped)
         {
-            // Breaks are in the record: whoever reads it next carries them out.
+            // The next activation applies the breaks that are in the record.
             foreach (var (broken, done) in _pendingBreaks)
                 done(broken);
             _pendingBreaks.Clear();
@@ -64,7 +64,7 @@ internal sealed partial class LockShard
         Confirmed(beganAt, now);
     }
 
-    /// <summary>The record may or may not be written: writes it again a little later.</summary>
+    /// <summary>Called when the outcome of a write is unknown. Schedules a retry.</summary>
     public void SaveFailed(TimeSpan now)
     {
         _saving = false;
@@ -76,8 +76,8 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Ends the activation in order. The record, once written, gives the next activation all it needs to go on at once;
-    /// if it is never written, that one recovers as after a crash.
+    /// Stops the activation gracefully, and returns a record from which its successor can resume immediately. If that record is never
+    /// written, the successor falls back to crash recovery.
     /// </summary>
     public LockShardRecord HandOver(TimeSpan now)
     {
@@ -131,7 +131,7 @@ internal sealed partial class LockShard
         Tick(now);
     }
 
-    /// <summary>Only the lower half of all epochs is believed, so that no client can use them up.</summary>
+    /// <summary>Notes an epoch that a client reports. Ignores the upper half of the range, so no client can exhaust it.</summary>
     private void HearOf(long epoch, TimeSpan now)
     {
         if (epoch > _heardEpoch && epoch <= LockToken.MaxEpoch / 2 && !IsOutdated)
@@ -139,7 +139,7 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Whether the shard may grant and renew just now. Renews the authority in the background, before it ends, while there is work.
+    /// Whether the shard may grant and renew now. Starts a background check once half of the authority period has passed.
     /// </summary>
     private bool HasAuthority(TimeSpan now)
     {
@@ -158,9 +158,7 @@ internal sealed partial class LockShard
         return false;
     }
 
-    /// <summary>
-    /// Keeps a message until the check has come back. A later message of the same client says all that an earlier one did.
-    /// </summary>
+    /// <summary>Defers a message until the check completes. A later message on the same link supersedes an earlier one.</summary>
     private void Defer(LockRequest request)
     {
         _deferred.RemoveAll(r => r.Session == request.Session && r.Link == request.Link && r.Beat <= request.Beat);
@@ -172,7 +170,7 @@ internal sealed partial class LockShard
         if (_checking || _stopped)
             return;
         if (_checkWanted)
-            return; // a failed one is to be repeated when its time has come
+            return; // the retry of a failed check is already scheduled
         _checking = true;
         _host.Check();
     }

@@ -3,26 +3,26 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// One activation of a shard: the locks whose names fall into it, who holds them and who waits. A plain state machine: messages, answers of
-/// storage and the time of the silo's own monotonic clock go in; messages and requests to storage go out through its
-/// <see cref="ILockShardHost"/>. Not safe for use by two threads at once.
+/// One activation of a shard: the holders and waiters of all locks whose names hash to it. It is a state machine without I/O. Its inputs
+/// are messages, storage results and the silo's monotonic time. It sends messages and storage requests through its
+/// <see cref="ILockShardHost"/>. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Names that nobody uses take no memory: tokens rise per shard, so there is nothing to remember of a name once it is free.
+/// Unused names take no memory: tokens increase per shard, so a free lock needs no state.
 /// </para>
 /// <para>
-/// <b>What holds under any failure</b>: no two exclusive grants of a name ever have the same token, and later epochs have greater ones.
-/// <b>What holds while clocks drift within <see cref="LockTimes.MaxDrift"/></b>: of two clients whose modes exclude each other, at most one
-/// takes a lock as held at any time, even with several activations at once. It rests on four rules: an activation grants and renews only
-/// for a while after it has seen that the epoch is still its own; it takes a lease away only after a check that began when the lease had
-/// ended; a new activation grants nothing that a client of an earlier one could hold until all of those have checked in or their leases
-/// have surely ended; and a client claims back only what it held at a moment after the new epoch was taken.
+/// <b>Under any failure</b>, exclusive grants of a name have distinct tokens, and later epochs have higher tokens.
+/// <b>While clock drift is within <see cref="LockTimes.MaxDrift"/></b>, no two clients consider a lock held in conflicting modes at the
+/// same time, even with duplicate activations. Four rules ensure this. An activation grants and renews only for a limited time after
+/// confirming its epoch. It revokes a lease only after a check that began once the lease had expired. A new activation grants nothing that
+/// an earlier one's clients could hold until they have all checked in or their leases have expired. A client reclaims only locks that it
+/// still held after the new epoch was acquired.
 /// </para>
 /// <para>
 /// Sources: M. Burrows, "The Chubby Lock Service for Loosely-Coupled Distributed Systems" (OSDI 2006) for sessions, sequencers and the
-/// fail-over in which clients tell a new master what they hold; Hazelcast's FencedLock and M. Kleppmann, "How to do distributed locking"
-/// (2016) for fencing tokens; ZooKeeper's lock recipe for queueing without a herd.
+/// failover in which clients report their locks to a new master; Hazelcast's FencedLock and M. Kleppmann, "How to do distributed locking"
+/// (2016) for fencing tokens; ZooKeeper's lock recipe for queuing without a thundering herd.
 /// </para>
 /// </remarks>
 internal sealed partial class LockShard
@@ -42,13 +42,9 @@ internal sealed partial class LockShard
     private bool _stopped;
 
     /// <summary>
-    /// Begins an activation whose epoch has just been taken: <paramref name="mine"/> is the record as it was written for it.
+    /// Starts an activation. <paramref name="mine"/> is the record from <see cref="TakeOver"/>, just stored by a write that started at
+    /// <c>writeBegan</c>. <c>last</c> is the record that it replaced, or null if the shard was never used.
     /// </summary>
-    /// <param name="index">The number of the shard.</param>
-    /// <param name="mine">The record that <see cref="TakeOver"/> gave and that storage now holds.</param>
-    /// <param name="last">The record that it replaced, or null for a shard that was never used.</param>
-    /// <param name="writeBegan">When the write of the record began.</param>
-    /// <param name="now">The time.</param>
     public LockShard(
         int index,
         LockShardRecord mine,
@@ -76,20 +72,18 @@ internal sealed partial class LockShard
 
     public int Index { get; }
 
-    /// <summary>The high bits of every token that this activation gives.</summary>
+    /// <summary>The high bits of every token that this activation issues.</summary>
     public long Epoch { get; }
 
-    /// <summary>Tells the activation's own record from another's.</summary>
+    /// <summary>Distinguishes this activation's record from another's.</summary>
     public Guid Owner => _owner;
 
     public bool IsStopped => _stopped;
 
-    /// <summary>When, by the silo's clock, <see cref="Tick"/> is to be called next, if nothing happens before.</summary>
+    /// <summary>When the next <see cref="Tick"/> is due, on the silo's clock. Any input can change it.</summary>
     public TimeSpan NextDeadline { get; private set; } = TimeSpan.MaxValue;
 
-    /// <summary>
-    /// The record with which a new activation takes over from <paramref name="last"/>: to be written over it, naming its ETag.
-    /// </summary>
+    /// <summary>Creates a new activation's record. The caller must write it over <paramref name="last"/> with a compare-and-set.</summary>
     public static LockShardRecord TakeOver(LockShardRecord? last, Guid owner, LockTimes times)
     {
         var epoch = (last?.Epoch ?? 0) + 1;
@@ -105,7 +99,6 @@ internal sealed partial class LockShard
         };
     }
 
-    /// <summary>Takes a message from a client.</summary>
     public void Receive(LockRequest request, TimeSpan now)
     {
         if (_stopped)
@@ -114,7 +107,7 @@ internal sealed partial class LockShard
         Flush(now);
     }
 
-    /// <summary>Does what is due by now.</summary>
+    /// <summary>Handles the deadlines that have passed.</summary>
     public void Tick(TimeSpan now)
     {
         if (_stopped)
@@ -127,7 +120,7 @@ internal sealed partial class LockShard
         Flush(now);
     }
 
-    /// <summary>Another activation has taken over: says and grants nothing from now on.</summary>
+    /// <summary>Stops the activation. It sends and grants nothing afterward.</summary>
     public void Stop()
     {
         _stopped = true;
@@ -138,7 +131,7 @@ internal sealed partial class LockShard
     {
         if (request.Epoch > Epoch)
         {
-            // The client has heard of a successor. Until storage says so too there is nothing to tell it.
+            // The client has seen a successor. Check storage instead of replying.
             HearOf(request.Epoch, now);
             AskForCheck();
             return;
@@ -172,15 +165,15 @@ internal sealed partial class LockShard
 
     private void Tell(LockClaim claim, LockEvent news)
     {
-        // Of a claim that was handed over, its client hears once it has said that it still wants it. Before that, the same number
-        // may be asked for anew on the same link, and the client would take the one for the other.
+        // Send no events for a handed-over claim until its client reclaims it. The client may instead request the same claim number again
+        // on this link, and would mistake the old claim's events for the new one's.
         if (claim.Session.State == SessionState.HandedOver && claim.ConfirmedOn != claim.Session.Link)
             return;
         claim.Session.Events.Add(news);
         MarkDirty(claim.Session);
     }
 
-    /// <summary>Sends what has gathered: one message to each client, whatever happened to it.</summary>
+    /// <summary>Sends the pending output, as one message per client.</summary>
     private void Flush(TimeSpan now)
     {
         foreach (var session in _dirty)

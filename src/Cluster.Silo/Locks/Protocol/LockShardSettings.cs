@@ -1,21 +1,21 @@
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>When a shard repeats itself and how much it remembers.</summary>
+/// <summary>A shard's retry intervals and limits.</summary>
 internal sealed record LockShardSettings
 {
     /// <summary>How long an event waits for its acknowledgement before it is sent again.</summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long after an activation's beginning waiters of the one before find their places kept.</summary>
+    /// <summary>How long after activation the predecessor's waiters can reclaim their queue positions.</summary>
     public TimeSpan ReclaimWindow { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a failed request to storage waits before it is repeated.</summary>
+    /// <summary>The delay before a failed storage request is retried.</summary>
     public TimeSpan StorageRetryAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long an owner waits before it is looked whether it could wait for ever.</summary>
+    /// <summary>How long an owner waits before the shard reports it to the deadlock detector.</summary>
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long an owner goes on waiting before that is looked at again, from the beginning.</summary>
+    /// <summary>The interval at which the shard repeats the report while an owner is still waiting.</summary>
     public TimeSpan SuspectAgainAfter { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How many breaks the record keeps.</summary>

@@ -1,20 +1,20 @@
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>What a shard knows of a client.</summary>
+/// <summary>The state of a client's session at a shard.</summary>
 internal enum SessionState : byte
 {
-    /// <summary>Has greeted; it gets its answer when the record that names it is written.</summary>
+    /// <summary>The client has sent a greeting. The shard replies once the stored record lists the session.</summary>
     Joining,
 
-    /// <summary>Answered; has not checked in yet, and has nothing to reclaim.</summary>
+    /// <summary>The shard has replied. The client has not checked in yet, and has nothing to reclaim.</summary>
     Welcome,
 
-    /// <summary>Was a client of an activation that ended without handing over: what it holds is not known.</summary>
+    /// <summary>The previous activation ended without a handover, so the client's claims are unknown.</summary>
     Awaited,
 
-    /// <summary>Was handed over by the last activation with all it holds, and has not checked in yet.</summary>
+    /// <summary>The previous activation handed over the client's claims. The client has not checked in yet.</summary>
     HandedOver,
 
-    /// <summary>Has checked in: all it has is known.</summary>
+    /// <summary>The client has checked in, so all its claims are known.</summary>
     Open,
 }

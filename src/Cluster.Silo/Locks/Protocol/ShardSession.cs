@@ -15,12 +15,12 @@ internal sealed class ShardSession(Guid id, SessionState state)
 
     public int Link { get; set; }
 
-    /// <summary>Names the link in this epoch; 0 before there is one.</summary>
+    /// <summary>Identifies the link in this epoch; 0 until a link starts.</summary>
     public long Key { get; set; }
 
     public TimeSpan LeaseEnd { get; set; }
 
-    /// <summary>The newest time of the client's clock at which it surely was alive, and from which it counts its lease.</summary>
+    /// <summary>The latest heartbeat received, on the client's clock. The client measures its lease from this time.</summary>
     public TimeSpan HeardBeat { get; set; }
 
     public long OpsThrough { get; set; }
@@ -29,13 +29,13 @@ internal sealed class ShardSession(Guid id, SessionState state)
 
     public Dictionary<long, LockClaim> Claims { get; } = [];
 
-    /// <summary>When what was last sent counts as lost, if it is not acknowledged.</summary>
+    /// <summary>When to resend the last message if it is still unacknowledged.</summary>
     public TimeSpan ResendAt { get; set; } = TimeSpan.MaxValue;
 
-    /// <summary>Is among those to be sent a message.</summary>
+    /// <summary>Whether the next flush includes this session.</summary>
     public bool IsDirty { get; set; }
 
-    /// <summary>The record in storage names it.</summary>
+    /// <summary>Whether the stored record lists this session.</summary>
     public bool IsRecorded { get; set; }
 
     public void StartLink(int link, long key)

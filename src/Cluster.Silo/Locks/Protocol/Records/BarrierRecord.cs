@@ -2,18 +2,18 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>A barrier as storage keeps it. A change gives a new record, or the same one when there is nothing to change.</summary>
+/// <summary>A barrier's stored state. Each operation returns a new record, or the same instance if nothing changes.</summary>
 internal sealed record BarrierRecord
 {
-    /// <summary>How many are to take part; what the first who joined said.</summary>
+    /// <summary>The required number of participants, set by the first one to join.</summary>
     public int Participants { get; init; }
 
-    /// <summary>Rises each time that all have reached the end.</summary>
+    /// <summary>Increases when all participants have signaled, and on a reset.</summary>
     public long Phase { get; init; }
 
     public IReadOnlyList<BarrierMember> Members { get; init; } = [];
 
-    /// <summary>Who was lost, and when; null while nobody was.</summary>
+    /// <summary>Describes which participant was lost in which phase. Null if the barrier is intact.</summary>
     public string? Broken { get; init; }
 
     public (BarrierRecord Changed, BarrierNews Result) Join(Guid id, string client, int participants)
@@ -48,7 +48,7 @@ internal sealed record BarrierRecord
 
     public (BarrierRecord Changed, bool Result) Leave(Guid id) => Has(id) ? (Without(id), true) : (this, false);
 
-    /// <summary>A participant that is gone without having left breaks the barrier, unless it was alone.</summary>
+    /// <summary>Removes a participant that disappeared without leaving. This breaks the barrier if others remain.</summary>
     public (BarrierRecord Changed, bool Result) Lost(Guid id)
     {
         if (Members.FirstOrDefault(m => m.Id == id) is not { } lost)

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>One linearizable store of one shard's record. A call that throws may have taken effect, or may yet.</summary>
+/// <summary>A linearizable store for one shard's record. A call that throws may have taken effect, or may do so later.</summary>
 internal interface IRecordStore
 {
     Task<StoredRecord> ReadAsync();

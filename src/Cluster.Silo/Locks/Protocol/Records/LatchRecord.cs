@@ -1,9 +1,9 @@
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>A count-down latch as storage keeps it. A change gives a new record, or the same one when there is nothing to change.</summary>
+/// <summary>A countdown latch's stored state. Each operation returns a new record, or the same instance if nothing changes.</summary>
 internal sealed record LatchRecord
 {
-    /// <summary>How often it was set.</summary>
+    /// <summary>The number of times that the count has been set.</summary>
     public long Round { get; init; }
 
     public int Count { get; init; }
@@ -14,7 +14,7 @@ internal sealed record LatchRecord
     /// <summary>The operations that have counted down in this round.</summary>
     public IReadOnlyList<Guid> Done { get; init; } = [];
 
-    /// <summary>Those of the round before, whose repetitions may still be under way.</summary>
+    /// <summary>The previous round's operations, whose retries may still be in flight.</summary>
     public IReadOnlyList<Guid> DoneBefore { get; init; } = [];
 
     public (LatchRecord Changed, bool Result) TrySet(Guid operation, int count)
@@ -31,6 +31,6 @@ internal sealed record LatchRecord
             ? (this, Count)
             : (this with { Count = Count - 1, Done = [.. Done, operation] }, Count - 1);
 
-    /// <summary>Whether who began to wait in this round, or now when it is 0, need wait no longer.</summary>
+    /// <summary>Whether a waiter that started in the given round may proceed. 0 means the current round.</summary>
     public bool IsOpenTo(long round) => Count == 0 || (round != 0 && round < Round);
 }

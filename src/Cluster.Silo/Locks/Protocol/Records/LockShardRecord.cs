@@ -5,30 +5,30 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// What storage keeps of a shard: written when an activation takes over, when a client comes or goes, when a lock is broken,
-/// and when the shard is handed over. Not when a lock is acquired. Every write names the ETag of the last.
+/// A shard's stored state. It is written on takeover and handover, when a client joins or leaves, and when a lock is broken, but not when a
+/// lock is acquired. Every write is a compare-and-set.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Silo.Locks.LockShardRecord")]
 internal sealed record LockShardRecord
 {
-    /// <summary>How many activations a note may have missed, because its store was away, when the record itself is lost.</summary>
+    /// <summary>Epochs to skip after the record is lost. Covers activations that the note missed while its store was down.</summary>
     public const long LossMargin = 1024;
 
     /// <summary>
-    /// Stands for the clients that a lost record named. It never checks in, so its lease is waited out. Silos of earlier releases send to
-    /// its route, as to a client that has crashed.
+    /// A placeholder for the clients of a lost record. It never checks in, so the shard waits for its lease to expire. Silos of earlier
+    /// releases send to its route as they would to a crashed client.
     /// </summary>
     public static readonly RecordedSession UnknownClients = new(Guid.Empty, "sys.client/unknown+clients", "unknown clients");
 
-    /// <summary>Rises with each activation.</summary>
+    /// <summary>Increases with each activation.</summary>
     [Id(0)]
     public long Epoch { get; init; }
 
-    /// <summary>The activation that wrote it: after a write whose answer got lost, it tells its own record from another's.</summary>
+    /// <summary>The activation that wrote the record. Lets it recognize its own write after a lost response.</summary>
     [Id(1)]
     public Guid Owner { get; init; }
 
-    /// <summary>For how long after another activation has taken over the leases of this one may last, at most.</summary>
+    /// <summary>The maximum time for which this activation's leases can remain valid after a takeover.</summary>
     [Id(2)]
     public TimeSpan LeasesLast { get; init; }
 
@@ -36,19 +36,18 @@ internal sealed record LockShardRecord
     [Id(3)]
     public IReadOnlyList<RecordedSession> Sessions { get; init; } = [];
 
-    /// <summary>All claims, when the shard was handed over in order; null otherwise.</summary>
+    /// <summary>All claims after a graceful handover; otherwise null.</summary>
     [Id(4)]
     public IReadOnlyList<RecordedClaim>? Claims { get; init; }
 
-    /// <summary>An activation before the one that wrote this may still grant, for <see cref="LockTimes.AuthorityWait"/> at most.</summary>
+    /// <summary>Whether a predecessor of the writer may still grant, for at most <see cref="LockTimes.AuthorityWait"/>.</summary>
     [Id(6)]
     public bool MayHaveRival { get; init; }
 
-    /// <summary>The newest locks that were forced open, oldest first.</summary>
+    /// <summary>The most recent lock breaks, oldest first.</summary>
     [Id(5)]
     public IReadOnlyList<LockBreakRecord> Breaks { get; init; } = [];
 
-    /// <summary>What this document is to the store that holds it.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public RecordRole Role { get; init; }
 
@@ -56,11 +55,11 @@ internal sealed record LockShardRecord
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public LockShardRecord? Kept { get; init; }
 
-    /// <summary>Whether it stands in for a lost record, and no activation has taken over yet.</summary>
+    /// <summary>Whether this record replaces a lost one, and no activation has taken over yet.</summary>
     [JsonIgnore]
     public bool IsAfterLoss => Owner == Guid.Empty && Sessions.Count > 0;
 
-    /// <summary>The record from which a shard goes on when only older copies and notes of its record are left.</summary>
+    /// <summary>Builds a replacement for a lost record from its older copies and epoch notes.</summary>
     public static LockShardRecord AfterLoss(IReadOnlyList<LockShardRecord> known) => new()
     {
         Epoch = known.Max(copy => copy.Epoch) + LossMargin,
@@ -72,8 +71,8 @@ internal sealed record LockShardRecord
     public bool IsOfSameActivation(LockShardRecord other) => Epoch == other.Epoch && Owner == other.Owner;
 
     /// <summary>
-    /// The document that holds this record in a role. Silos of earlier releases know no roles. They find the last epoch there is in a
-    /// document that is not live: their activation stops, and no new one can take over.
+    /// Returns the document that stores this record in a role. Silos of earlier releases ignore roles, so a document that is not live
+    /// carries the maximum epoch. That stops their activation and keeps them from starting another.
     /// </summary>
     public LockShardRecord InRole(RecordRole role) =>
         role == RecordRole.Live ? this : new LockShardRecord { Epoch = LockToken.MaxEpoch, Role = role, Kept = this };

@@ -1,20 +1,20 @@
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// Makes one compare-and-set cell of a shard's row and its register. The record is live in at most one of them, and the other one
-/// notes its epoch. Holds no state, so any number of silos may work on a shard at once, and each may stop after any step.
+/// Combines a shard's row and register into one compare-and-set cell. The record is live in at most one store, and the other notes its
+/// epoch. The class is stateless, so any number of silos can work on a shard concurrently, and each may stop after any step.
 /// </summary>
 /// <remarks>
 /// A move takes four writes: the target becomes <see cref="RecordRole.Standby"/>, the source <see cref="RecordRole.Leaving"/>, the
 /// target <see cref="RecordRole.Live"/>, and the source <see cref="RecordRole.Standby"/>. The record does not change on the way, so its
-/// activation goes on. A pair of roles that no move leaves behind, or a note above the record, shows that a store has lost data.
+/// activation keeps running. A pair of roles that no move produces, or a note above the record's epoch, means that a store lost data.
 /// </remarks>
 /// <param name="rows">The shard's row.</param>
 /// <param name="registers">The shard's register; null on a silo without registers.</param>
-/// <param name="trustsRow">Whether a live row is taken without a look at the register, which would tell if the row is outdated.</param>
+/// <param name="trustsRow">Whether to accept a live row without reading the register, which would reveal an outdated row.</param>
 internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, bool trustsRow)
 {
-    /// <summary>A move and a repair take fewer together. More are needed only while silos disagree on where the record belongs.</summary>
+    /// <summary>Enough for a move plus a repair. More are needed only while silos disagree on where the record belongs.</summary>
     private const int MostSteps = 12;
 
     private IRecordStore Registers => registers ?? throw new ClusterException(
@@ -41,21 +41,21 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
         throw KeepsMoving();
     }
 
-    /// <summary>Writes a record over the one that was found. Returns null if somebody else has written since.</summary>
+    /// <summary>Replaces the record that was read. Returns null if another writer has changed it since.</summary>
     public async Task<StoredRecord?> TryReplaceAsync(StoredRecord found, LockShardRecord record)
     {
         if (await WriteAsync(found, RecordRole.Live, record) is { } written)
             return written;
 
-        // An activation follows its own record when that has moved.
+        // If the activation's own record has moved to the other store, write it there.
         return found.Record.IsOfSameActivation(record) && await FindAsync() is var moved && moved.Record.IsOfSameActivation(record)
             ? await WriteAsync(moved, RecordRole.Live, record)
             : null;
     }
 
     /// <summary>
-    /// Leaves a hand-over in the row, for when the register has no quorum because all silos stop. <see cref="ReconcileAsync"/> passes
-    /// it on unless the shard has been taken over by then.
+    /// Saves a handover in the row, for when the register has no quorum because all silos are stopping. <see cref="ReconcileAsync"/> copies
+    /// it to the register unless the shard has been taken over by then.
     /// </summary>
     public async Task<bool> TryLeaveAsync(LockShardRecord handOver) =>
         handOver.Claims is not null
@@ -65,7 +65,7 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
 
     /// <summary>Brings the note up to date, repairs the loss of either store, and moves the record.</summary>
     /// <param name="wanted">Where the record belongs; null leaves it where it is.</param>
-    /// <returns>The live record, and whether anything was to be done.</returns>
+    /// <returns>The live record, and whether a write or retry was needed.</returns>
     public async Task<(StoredRecord Live, bool HasWritten)> ReconcileAsync(RecordHome? wanted)
     {
         for (var step = 0; step < MostSteps; step++)
@@ -73,7 +73,7 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
             if (trustsRow && await rows.ReadAsync() is { IsLive: true } trusted)
                 return (trusted, step > 0);
 
-            // If the register is the same before and after, the two were like this at the moment when the row was read.
+            // If the register is unchanged across the read of the row, the two values form a snapshot.
             var register = await Registers.ReadAsync();
             var row = await rows.ReadAsync();
             if (!Equals(register.Version, (await Registers.ReadAsync()).Version))
@@ -106,7 +106,7 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
         return moves ? WriteAsync(live, RecordRole.Leaving, live.Record) : null;
     }
 
-    /// <summary>Neither store has a record that can be used: completes the move that is under way, or else begins above the loss.</summary>
+    /// <summary>When neither store has a usable record, completes the pending move or else restarts at a higher epoch.</summary>
     private Task<StoredRecord?> ReviveAsync(StoredRecord row, StoredRecord register) => (row.Role, register.Role) switch
     {
         (RecordRole.Leaving, RecordRole.Standby) when row.Epoch >= register.Epoch => WriteAsync(register, RecordRole.Live, row.Record),

@@ -1,14 +1,14 @@
 namespace Cluster.Silo.Locks.Protocol;
 
-/// <summary>What a store held when it was read or written.</summary>
+/// <summary>The content of a store as of one read or write.</summary>
 /// <param name="Home">The store.</param>
-/// <param name="Document">What it held; null for nothing.</param>
-/// <param name="Version">The store's ETag or version of it.</param>
+/// <param name="Document">The content, or null if the store was empty.</param>
+/// <param name="Version">The document's ETag or register version.</param>
 internal sealed record StoredRecord(RecordHome Home, LockShardRecord? Document, object? Version)
 {
     public RecordRole Role => Document?.Role ?? RecordRole.Missing;
 
-    /// <summary>The record or note in the document; that of a shard that was never used when there is none.</summary>
+    /// <summary>The record or note in the document, or an empty record if there is no document.</summary>
     public LockShardRecord Record => Document?.Kept ?? Document ?? new LockShardRecord();
 
     public long Epoch => Record.Epoch;
