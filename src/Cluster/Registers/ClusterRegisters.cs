@@ -36,7 +36,6 @@ public sealed partial class ClusterRegisters
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
 
-    /// <summary>What writes and reads values.</summary>
     internal Serializer Serializer => _serializer.Value;
 
     /// <summary>Gets a register by name. Does not contact the cluster. A register that was never written is absent.</summary>
@@ -154,10 +153,10 @@ public sealed partial class ClusterRegisters
 
     internal static RegisterWrite Written(RegisterReply reply) => new(reply.Version, reply.Replica);
 
-    /// <summary>A register that the platform keeps under a name of its own.</summary>
+    /// <summary>Gets a platform register, which has a reserved name.</summary>
     internal Register<T> GetReserved<T>(string name) => new(this, name, RegisterDurability.Durable);
 
-    /// <summary>Reads many registers of the platform, strongly.</summary>
+    /// <summary>Reads several platform registers at the strong level.</summary>
     internal Task<IReadOnlyDictionary<string, RegisterValue<T>>> ReadReservedAsync<T>(
         IReadOnlyCollection<string> names, CancellationToken cancellationToken) =>
             ReadEachAsync<T>(names, null, RegisterDurability.Durable, cancellationToken);
@@ -191,7 +190,7 @@ public sealed partial class ClusterRegisters
         ? durability
         : throw new ArgumentOutOfRangeException(nameof(durability), durability, "A register is Durable or Replicated.");
 
-    /// <summary>A value as it is stored.</summary>
+    /// <summary>Serializes a value to its stored form.</summary>
     internal byte[] Bytes<T>(T value)
     {
         if (typeof(T) == typeof(AnyValue))
@@ -265,7 +264,7 @@ public sealed partial class ClusterRegisters
     internal RegisterOp CompareOp(string name, RegisterDurability durability, RegisterVersion expected, byte[]? value, TimeSpan? lasts) =>
         WriteOp(name, durability, value, null, lasts) with { Kind = RegisterOpKind.CompareAndSet, Expected = expected };
 
-    /// <summary>Carries out a read; null when it could not be had in time and is to be tried again.</summary>
+    /// <summary>Runs a read. Returns null if it did not succeed in time and should be retried.</summary>
     internal async Task<RegisterReply?> TrySendAsync(RegisterOp op, CancellationToken cancellationToken)
     {
         var reply = await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false);
@@ -275,15 +274,15 @@ public sealed partial class ClusterRegisters
     internal async Task<RegisterReply> SendAsync(RegisterOp op, ConsistencyLevel? level, CancellationToken cancellationToken) =>
         Checked(await _client.Value.ExecuteAsync(op, cancellationToken).ConfigureAwait(false), op, level);
 
-    /// <summary>Carries out an operation and leaves it to the caller what to make of the reply.</summary>
+    /// <summary>Runs an operation and returns the reply without checking it for failure.</summary>
     internal Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken) =>
         _client.Value.ExecuteAsync(op, cancellationToken);
 
-    /// <summary>Carries out many operations, those for one silo in one message.</summary>
+    /// <summary>Runs several operations, batched by silo.</summary>
     internal Task<RegisterReply[]> ExecuteAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken) =>
         _client.Value.ExecuteAsync(ops, cancellationToken);
 
-    /// <summary>A strong operation that is about a promise.</summary>
+    /// <summary>Creates a strong operation on a promise.</summary>
     internal RegisterOp PromiseOp(string name, RegisterOpKind kind, RegisterPromise promise) =>
         Op(name, RegisterDurability.Durable, kind, null) with { Promise = promise };
 
@@ -306,7 +305,7 @@ public sealed partial class ClusterRegisters
         };
     }
 
-    /// <summary>By what a session knows a register: the name, unless that might be taken for another's.</summary>
+    /// <summary>The register's key in a session: its name, with a prefix where the name alone would be ambiguous.</summary>
     private static string SessionKey(string name, RegisterDurability durability) =>
         durability == RegisterDurability.Durable && name[0] != '\0'
             ? name

@@ -87,7 +87,7 @@ public sealed class ManualLease
         return ChangeAsync(name, mayChange, _ => marked, cancellationToken);
     }
 
-    /// <summary>Always by compare-and-set: a change that a silo carries out late finds another version, and harms no successor.</summary>
+    /// <summary>Always uses compare-and-set, so that a delayed change cannot overwrite a later holder's value.</summary>
     private async Task<bool> ChangeAsync(
         string name, Predicate<byte[]?> mayChange, Func<byte[]?, byte[]?> next, CancellationToken cancellationToken)
     {

@@ -149,7 +149,7 @@ public sealed class Register<T>
             yield return _registers.Value<T>(reply, null);
     }
 
-    /// <summary>The changes, before their values are read as the type.</summary>
+    /// <summary>Returns the changes without deserializing their values.</summary>
     internal async IAsyncEnumerable<RegisterReply> WatchRepliesAsync(
         RegisterVersion? after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -157,14 +157,14 @@ public sealed class Register<T>
         RegisterReply? before = null;
         while (true)
         {
-            // The silo waits for another version than the one seen last, which may be older than the one to begin after.
+            // The silo waits until the version differs from the last one seen, which may be older than the caller's starting version.
             var op = _registers.ReadOp(Name, Durability, null);
             op = (before?.Version ?? after) is { } version ? op with { Kind = RegisterOpKind.Watch, Expected = version } : op;
             var reply = await _registers.TrySendAsync(op, cancellationToken).ConfigureAwait(false);
             if (reply is null)
                 continue;
 
-            // A strong read finds an older version only when the register was lost, as one in memory is with a majority of its replicas.
+            // A strong read returns an older version only if the register was lost, as when an in-memory one loses its majority.
             var isNew = known is null || reply.Version > known || reply.Version < before?.Version;
             var isNews = isNew && (before is null || IsChange(before, reply));
             (known, before) = (isNew ? reply.Version : known, reply);
@@ -173,7 +173,7 @@ public sealed class Register<T>
         }
     }
 
-    /// <summary>A version also rises when a lease is renewed, and, to a step of 0, when replicas remove absent registers.</summary>
+    /// <summary>Filters out the new versions of lease renewals, and of sweeps of absent registers, which have a step of 0.</summary>
     internal static bool IsChange(RegisterReply before, RegisterReply after) => before.Value is null
         ? after.Value is not null || after.Version.Step > 0
         : !LeaseMark.IsRenewal(before.Value, after.Value);

@@ -112,7 +112,7 @@ public sealed class RegisterLease : IAsyncDisposable
         {
             ThrowIfEnded();
 
-            // Noted first, so that disposal also deletes a write whose outcome stayed unknown.
+            // Add the entry first, so that disposal also deletes a write whose outcome is unknown.
             wasHeld = !_entries.TryAdd(ClusterRegisters.Checked(name), entry) && _entries[name].Renewed is not null;
         }
 
@@ -152,7 +152,7 @@ public sealed class RegisterLease : IAsyncDisposable
             if (_whyLost is not null)
                 return;
 
-            // A renewal that hangs with a silo is not waited for: another one overtakes it.
+            // A renewal may be stuck on an unresponsive silo. Start another instead of waiting for it.
             due = [.. _entries.Where(held => Age(held.Value.Renewed) >= Duration / 3 && !(Age(held.Value.Asked) < Duration / 6))];
             foreach (var (_, entry) in due)
                 entry.Asked = _time.GetTimestamp();
@@ -183,7 +183,7 @@ public sealed class RegisterLease : IAsyncDisposable
         }
     }
 
-    /// <summary>The second try goes to another silo, where the first was lost with one.</summary>
+    /// <summary>Tries twice. If the first attempt's silo failed, the second attempt goes to another silo.</summary>
     private async Task ReleaseAsync(string name)
     {
         for (var tries = 0; tries < 2; tries++)
@@ -213,7 +213,7 @@ public sealed class RegisterLease : IAsyncDisposable
     {
         _whyLost ??= why;
 
-        // The owner's callbacks must not run under the gate.
+        // The owner's callbacks must not run under the lock.
         _ = _lost.CancelAsync();
     }
 
@@ -228,10 +228,10 @@ public sealed class RegisterLease : IAsyncDisposable
 
     private sealed class Entry
     {
-        /// <summary>When the last write or renewal that succeeded was begun; null while none has.</summary>
+        /// <summary>The start time of the last successful write or renewal. Null until one succeeds.</summary>
         public long? Renewed { get; set; }
 
-        /// <summary>When the last renewal was begun; null after a failure.</summary>
+        /// <summary>The start time of the last renewal. Null after a failure.</summary>
         public long? Asked { get; set; }
 
         public string? Failure { get; set; }

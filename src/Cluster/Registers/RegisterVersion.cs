@@ -30,7 +30,7 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     [Id(2)]
     internal long Step { get; init; }
 
-    /// <summary>Of a weaker write: its hybrid time, ticks since year 1.</summary>
+    /// <summary>The physical part of a weaker write's hybrid time, in ticks since year 1.</summary>
     [Id(3)]
     internal long Physical { get; init; }
 
@@ -43,7 +43,7 @@ public readonly record struct RegisterVersion : IComparable<RegisterVersion>
     /// <summary>Whether it is the version of a strong write, or none.</summary>
     internal bool IsStrong => (Physical, Logical, Actor) == default;
 
-    /// <summary>The strong write that a weaker one was made over; of a strong one itself.</summary>
+    /// <summary>The strong version that a weaker write is based on. A strong version returns itself.</summary>
     internal RegisterVersion Over => new(Time, Writer, Step);
 
     /// <summary>

@@ -13,11 +13,11 @@ internal static class RegisterFolder
     public static string Of(string silo, ClusterRegistersOptions options, IConfiguration configuration) =>
         Path.GetFullPath(Path.Combine(options.Folder ?? Path.Combine(DataFolder(configuration), "registers"), silo));
 
-    /// <summary>The folder whose file tells the format of what silos keep below it.</summary>
+    /// <summary>The folder that holds the storage format file for the silos' data below it.</summary>
     public static string Root(ClusterRegistersOptions options, IConfiguration configuration) =>
         Path.GetFullPath(options.Folder ?? DataFolder(configuration));
 
-    /// <summary>The silos that have written to logs beside a silo's own.</summary>
+    /// <summary>The silos whose logs, in sibling folders of this silo's, contain records.</summary>
     public static string[] Neighbours(string folder) =>
     [
         .. Directory.EnumerateDirectories(Path.GetDirectoryName(folder)!, "*", new EnumerationOptions())
@@ -25,7 +25,7 @@ internal static class RegisterFolder
             .Select(other => Path.GetFileName(other)),
     ];
 
-    /// <summary>Another process may be writing there.</summary>
+    /// <summary>Checks only file names and sizes, because another process may be writing there.</summary>
     private static bool HasRecords(string folder) => new DirectoryInfo(folder).EnumerateFiles("*", new EnumerationOptions())
         .Any(file => LogFileNames.SnapshotThrough(file.Name) is not null
             || (LogFileNames.SegmentFirst(file.Name) is not null && file.Length > LogHeader.Bytes));

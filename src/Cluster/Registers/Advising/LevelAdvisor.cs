@@ -3,16 +3,16 @@ using System.Globalization;
 namespace Cluster.Registers.Advising;
 
 /// <summary>
-/// Weighs levels by what silos measured (after Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB
-/// 2012): how long writes took to reach another replica gives the probability that a read, so long after a write, sees it at whichever
-/// replica it comes to.
+/// Rates consistency levels from the silos' measurements (after Bailis et al., Probabilistically Bounded Staleness for Practical Partial
+/// Quorums, VLDB 2012). The propagation times of writes give the probability that a read at any replica sees a write after a time t.
 /// </summary>
 /// <remarks>
-/// The part of writes that another replica had within t bounds that probability from below: who reads where it was written sees it at once.
+/// The fraction of writes that reached another replica within t is a lower bound, since a read at the writing replica sees the write
+/// immediately.
 /// </remarks>
 internal static class LevelAdvisor
 {
-    /// <summary>Fewer observations than these say nothing about a tail.</summary>
+    /// <summary>The minimum number of observations for estimating a tail.</summary>
     public const int Enough = 100;
 
     public static ObservedAdvice Advise(ObservedTarget target, RegisterStatistics observed)
@@ -35,7 +35,7 @@ internal static class LevelAdvisor
     {
         var spread = observed.Spread;
 
-        // What is owed to a replica that cannot be reached has not spread at all.
+        // Changes waiting for an unreachable replica count as not propagated.
         var within = spread.PartWithin(target.MaxStaleness) * spread.Count / (spread.Count + Math.Max(observed.Owed, 0));
         double? fresh = isPromised ? 1 : spread.Count >= Enough ? within : null;
         var (reads, writes) = (observed.Of(read, isRead: true), observed.Of(write, isRead: false));
@@ -77,7 +77,7 @@ internal static class LevelAdvisor
                 + $"{wanted.Value.TotalMilliseconds:0.###} ms are wanted"));
     }
 
-    /// <summary>Operations that failed took longer than any target.</summary>
+    /// <summary>Failed operations count as slower than any target.</summary>
     private static TimeSpan? Quantile(RegisterUse? use, double part)
     {
         var count = Count(use);

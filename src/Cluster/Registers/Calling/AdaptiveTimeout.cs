@@ -1,20 +1,20 @@
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// How long an answer of one silo is waited for before others are asked. It grows while none comes, so that a silo that merely lacks
-/// processor time is heard in the end, and is short again after the next answer. Safe for use by many threads at once.
+/// How long to wait for one silo's response before trying other silos. It grows with each timeout, so that a silo that is merely short of
+/// CPU eventually succeeds, and resets on the next response. Thread-safe.
 /// </summary>
-/// <param name="first">How long at first: several times what an answer takes.</param>
+/// <param name="first">The initial timeout: several times the normal response time.</param>
 internal sealed class AdaptiveTimeout(TimeSpan first)
 {
     private const int AtMost = 8;
 
     private volatile int _times = 1;
 
-    /// <summary>How long to wait now.</summary>
+    /// <summary>Returns the current timeout.</summary>
     /// <param name="left">
-    /// What is left of the time of whoever waits. There is always time for another question before that is over: who is told too late that
-    /// a silo is silent takes the operation's fate for unknown, and not the cluster for unreachable.
+    /// The caller's remaining time. A grown timeout leaves room for one more request. A caller that detects an unresponsive silo too late
+    /// would report an unknown outcome instead of an unreachable cluster.
     /// </param>
     public TimeSpan Within(TimeSpan left)
     {

@@ -3,8 +3,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// The identity of the cluster whose registers decide: chosen by whoever asks first, and kept in a register beside them, so that it is lost
-/// if and only if they are. What is kept elsewhere under a cluster's decisions bears it. Safe for use by many threads at once.
+/// Identifies the cluster that holds the decision registers. The first caller chooses the ID and stores it in a register next to them, so
+/// it is lost if and only if they are. External state that depends on the cluster's decisions carries this ID. Thread-safe.
 /// </summary>
 internal sealed class ClusterIdentity(ClusterRegisters registers)
 {
@@ -28,7 +28,7 @@ internal sealed class ClusterIdentity(ClusterRegisters registers)
                 RegisterReplyKind.Done => chosen,
                 RegisterReplyKind.Mismatch => new Guid(reply.Value!),
 
-                // Whether it was written is not known: what is there tells.
+                // The outcome is unknown. The next attempt finds the stored ID, if any.
                 RegisterReplyKind.Unknown => null,
                 _ => throw new QuorumUnreachableException(
                     "The cluster's identity can't be read: no majority of its register's replicas answered in time.",

@@ -1,6 +1,6 @@
 namespace Cluster.Registers.Calling;
 
-/// <summary>What a look at a decision register found.</summary>
+/// <summary>The result of reading a decision register.</summary>
 /// <param name="IsKnown">Whether a quorum answered.</param>
-/// <param name="IsKept">What is decided; null when nothing is, or not known.</param>
+/// <param name="IsKept">True for commit, false for abort, null if undecided or unknown.</param>
 internal readonly record struct DecisionReading(bool IsKnown, bool? IsKept);

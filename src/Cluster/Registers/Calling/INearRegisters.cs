@@ -2,9 +2,9 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers.Calling;
 
-/// <summary>Replicas in this process, which is a silo: what they can do by themselves needs no message.</summary>
+/// <summary>The replicas in a silo's own process, which can serve some operations without a message.</summary>
 internal interface INearRegisters
 {
-    /// <summary>Carries out an operation; null when it is not for the replicas of this silo alone.</summary>
+    /// <summary>Runs an operation, or returns null if the local replicas cannot serve it alone.</summary>
     Task<RegisterReply>? TryExecute(RegisterOp op);
 }

@@ -2,9 +2,9 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers.Calling;
 
-/// <summary>An operation under way, as whoever passes it on waits for its end.</summary>
+/// <summary>An operation in flight, as tracked by the client or silo that sent it.</summary>
 /// <param name="op">The operation.</param>
-/// <param name="deadline">When waiting is over, by the clock of who waits.</param>
+/// <param name="deadline">When the operation times out, on the sender's clock.</param>
 internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
 {
     private const int Questions = 4;
@@ -18,29 +18,29 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
 
     public TimeSpan Deadline => deadline;
 
-    /// <summary>Ends with the reply; never fails.</summary>
+    /// <summary>Completes with the reply. Never faults.</summary>
     public Task<RegisterReply> Reply => _reply.Task;
 
-    /// <summary>How often it was passed on.</summary>
+    /// <summary>The number of times that the operation was sent.</summary>
     public int Attempts { get; set; }
 
     /// <summary>
-    /// What sent it last: the silo that it leads to can know what no other one does. Null for an operation that was only asked about.
+    /// The most recent sender, whose silo may be the only one to know the outcome. Null if this call only polls for an outcome.
     /// </summary>
     public RegisterSender? SentBy { get; set; }
 
-    /// <summary>Who was there to take it when it was sent, as far as was known.</summary>
+    /// <summary>The route's destination when the operation was sent, if known.</summary>
     public object? SentTo { get; set; }
 
-    /// <summary>How long to wait before the silo that does not know it is asked again.</summary>
+    /// <summary>The delay before the next poll of a silo that has no record of the operation.</summary>
     public TimeSpan Pause => FirstPause * Math.Clamp(_timesNotKnown, 1, 8);
 
     /// <summary>
-    /// The silo that it was sent to does not know it. Returns whether to ask again after a moment: messages keep no order, so the question
-    /// can have overtaken the operation, above all when the silo had stalled or has too little processor time. The silo that was there all
-    /// the time will know it sooner or later; another one in its place will not.
+    /// Returns whether to poll again after the destination reported no record of the operation. Messages are unordered, so a poll can
+    /// overtake the operation, especially if the silo stalled or is short of CPU. The original silo will eventually receive the operation,
+    /// but a replacement will not.
     /// </summary>
-    /// <param name="there">Who is there now.</param>
+    /// <param name="there">The route's current destination.</param>
     public bool MayHaveBeenOvertaken(object? there) => ++_timesNotKnown < Questions || SentTo is null || SentTo.Equals(there);
 
     /// <summary>
@@ -50,12 +50,12 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
 
     public RegisterOpKey Key => new(Op.Id, Op.Name, Op.Durability);
 
-    /// <summary>Gives the operation only what is left of its time, for another try.</summary>
+    /// <summary>Reduces the operation's timeout to its remaining time, for a retry.</summary>
     public void Shorten(TimeSpan timeout) => Op = Op with { Timeout = timeout };
 
     public void End(RegisterReply reply) => _reply.TrySetResult(reply);
 
-    /// <summary>Ends it without an answer: a read had no effect, and of anything else nobody knows.</summary>
+    /// <summary>Fails the call for lack of a response. A read had no effect; any other outcome is unknown.</summary>
     public void EndUnanswered() => End((Op.IsRead, Obstacle) switch
     {
         (true, _) => RegisterReply.NoQuorum with { Reason = Obstacle },

@@ -4,8 +4,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// A client process's way to all registers: a few senders, each over another silo where it can be, so that what is lost one way is asked
-/// for another way. A busy client also has a link to each home that none of these ways leads to.
+/// A client process's connection to all registers. It has several routes, through different silos where possible, so that an operation lost
+/// on one route can be recovered through another. A busy client also opens a link to each home that no route reaches.
 /// </summary>
 internal sealed class RegisterClient
 {
@@ -21,7 +21,7 @@ internal sealed class RegisterClient
     private readonly long _began;
     private long _ops;
 
-    /// <param name="gateways">Gives the gateway of each way.</param>
+    /// <param name="gateways">Returns the gateway for each route.</param>
     /// <param name="time">The clock.</param>
     /// <param name="options">How long an operation may take.</param>
     /// <param name="near">The replicas of this process, if it is a silo.</param>
@@ -43,7 +43,7 @@ internal sealed class RegisterClient
 
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
-    /// <summary>Carries out an operation; the reply is never <see cref="RegisterReplyKind.Pending"/>.</summary>
+    /// <summary>Runs an operation. The reply is never <see cref="RegisterReplyKind.Pending"/>.</summary>
     public Task<RegisterReply> ExecuteAsync(RegisterOp op, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -61,7 +61,7 @@ internal sealed class RegisterClient
         return call.Reply.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Carries out many operations, those for one silo in one message.</summary>
+    /// <summary>Runs several operations, batched by silo.</summary>
     public async Task<RegisterReply[]> ExecuteAsync(IReadOnlyList<RegisterOp> ops, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -77,8 +77,8 @@ internal sealed class RegisterClient
     public RegisterOpId NextId() => new(_id, Interlocked.Increment(ref _ops));
 
     /// <summary>
-    /// The way that leads to the shard's home, as far as answers have told: the same one for all shards of that home, so that what goes to
-    /// one silo goes in few messages.
+    /// Returns the route to the shard's home, as learned from responses. All shards of a home use the same route, so that their operations
+    /// share messages.
     /// </summary>
     private GatewayRoute RouteTo(int shard)
     {
@@ -118,7 +118,7 @@ internal sealed class RegisterClient
     {
         _silent.Heard(route.Label);
 
-        // In this order: TryLeave takes a route that has a silo and is not cut off for a way out.
+        // Set IsCutOff before Silo: TryLeave treats a route that has a silo and is not cut off as usable.
         var hasChanged = route.IsCutOff != reply.IsCutOff;
         route.IsCutOff = reply.IsCutOff;
         route.Silo = reply.Silo;
@@ -131,7 +131,7 @@ internal sealed class RegisterClient
             Volatile.Write(ref _homes[shard], home);
     }
 
-    /// <summary>A silo has lost or regained its majority. Ways that were never used may lead to it too, and are asked.</summary>
+    /// <summary>Records that a silo has lost or regained its majority. Probes unused routes, which may lead to it too.</summary>
     private void NoteCut(RegisterBatchReply reply)
     {
         foreach (var route in _routes)
@@ -144,8 +144,8 @@ internal sealed class RegisterClient
     }
 
     /// <summary>
-    /// A read is begun anew, another way; of anything else others are asked what became of it, and then the silo that it was sent to, until
-    /// one knows or its time is over.
+    /// Retries a read on another route. For any other operation, polls other silos and then the original one, until one knows the outcome
+    /// or the deadline passes.
     /// </summary>
     private void Detour(GatewayRoute failed, RegisterCall call)
     {
@@ -173,7 +173,7 @@ internal sealed class RegisterClient
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
         private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
 
-        /// <summary>A silo answers within tens of milliseconds. After so long others are asked, too.</summary>
+        /// <summary>A response normally takes tens of milliseconds. After this timeout, the client tries other silos too.</summary>
         private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromSeconds(1));
 
         private readonly RegisterClient _client;
@@ -198,7 +198,7 @@ internal sealed class RegisterClient
         /// <summary>The silo that answered last.</summary>
         public string? Silo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-        /// <summary>Whether that silo said that it reaches no majority.</summary>
+        /// <summary>Whether that silo reported that it cannot reach a majority.</summary>
         public bool IsCutOff { get; set; }
 
         public TimeSpan Now => _client.Now;
@@ -227,10 +227,10 @@ internal sealed class RegisterClient
             _client.Heard(this, ops, reply);
         }
 
-        /// <summary>The silo that this way leads to, as far as is known, or else the way itself.</summary>
+        /// <summary>The name of this route's silo if known, or else the name of the route.</summary>
         public string Label => _target ?? Silo ?? _label;
 
-        // The next way may be closed at once, too: a pause keeps the tries from spinning.
+        // The next route may fail immediately too. The delay keeps the retries from spinning.
         public void Lost(RegisterCall call, Exception failure)
         {
             _answerTimeout.NotHeard();
@@ -238,7 +238,7 @@ internal sealed class RegisterClient
             _ = Task.Delay(Pause, _client._time).ContinueWith(_ => _client.Detour(this, call), TaskScheduler.Default);
         }
 
-        /// <summary>Asks from time to time who is at the other end now, and how it is, without risking an operation on it.</summary>
+        /// <summary>Probes the name and state of the route's silo with an empty batch, which risks no operation. Rate-limited.</summary>
         public void Look()
         {
             var (at, now) = (Volatile.Read(ref _looksAt), Now);

@@ -2,12 +2,12 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Registers.Calling;
 
-/// <summary>Sets, reads and forgets decisions. Safe for use by many threads at once.</summary>
+/// <summary>Writes, reads and removes transaction decisions. Thread-safe.</summary>
 internal sealed class RegisterDecisions(ClusterRegisters registers)
 {
     /// <summary>
-    /// Decides, unless it is decided, and tells what holds now: whether the promise is kept; null when that could not be learned in time.
-    /// To be repeated until it is known.
+    /// Records a decision unless one exists, and returns the decision in force: true for commit. Returns null if the result was not learned
+    /// in time, and the caller must then retry.
     /// </summary>
     public async Task<bool?> DecideAsync(RegisterPromise promise, bool isKept, CancellationToken cancellationToken)
     {
@@ -16,7 +16,6 @@ internal sealed class RegisterDecisions(ClusterRegisters registers)
         return reply.Kind == RegisterReplyKind.Done ? DecisionRegisters.Find(reply.Value, promise) : null;
     }
 
-    /// <summary>Looks whether it is decided.</summary>
     public async Task<DecisionReading> ReadAsync(RegisterPromise promise, CancellationToken cancellationToken)
     {
         var reply = await registers.ExecuteAsync(
@@ -27,8 +26,8 @@ internal sealed class RegisterDecisions(ClusterRegisters registers)
     }
 
     /// <summary>
-    /// Drops an entry. Only for who would have set it, when nobody is left who waits for it: a promise that still stood somewhere would be
-    /// found undecided, and broken.
+    /// Removes a decision. Only the coordinator may call this, once no participant needs the decision. A promise that was still pending
+    /// would appear undecided and be aborted.
     /// </summary>
     public Task ForgetAsync(RegisterPromise promise, CancellationToken cancellationToken) =>
         registers.ExecuteAsync(registers.PromiseOp(promise.DecisionRegister, RegisterOpKind.Forget, promise), cancellationToken);

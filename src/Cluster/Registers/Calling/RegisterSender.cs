@@ -4,8 +4,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// Sends operations to one silo, many in a message: what comes while messages are under way goes together in the next. Operations that take
-/// longer than a message is to take are asked for again. Safe for use by many threads at once.
+/// Sends operations to one silo in batches. Operations that arrive while messages are in flight share the next message. Polls for
+/// operations that the silo reports as pending. Thread-safe.
 /// </summary>
 internal sealed class RegisterSender
 {
@@ -13,7 +13,7 @@ internal sealed class RegisterSender
 
     private static readonly OutboxLimits Limits = new(UnderWay: 4, OpsPerMessage, BytesPerMessage: 1 << 20);
 
-    /// <summary>Who carries an operation out ends it at its deadline; the news may take so long.</summary>
+    /// <summary>The silo times an operation out at its deadline. Its reply may take this much longer to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -32,7 +32,6 @@ internal sealed class RegisterSender
         };
     }
 
-    /// <summary>Sends operations.</summary>
     public void Send(params ReadOnlySpan<RegisterCall> calls)
     {
         foreach (var call in calls)
@@ -44,7 +43,7 @@ internal sealed class RegisterSender
         _outbox.Add(calls);
     }
 
-    /// <summary>Asks what became of an operation that was sent before, perhaps another way.</summary>
+    /// <summary>Polls for the outcomes of operations that were already sent, possibly by another route.</summary>
     public void Collect(IEnumerable<RegisterCall> calls)
     {
         lock (_gate)
@@ -70,7 +69,7 @@ internal sealed class RegisterSender
         Collect(End(batch, reply.Replies));
     }
 
-    /// <summary>Operations whose time ran out in line for a silent silo end without effect. Returns the others.</summary>
+    /// <summary>Fails, without effect, operations that timed out in the queue for an unresponsive silo. Returns the rest.</summary>
     private RegisterCall[] EndOverdue(RegisterCall[] batch)
     {
         var overdue = batch.ToLookup(call => call.Deadline <= _route.Now);
@@ -97,7 +96,7 @@ internal sealed class RegisterSender
                 var reply = await _route.CollectAsync([.. pending.Select(call => call.Key)], LeftOf(pending)).ConfigureAwait(false);
                 _route.Heard([], reply);
 
-                // Before what has ended is told: who is told may ask for it here again at once.
+                // Remove the calls first, because handling a reply may immediately queue the same call here again.
                 Remove(pending);
                 Keep(End(pending, reply.Replies));
             }
@@ -136,7 +135,7 @@ internal sealed class RegisterSender
         }
     }
 
-    /// <summary>Ends what is done and gives what is still under way.</summary>
+    /// <summary>Completes the finished calls and returns the pending ones.</summary>
     private List<RegisterCall> End(RegisterCall[] calls, RegisterReply[] replies)
     {
         var pending = new List<RegisterCall>();

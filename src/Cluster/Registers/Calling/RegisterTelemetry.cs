@@ -5,8 +5,8 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// What a client process tells of its operations on registers: the meter and the activity source <c>Cluster.Registers</c>. Nothing is
-/// measured while nobody listens.
+/// Client-side telemetry for register operations: the meter and the activity source <c>Cluster.Registers</c>. Nothing is measured without a
+/// listener.
 /// </summary>
 internal static class RegisterTelemetry
 {
@@ -23,7 +23,7 @@ internal static class RegisterTelemetry
 
     public static bool IsObserved => OperationDuration.Enabled || ReadStaleness.Enabled || Activities.HasListeners();
 
-    /// <summary>Does what <paramref name="send"/> does, and measures it.</summary>
+    /// <summary>Calls <paramref name="send"/> and measures it.</summary>
     public static async Task<RegisterReply> ObserveAsync(RegisterOp op, Func<Task<RegisterReply>> send)
     {
         using var activity = Activities.StartActivity(

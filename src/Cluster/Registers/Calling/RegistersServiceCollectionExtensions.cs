@@ -9,7 +9,6 @@ namespace Cluster.Registers;
 
 internal static class RegistersServiceCollectionExtensions
 {
-    /// <summary>Adds the process's way to registers.</summary>
     public static void AddClusterRegisters(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddSection<RegistersClientOptions>(configuration, RegistersClientOptions.SectionName);

@@ -3,12 +3,12 @@ using System.Collections.Concurrent;
 namespace Cluster.Registers.Calling;
 
 /// <summary>
-/// Silos that did not answer of late, and are passed over: a paused silo is silent for seconds before membership finds it dead. Safe for
-/// use by many threads at once.
+/// Tracks silos to avoid because they recently failed to respond. A paused silo is unresponsive for seconds before membership declares it
+/// dead. Thread-safe.
 /// </summary>
 internal sealed class SilentSilos(TimeProvider time)
 {
-    /// <summary>How long a silence counts at first; each further one doubles it, up to sixteen times.</summary>
+    /// <summary>How long a silo is avoided at first. Each further failure doubles the time, up to a factor of 16.</summary>
     private static readonly TimeSpan AtFirst = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan AtMost = AtFirst * 16;
@@ -23,7 +23,7 @@ internal sealed class SilentSilos(TimeProvider time)
             silo,
             _ => new Silence(now, AtFirst),
 
-            // Many messages are lost at once; those of the same silence count as one.
+            // Many messages fail together. Failures within one backoff period count as one.
             (_, known) => IsOver(known) ? new Silence(now, known.PassedOver < AtMost ? known.PassedOver * 2 : AtMost) : known);
     }
 

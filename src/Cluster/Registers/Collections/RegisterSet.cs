@@ -84,8 +84,6 @@ public sealed class RegisterSet<T>
         }
     }
 
-    /// <summary>
-    /// Elements are told apart by their bytes; what describes their type stands beside them, since not all programs write it.
-    /// </summary>
+    /// <summary>An element's key is its bytes without the type shape, because not all programs write a shape.</summary>
     private static string KeyOf(byte[] element) => Convert.ToBase64String(element.AsSpan(0, TypedValue.LengthOf(element)));
 }

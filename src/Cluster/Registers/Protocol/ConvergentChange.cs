@@ -1,8 +1,8 @@
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// What is asked of a register whose replicas merge: of a counter to add, of a map to put or remove. Sets and multi-value registers are
-/// maps, too.
+/// A change to a convergent register: an addition to a counter, or a put or removal in a map. Sets and multi-value registers are
+/// implemented as maps.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ConvergentChange")]
 internal sealed record ConvergentChange([property: Id(0)] ConvergentType Type)
@@ -10,11 +10,11 @@ internal sealed record ConvergentChange([property: Id(0)] ConvergentType Type)
     [Id(1)]
     public long Amount { get; init; }
 
-    /// <summary>What to put or remove.</summary>
+    /// <summary>The key to put or remove.</summary>
     [Id(2)]
     public string Key { get; init; } = "";
 
-    /// <summary>What to put; null removes.</summary>
+    /// <summary>The value to put, or null to remove the key.</summary>
     [Id(3)]
     public byte[]? Value { get; init; }
 

@@ -1,6 +1,6 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>The types of registers whose replicas merge. Each has names of its own; the letters are part of the files on disk.</summary>
+/// <summary>The types of convergent registers. Each has its own namespace. The letters are part of the disk format.</summary>
 internal enum ConvergentType : byte
 {
     GrowOnlyCounter = (byte)'g',

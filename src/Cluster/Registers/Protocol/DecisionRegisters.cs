@@ -3,22 +3,22 @@ using System.Buffers.Binary;
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// The registers that hold decisions. They are few and shared, since a register that was written once stays on the silos' disks for ever,
-/// even absent; each holds a table of the decisions that somebody may still ask for.
+/// The registers that hold transaction decisions. They are few and shared, because even a deleted register takes disk space until a sweep.
+/// Each holds a table of the decisions that may still be needed.
 /// </summary>
 /// <remarks>
-/// The first entry of a transaction stays until it is forgotten. Who keeps promises may forget an entry only when none of its promises
-/// stands any more; so one who finds no entry, and then finds the promise still standing, knows that there was none yet.
+/// A transaction's first entry is final until it is removed. A commit entry may be removed only after all its promises are settled. So a
+/// reader that finds no entry, and then finds the promise still pending, knows that the transaction had not yet committed.
 /// </remarks>
 internal static class DecisionRegisters
 {
-    /// <summary>Names that begin so are not for users.</summary>
+    /// <summary>The reserved name prefix of decision registers.</summary>
     public const string Prefix = "$decisions/";
 
-    /// <summary>Names of registers that hold the newest token with which a transaction has required a lock.</summary>
+    /// <summary>The prefix of registers that hold the newest fencing token with which a transaction has required a lock.</summary>
     public const string FencePrefix = "$fences/";
 
-    /// <summary>Names of registers with messages of committed transactions that wait to be taken.</summary>
+    /// <summary>The prefix of registers that hold the undelivered messages of committed transactions.</summary>
     public const string OutboxPrefix = "$outbox/";
 
     private const int Count = 1024;
@@ -31,14 +31,14 @@ internal static class DecisionRegisters
         return $"{Prefix}{(hash >> 32) % Count}";
     }
 
-    /// <summary>Whether the promise is kept, as a table says; null when it is not decided.</summary>
+    /// <summary>Returns the table's decision on a promise: true for commit, false for abort, null if undecided.</summary>
     public static bool? Find(ReadOnlySpan<byte> table, RegisterPromise promise)
     {
         var place = PlaceOf(table, promise);
         return place < 0 ? null : table[place + NameBytes] != 0;
     }
 
-    /// <summary>The table with a decision that it does not have yet.</summary>
+    /// <summary>Returns the table with a decision added. The promise must not have an entry yet.</summary>
     public static byte[] With(ReadOnlySpan<byte> table, RegisterPromise promise, bool isKept)
     {
         var larger = new byte[table.Length + EntryBytes];
@@ -48,14 +48,14 @@ internal static class DecisionRegisters
         return larger;
     }
 
-    /// <summary>The table without a decision; null if it has none.</summary>
+    /// <summary>Returns the table without the promise's entry, or null if there is no such entry.</summary>
     public static byte[]? Without(ReadOnlySpan<byte> table, RegisterPromise promise)
     {
         var place = PlaceOf(table, promise);
         return place < 0 ? null : [.. table[..place], .. table[(place + EntryBytes)..]];
     }
 
-    /// <summary>Writes the name of a promise in as many bytes as all have.</summary>
+    /// <summary>Writes the fixed-length ID of a promise, and returns its length.</summary>
     public static int WriteName(Span<byte> to, RegisterPromise promise)
     {
         BinaryPrimitives.WriteInt64LittleEndian(to, promise.StartedAt);

@@ -1,14 +1,14 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>Carries out partition drills, one at a time, and remembers the last one. Key 0.</summary>
+/// <summary>Runs partition drills, one at a time, and remembers the last one. Its key is 0.</summary>
 [Alias("Cluster.Registers.IPartitionDrillGrain")]
 internal interface IPartitionDrillGrain : IGrainWithIntegerKey
 {
-    /// <summary>Begins a drill; null when it did, or else why not.</summary>
+    /// <summary>Starts a drill. Returns null on success, or else the reason for the refusal.</summary>
     [Alias("Start"), ResponseTimeout("00:00:10")]
     Task<string?> StartAsync(string[] cutOff, TimeSpan cutFor);
 
-    /// <summary>The last drill, with the samples from a number on; null when there was none since the grain was activated.</summary>
+    /// <summary>Returns the last drill with its samples from an index on, or null if this activation has run none.</summary>
     [Alias("Describe"), Idempotent, ResponseTimeout("00:00:10")]
     Task<PartitionDrill?> DescribeAsync(int samplesFrom);
 

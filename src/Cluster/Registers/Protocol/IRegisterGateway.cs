@@ -3,31 +3,29 @@ using Cluster.Messaging.Hosting;
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// Takes operations on any registers into the cluster, on whichever silo the client is connected to. Keys mean nothing; different ones
-/// may lead to different silos.
+/// The entry point for register operations, on the silo that the client is connected to. The grain key has no meaning, but different keys
+/// may reach different silos.
 /// </summary>
 [Alias("Cluster.Registers.IRegisterGateway")]
 internal interface IRegisterGateway : IGrainWithIntegerKey
 {
-    /// <summary>
-    /// Begins operations and answers soon, with what is done by then; the rest is <see cref="RegisterReplyKind.Pending"/>.
-    /// </summary>
+    /// <summary>Starts operations and responds promptly. Unfinished ones are <see cref="RegisterReplyKind.Pending"/>.</summary>
     /// <remarks>
-    /// Orleans drops a message that a silo takes up later than the time-out here, and then nobody could tell what became of it. A silo that
-    /// stalled is to carry it out all the same, so clients look elsewhere much sooner than that.
+    /// The timeout is long so that a stalled silo still runs the operations. Orleans drops a message that is dequeued after its timeout,
+    /// which would leave the outcomes unknown. Clients try other silos much sooner.
     /// </remarks>
     [Alias("Execute"), ResponseTimeout("00:01:00")]
     Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops);
 
-    /// <summary>Waits a moment for any of the operations to end and tells the state of all.</summary>
+    /// <summary>Waits briefly for any of the operations to complete, and returns the state of all of them.</summary>
     [Alias("Collect"), ResponseTimeout("00:00:10")]
     Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops);
 
-    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    /// <summary>Returns this silo's link endpoint, or null if it accepts no links.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
 
-    /// <summary>Where another silo takes links; null when it takes none or is gone.</summary>
+    /// <summary>Returns another silo's link endpoint, or null if that silo accepts no links or is gone.</summary>
     [Alias("FindLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> FindLinkAsync(string silo);
 

@@ -1,22 +1,22 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>Tells what registers there are and how their replicas stand.</summary>
+/// <summary>Lists registers and reports the status of their replicas.</summary>
 [Alias("Cluster.Registers.IRegisterInspector")]
 internal interface IRegisterInspector : IGrainWithIntegerKey
 {
-    /// <summary>The registers that exist, in order of names.</summary>
+    /// <summary>Lists the existing registers, ordered by name.</summary>
     [Alias("List"), Idempotent, ResponseTimeout("00:00:10")]
     Task<RegisterStatus[]> ListAsync(string prefix, int limit);
 
-    /// <summary>The registers of a name, of each type that a replica knows.</summary>
+    /// <summary>Returns the registers with this name, one for each type that any replica holds.</summary>
     [Alias("Describe"), Idempotent, ResponseTimeout("00:00:10")]
     Task<RegisterStatus[]> DescribeAsync(string name);
 
-    /// <summary>Passes a watcher's question on to a silo, which answers when it has news, or after a second.</summary>
+    /// <summary>Forwards a watcher's long poll to a silo, which responds when it has changes or after one second.</summary>
     [Alias("Follow"), ResponseTimeout("00:00:10")]
     Task<PrefixReply> FollowAsync(string silo, PrefixQuestion question);
 
-    /// <summary>What silos have measured, summed over those that can be reached.</summary>
+    /// <summary>Returns the sum of all reachable silos' measurements.</summary>
     [Alias("Statistics"), Idempotent, ResponseTimeout("00:00:10")]
     Task<RegisterStatistics> StatisticsAsync();
 }

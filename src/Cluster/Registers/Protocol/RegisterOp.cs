@@ -4,7 +4,7 @@ namespace Cluster.Registers.Protocol;
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterOp")]
 internal sealed record RegisterOp
 {
-    /// <summary>Unique for ever.</summary>
+    /// <summary>Globally unique and never reused.</summary>
     [Id(0)]
     public required RegisterOpId Id { get; init; }
 
@@ -18,7 +18,7 @@ internal sealed record RegisterOp
     [Id(3)]
     public byte[]? Value { get; init; }
 
-    /// <summary>With <see cref="RegisterOpKind.CompareAndSet"/>.</summary>
+    /// <summary>The expected version, as for <see cref="RegisterOpKind.CompareAndSet"/>.</summary>
     [Id(4)]
     public RegisterVersion Expected { get; init; }
 
@@ -26,7 +26,6 @@ internal sealed record RegisterOp
     [Id(5)]
     public required TimeSpan Timeout { get; init; }
 
-    /// <summary>What the operation promises.</summary>
     [Id(6)]
     public ConsistencyKind Level { get; init; }
 
@@ -34,7 +33,7 @@ internal sealed record RegisterOp
     [Id(7)]
     public TimeSpan MaxAge { get; init; }
 
-    /// <summary>With <see cref="ConsistencyKind.Session"/>: what the session has seen of the register.</summary>
+    /// <summary>With <see cref="ConsistencyKind.Session"/>: the register's newest version that the session has seen.</summary>
     [Id(8)]
     public RegisterVersion Floor { get; init; }
 
@@ -46,7 +45,7 @@ internal sealed record RegisterOp
     [Id(10)]
     public int Replicas { get; init; }
 
-    /// <summary>How long a written value lasts; null for ever.</summary>
+    /// <summary>How long a written value lasts. Null means that it never expires.</summary>
     [Id(11)]
     public TimeSpan? TimeToLive { get; init; }
 
@@ -55,17 +54,17 @@ internal sealed record RegisterOp
     public ConvergentChange? Convergent { get; init; }
 
     /// <summary>
-    /// The promise that the operation is about; with <see cref="RegisterOpKind.Read"/> the one on whose behalf it is looked whether a value
-    /// still stands.
+    /// The promise that the operation acts on. With <see cref="RegisterOpKind.Read"/>: the transaction that is validating that a value is
+    /// unchanged.
     /// </summary>
     [Id(13)]
     public RegisterPromise? Promise { get; init; }
 
-    /// <summary>With <see cref="RegisterOpKind.Settle"/> and <see cref="RegisterOpKind.Decide"/>: whether the promise is kept.</summary>
+    /// <summary>With <see cref="RegisterOpKind.Settle"/> and <see cref="RegisterOpKind.Decide"/>: true to commit.</summary>
     [Id(14)]
     public bool IsKept { get; init; }
 
-    /// <summary>With <see cref="RegisterOpKind.Promise"/>: whether any version will do.</summary>
+    /// <summary>With <see cref="RegisterOpKind.Promise"/>: whether to skip the version check.</summary>
     [Id(15)]
     public bool ExpectsAny { get; init; }
 
@@ -75,15 +74,15 @@ internal sealed record RegisterOp
     [Id(16)]
     public int? MaxVersions { get; init; }
 
-    /// <summary>Which of the registers of the name is meant.</summary>
+    /// <summary>Distinguishes the durable and the in-memory register of the same name.</summary>
     [Id(17)]
     public RegisterDurability Durability { get; init; }
 
-    /// <summary>Whether one replica may do it.</summary>
+    /// <summary>Whether the operation runs without consensus, so that one replica may be enough.</summary>
     public bool IsWeak => Level is ConsistencyKind.Session or ConsistencyKind.Eventual or ConsistencyKind.Weak or ConsistencyKind.Replicas;
 
     public int Shard => RegisterShards.Of(Name, Durability);
 
-    /// <summary>Whether doing it twice is doing it once.</summary>
+    /// <summary>Whether the operation only reads, and so is safe to retry.</summary>
     public bool IsRead => Kind is RegisterOpKind.Read or RegisterOpKind.Watch;
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>An operation that was sent before, and the shard by whose home it can be found.</summary>
+/// <summary>Identifies an operation that was already sent, and the shard whose home can be polled for it.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterOpKey")]
 internal readonly record struct RegisterOpKey(
     [property: Id(0)] RegisterOpId Id, [property: Id(1)] string Name, [property: Id(2)] RegisterDurability Durability)

@@ -1,30 +1,27 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>What a client asks of a register.</summary>
 internal enum RegisterOpKind : byte
 {
     Read,
 
-    /// <summary>Put the value; null deletes.</summary>
+    /// <summary>Writes the value. Null deletes the register.</summary>
     Write,
 
-    /// <summary>Put the value if the register has the expected version.</summary>
+    /// <summary>Writes the value if the register has the expected version.</summary>
     CompareAndSet,
 
-    /// <summary>Read as soon as the register has another version than the expected one, or when the time is over.</summary>
+    /// <summary>Reads as soon as the version differs from the expected one, or at the timeout.</summary>
     Watch,
 
-    /// <summary>Put a promise beside the value if the register has the expected version, or whatever it has.</summary>
+    /// <summary>Prepares a write by storing a promise next to the value, optionally only at the expected version.</summary>
     Promise,
 
-    /// <summary>
-    /// End a promise, if it still stands: the promised value takes its place, or the one before comes back with its version.
-    /// </summary>
+    /// <summary>Resolves a pending promise. A commit installs its value; an abort restores the prior value and version.</summary>
     Settle,
 
-    /// <summary>Of a decision register: decide a promise, unless it is decided.</summary>
+    /// <summary>Records the decision on a promise in a decision register, unless one exists.</summary>
     Decide,
 
-    /// <summary>Of a decision register: drop the entry of a promise that stands nowhere any more.</summary>
+    /// <summary>Removes the entry of a fully settled promise from a decision register.</summary>
     Forget,
 }

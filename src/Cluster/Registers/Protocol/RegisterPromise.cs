@@ -3,33 +3,31 @@ using System.Globalization;
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// Names a set of changes that happen together or not at all: one attempt at a transaction. Each change stands as a promise in its register
-/// until it is decided, by one entry in the decision register that the name leads to.
+/// Identifies one attempt at a transaction, whose changes are atomic. Each change is stored in its register as a promise (a prepared
+/// write). One entry in the decision register derived from this ID decides them all.
 /// </summary>
-/// <param name="StartedAt">
-/// When the first attempt began, by the clock of its coordinator. Clocks that differ cost fairness, never correctness.
-/// </param>
-/// <param name="Coordinator">Belongs to one coordinator object, for ever.</param>
+/// <param name="StartedAt">When the first attempt began, on the coordinator's clock. Clock skew affects only fairness.</param>
+/// <param name="Coordinator">Identifies one coordinator instance. Never reused.</param>
 /// <param name="Number">The transaction's number at its coordinator.</param>
 /// <param name="Attempt">1 for the first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterPromise")]
 internal sealed record RegisterPromise(
     [property: Id(0)] long StartedAt, [property: Id(1)] long Coordinator, [property: Id(2)] long Number, [property: Id(3)] int Attempt)
 {
-    /// <summary>The length of the text at most.</summary>
+    /// <summary>The maximum length of the string form.</summary>
     public const int MaxTextLength = 3 * 16 + 10 + 3;
 
-    /// <summary>The register that says whether the promise is kept.</summary>
+    /// <summary>The register that records whether the transaction commits.</summary>
     public string DecisionRegister => DecisionRegisters.NameOf(this);
 
     /// <summary>
-    /// Whether this one goes first where the two collide. A total order; of two attempts at one transaction the later, since the earlier is
-    /// over.
+    /// Whether this promise has priority in a conflict. The order is total. Of two attempts at one transaction the later wins, since the
+    /// earlier has ended.
     /// </summary>
     public bool IsOlderThan(RegisterPromise other) =>
         (StartedAt, Coordinator, Number, -Attempt).CompareTo((other.StartedAt, other.Coordinator, other.Number, -other.Attempt)) < 0;
 
-    /// <summary>Reads what <see cref="ToString"/> wrote; null if it is no such text.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. Returns null if the string is invalid.</summary>
     public static RegisterPromise? TryParse(string text)
     {
         var parts = text.Split('-');

@@ -1,14 +1,14 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>The answer to one operation.</summary>
-/// <param name="Kind">What became of it.</param>
-/// <param name="Version">What the register holds now: its version.</param>
-/// <param name="Value">The bytes; null when the register is absent, and for what was just written.</param>
-/// <param name="Replica">The silo that carried the operation out.</param>
-/// <param name="Staleness">How old what was read may be, as far as that was measured.</param>
-/// <param name="Count">What a counter stands at.</param>
-/// <param name="Entries">What a set, a map or a multi-value register holds.</param>
-/// <param name="Seen">What a session has seen with it, where that is more than the version: a promise that stands beside the value.</param>
+/// <summary>The reply to one operation.</summary>
+/// <param name="Kind">The outcome.</param>
+/// <param name="Version">The register's current version.</param>
+/// <param name="Value">The value's bytes. Null if the register is absent or this operation wrote it.</param>
+/// <param name="Replica">The silo that ran the operation.</param>
+/// <param name="Staleness">How old the value may be, if measured.</param>
+/// <param name="Count">The value of a counter.</param>
+/// <param name="Entries">The contents of a set, a map or a multi-value register.</param>
+/// <param name="Seen">The version for a session to record, if a promise has raised it above the value's version.</param>
 /// <param name="VersionsBehind">How many newer versions a read may have missed; null where that was not measured.</param>
 /// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
 /// <param name="IsDenied">Whether access rules forbid the change. The kind is then NoQuorum, which earlier clients understand.</param>

@@ -1,32 +1,32 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>What became of an operation.</summary>
+/// <summary>The outcome of an operation.</summary>
 internal enum RegisterReplyKind : byte
 {
-    /// <summary>It is under way; ask for it again.</summary>
+    /// <summary>The operation is still running. Poll for its outcome.</summary>
     Pending,
 
-    /// <summary>It took effect; a compare-and-set found the expected version.</summary>
+    /// <summary>The operation took effect. A compare-and-set found the expected version.</summary>
     Done,
 
     /// <summary>A compare-and-set found another version and changed nothing.</summary>
     Mismatch,
 
-    /// <summary>It may have taken effect, may yet, or never will.</summary>
+    /// <summary>The operation may have taken effect, may still do so, or may never do so.</summary>
     Unknown,
 
-    /// <summary>No quorum answered in time; it surely has no effect.</summary>
+    /// <summary>No quorum responded in time. The operation definitely had no effect.</summary>
     NoQuorum,
 
-    /// <summary>No quorum answered in time, and some replicas were asked for a change.</summary>
+    /// <summary>No quorum responded in time, but some replicas were sent the change.</summary>
     NoQuorumUnknown,
 
-    /// <summary>Whoever was asked for the outcome of an operation does not know the operation.</summary>
+    /// <summary>The polled silo has no record of the operation.</summary>
     NotKnown,
 
-    /// <summary>No replica that could be asked has reached what the session has seen.</summary>
+    /// <summary>No reachable replica has caught up with the session.</summary>
     TooStale,
 
-    /// <summary>What the session has seen lies so far in the future that a clock must be broken.</summary>
+    /// <summary>The session has seen a timestamp so far in the future that a clock must be wrong.</summary>
     ClockAhead,
 }

@@ -1,14 +1,14 @@
 namespace Cluster.Registers.Protocol;
 
 /// <summary>
-/// Which shard a name falls into. Replicas are chosen for shards, not for names. The number is the same for all clusters and for ever: it
-/// is part of the files on disk.
+/// Maps names to shards. Replicas are assigned by shard. The number of shards is part of the disk format, so it is the same in all clusters
+/// and must never change.
 /// </summary>
 internal static class RegisterShards
 {
     public const int Durable = 64;
 
-    /// <summary>As many again for registers that are kept in memory, behind the durable ones; those are on no disk.</summary>
+    /// <summary>The durable shards, followed by the same number of in-memory shards.</summary>
     public const int Count = 2 * Durable;
 
     /// <summary>Whether the shard's registers are kept in memory only.</summary>
@@ -17,7 +17,7 @@ internal static class RegisterShards
     public static int Of(string name, RegisterDurability durability) =>
         durability == RegisterDurability.Durable ? Of(name) : Durable + Of(name);
 
-    /// <summary>The shard of a durable register: FNV-1a over the UTF-16 code units. It must never change, so it is no library's.</summary>
+    /// <summary>A durable register's shard: FNV-1a over UTF-16 code units. Implemented here because it must never change.</summary>
     public static int Of(string name)
     {
         var hash = 14695981039346656037UL;

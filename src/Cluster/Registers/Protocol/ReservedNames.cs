@@ -1,6 +1,6 @@
 namespace Cluster.Registers.Protocol;
 
-/// <summary>Names of registers that belong to the platform: no user's call reaches them, and no list shows them.</summary>
+/// <summary>The register names reserved for the platform. Users can neither access nor list these registers.</summary>
 internal static class ReservedNames
 {
     /// <summary>Registers of grains that take part in transactions; the grain's name follows.</summary>
@@ -23,7 +23,7 @@ internal static class ReservedNames
     /// <summary>Whether a register is the platform's.</summary>
     public static bool Has(ReadOnlySpan<char> name) => Begins(name, All);
 
-    /// <summary>Whether only silos change it; the platform's others are changed by its clients, too.</summary>
+    /// <summary>Whether only silos may change the register. The client library also changes the other reserved registers.</summary>
     public static bool IsOfSilos(ReadOnlySpan<char> name) => Begins(name, OfSilos);
 
     /// <exception cref="ArgumentException">The register is the platform's.</exception>

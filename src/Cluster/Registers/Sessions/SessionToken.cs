@@ -4,9 +4,8 @@ using System.Text;
 namespace Cluster.Registers.Sessions;
 
 /// <summary>
-/// What a session has seen: for each register a version below which no answer may be. The client carries it from call to call, and may hand
-/// it to another process, which then goes on in the same session (Terry et al., Session Guarantees for Weakly Consistent Replicated Data,
-/// 1994).
+/// The minimum version that a session may read, for each register. The client carries the token from call to call, and may pass it to
+/// another process to continue the session (Terry et al., Session Guarantees for Weakly Consistent Replicated Data, 1994).
 /// </summary>
 /// <remarks>
 /// <para>
@@ -14,8 +13,8 @@ namespace Cluster.Registers.Sessions;
 /// version above what the session saw of the register and a time above all that it saw anywhere (monotonic writes, writes follow reads).
 /// </para>
 /// <para>
-/// Not guaranteed: that a reader of one register's write finds what its writer had read of <em>another</em> register. Registers travel on
-/// their own.
+/// Registers replicate independently. A reader that sees a write is not guaranteed to see the values that its writer had read from
+/// <em>other</em> registers.
 /// </para>
 /// <para>The token grows by some 60 bytes per register that the session touches.</para>
 /// </remarks>
@@ -32,12 +31,12 @@ internal sealed class SessionToken
         ImmutableSortedDictionary.Create<string, RegisterVersion>(StringComparer.Ordinal), default);
 
     /// <summary>
-    /// The newest time of a weaker write that the session has seen, as a version over nothing: the clock that stamps its next write must
-    /// have witnessed it.
+    /// The newest timestamp of any weaker write that the session has seen, as a version with no strong part. The clock that stamps the
+    /// session's next write must first advance past it.
     /// </summary>
     public RegisterVersion Newest { get; }
 
-    /// <summary>The version below which the session must not be answered.</summary>
+    /// <summary>The minimum version of the register that the session may read.</summary>
     public RegisterVersion Floor(string register) => _seen.GetValueOrDefault(register);
 
     /// <summary>Whether a replica with this version of the register may answer.</summary>
@@ -71,7 +70,7 @@ internal sealed class SessionToken
         return System.Buffers.Text.Base64Url.EncodeToString(bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
     }
 
-    /// <exception cref="FormatException">The text is no session token.</exception>
+    /// <exception cref="FormatException">The string is not a valid session token.</exception>
     public static SessionToken Parse(string text)
     {
         try

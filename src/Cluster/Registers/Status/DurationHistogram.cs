@@ -9,7 +9,7 @@ namespace Cluster.Registers;
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.DurationHistogram")]
 public sealed record DurationHistogram
 {
-    /// <summary>How many buckets there are; the last one also has all that is longer, which is from 36 minutes on.</summary>
+    /// <summary>The number of buckets. The last one holds all durations from about 36 minutes up.</summary>
     internal const int Buckets = 64;
 
     internal DurationHistogram(ImmutableArray<long> counts) => Counts = counts;
@@ -76,7 +76,6 @@ public sealed record DurationHistogram
     /// <inheritdoc/>
     public override int GetHashCode() => Count.GetHashCode();
 
-    /// <summary>The bucket of a duration.</summary>
     internal static int BucketOf(TimeSpan duration)
     {
         var microseconds = duration.TotalMicroseconds;

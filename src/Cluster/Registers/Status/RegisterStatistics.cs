@@ -14,7 +14,7 @@ public sealed record RegisterStatistics(
     /// <summary>Returns the measurements for the reads or the writes of one level, or null if there were none.</summary>
     public RegisterUse? Of(ConsistencyKind level, bool isRead) => Levels.FirstOrDefault(use => use.Level == level && use.IsRead == isRead);
 
-    /// <summary>What several silos measured, together.</summary>
+    /// <summary>Merges the measurements of several silos.</summary>
     internal static RegisterStatistics Sum(IEnumerable<RegisterStatistics> all)
     {
         var parts = all.ToList();

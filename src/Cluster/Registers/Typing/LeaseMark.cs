@@ -4,8 +4,8 @@ using Cluster.Shapes;
 namespace Cluster.Registers.Typing;
 
 /// <summary>
-/// The id of a lease within a stored value. It has the form of one more <see cref="TypeShape"/>, after the value's own, which readers
-/// of all versions pass over.
+/// The lease ID within a stored value. It is encoded as an extra <see cref="TypeShape"/> after the value's own shapes, which readers of all
+/// versions skip.
 /// </summary>
 internal static class LeaseMark
 {
@@ -32,7 +32,7 @@ internal static class LeaseMark
             : null;
     }
 
-    /// <summary>Whether a value is the one before, written again by the same lease.</summary>
+    /// <summary>Whether the same lease has rewritten the previous value unchanged.</summary>
     public static bool IsRenewal(byte[]? before, byte[]? after) => Of(before) is not null && before.AsSpan().SequenceEqual(after);
 
     private static byte[] Encode(string lease) => new TypeShape(Word + lease, [new ShapePart(-1, 0, ValueKind.Other, false, 0)]).Encode();

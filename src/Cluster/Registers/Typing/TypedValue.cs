@@ -9,18 +9,17 @@ using Orleans.Serialization.WireProtocol;
 namespace Cluster.Registers.Typing;
 
 /// <summary>
-/// Values as they are stored: as Orleans' serializer writes them, and behind that the shape of their type. Orleans itself does not write
-/// down what the reader is expected to know, and so reads 100 as 200 when an <see cref="int"/> is taken for an <see cref="uint"/>.
+/// The stored form of a value: the output of Orleans' serializer, followed by the shape of the value's type. Orleans omits the type that
+/// the reader is expected to know, so it returns 200 when the <see cref="int"/> 100 is read as a <see cref="uint"/>.
 /// </summary>
 /// <remarks>
 /// <para>
-/// Orleans stops reading where the value ends. So programs that know nothing of shapes read these values as before, and values without a
-/// shape are read as those programs do.
-/// The last 12 bytes are the length of the value, the length of the shapes, and a mark; a value without a shape that ends like this by
-/// chance would have to name its own length, too.</para>
+/// Orleans stops reading at the end of the value, so programs that predate shapes can still read it. A value without a shape is read as
+/// those programs read it. The last 12 bytes hold the length of the value, the length of the shapes, and a marker. To be mistaken for this
+/// format, a value without a shape would have to end with both the marker and its own length.</para>
 /// <para>
-/// Types that Orleans writes by name within the value, because a member was declared as a base class or an interface, have their shapes
-/// behind the first, in the order of their names. The names of members follow all shapes.
+/// Orleans writes a type by name when a member is declared as a base class or an interface. The shapes of those types follow the first
+/// shape, in the order in which their names appear. Member names follow all shapes.
 /// </para>
 /// </remarks>
 internal static class TypedValue
@@ -71,7 +70,7 @@ internal static class TypedValue
     public static ReadOnlySpan<byte> ShapesOf(ReadOnlySpan<byte> stored) =>
         LengthOf(stored) is var length && length < stored.Length ? stored[length..^TailBytes] : default;
 
-    /// <summary>What <see cref="Write"/> gave, with one more shape after the others.</summary>
+    /// <summary>Appends one more shape to the output of <see cref="Write"/>.</summary>
     public static byte[] WithShape(ReadOnlySpan<byte> stored, ReadOnlySpan<byte> shape)
     {
         byte[] longer = [.. stored[..^TailBytes], .. shape, .. stored[^TailBytes..]];
@@ -79,7 +78,7 @@ internal static class TypedValue
         return longer;
     }
 
-    /// <summary>Reads a value as what it is.</summary>
+    /// <summary>Deserializes a value, checking its stored shape against the requested type.</summary>
     /// <exception cref="RegisterTypeException">It cannot be read as this type without changing it.</exception>
     public static T Read<T>(Serializer serializer, ReadOnlySpan<byte> stored) => Read<T>(serializer, stored, StoredForm.Shared);
 
@@ -97,13 +96,13 @@ internal static class TypedValue
         }
         catch (Exception exception) when (exception is not RegisterTypeException)
         {
-            // Orleans' codecs and users' own fail in many ways over the bytes of another type.
+            // Built-in and custom codecs throw many kinds of exceptions on the bytes of another type.
             throw new RegisterTypeException(
                 $"The stored value{Written(stored)} cannot be read as {typeof(T).Name}: {exception.Message}", exception);
         }
     }
 
-    /// <summary>What is stored, for people; needs none of the program's types.</summary>
+    /// <summary>Describes a stored value for display, without needing the application's types.</summary>
     public static AnyValue Describe(Serializer serializer, ReadOnlySpan<byte> stored)
     {
         var length = LengthOf(stored);
@@ -122,7 +121,7 @@ internal static class TypedValue
             length);
     }
 
-    /// <summary>Without a shape a text can be told from numbers, but no number from another.</summary>
+    /// <summary>Without a shape, a string can be recognized, but numeric types cannot be distinguished.</summary>
     private static AnyValue DescribeUnshaped(Serializer serializer, ReadOnlySpan<byte> value)
     {
         try
@@ -155,7 +154,7 @@ internal static class TypedValue
         var own = TypeShapes.Of(type, session.CodecProvider);
         if (shapes.IsEmpty)
         {
-            // Of an unknown number Orleans makes a fraction, by its bits; the only fraction that it writes like this is a Half.
+            // Orleans would reinterpret a varint's bits as floating point. The only floating-point type that it writes as a varint is Half.
             if (field.WireType == WireType.VarInt && own.Shape.Kind is ValueKind.Single or ValueKind.Double or ValueKind.Decimal)
                 throw new InvalidCastException("it is an integer or a boolean.");
         }
@@ -201,11 +200,11 @@ internal static class TypedValue
     private static List<KnownShape> ShapesOf(List<Type?> named, SerializerSession session) =>
         named.ConvertAll(type => ShapeOf(type, session));
 
-    /// <summary>The shape of a type that was written by name; one that this program does not have is passed over.</summary>
+    /// <summary>The shape of a type that was written by name. A type that this program lacks is treated as object.</summary>
     private static KnownShape ShapeOf(Type? named, SerializerSession session) =>
         TypeShapes.Of(named ?? typeof(object), session.CodecProvider);
 
-    /// <summary>Whether Orleans has written types by name: it numbers them, and the next number tells how many there are.</summary>
+    /// <summary>Whether Orleans has written types by name. It numbers them, so the next number reveals their count.</summary>
     private static bool HasNames(SerializerSession session)
     {
         session.ReferencedTypes.GetOrAddTypeReference(typeof(TypedValue));

@@ -4,8 +4,8 @@ using Cluster.Registers.Typing;
 namespace Cluster.Registers.Watching;
 
 /// <summary>
-/// The watcher's side of a prefix watch: turns the hints of replicas into names to read, and strong reads into events. It knows no
-/// network and no clock, and is not safe for concurrent calls.
+/// The watcher's side of a prefix watch: turns replicas' hints into names to read, and strong reads into events. It uses neither the
+/// network nor a clock, and is not thread-safe.
 /// </summary>
 /// <remarks>
 /// A write that took effect is on a majority of replicas, so a watcher that follows a majority gets a hint of it. Only strong reads
@@ -13,7 +13,7 @@ namespace Cluster.Registers.Watching;
 /// </remarks>
 internal sealed class PrefixFollower(string prefix, RegisterDurability durability)
 {
-    /// <summary>A value that should have expired is read again after so long: the silos' clocks may differ.</summary>
+    /// <summary>The delay before rereading a value that should have expired. The silos' clocks may differ.</summary>
     private static readonly TimeSpan ExpiryPause = TimeSpan.FromMilliseconds(250);
 
     private static readonly Comparer<(TimeSpan At, string Name)> ByTime = Comparer<(TimeSpan At, string Name)>.Create(
@@ -25,34 +25,34 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
 
     private readonly Queue<string> _queue = new();
 
-    /// <summary>The registers to read, with the expiry of each hinted version: only the read tells which of them counts.</summary>
+    /// <summary>The registers to read, with the expiry of each hinted version. The read determines which version applies.</summary>
     private readonly Dictionary<string, Dictionary<RegisterVersion, TimeSpan>?> _wanted = new(StringComparer.Ordinal);
     private readonly SortedSet<(TimeSpan At, string Name)> _expiries = new(ByTime);
 
-    /// <summary>How many of the queue's first names the listing lacks; null until a quorum of each shard was listed.</summary>
+    /// <summary>The number of queued reads that the listing still needs. Null until a quorum of each shard is listed.</summary>
     private int? _unlisted;
 
-    /// <summary>Whether a quorum of each shard's replicas is listed, and answered the last question.</summary>
+    /// <summary>Whether a quorum of each shard's replicas is listed and responded to the last poll.</summary>
     public bool HasQuorums => Enumerable.Range(0, RegisterShards.Durable).All(HasQuorum);
 
-    /// <summary>Whether all that was acknowledged before the watch began, or before <see cref="Interrupt"/>, has been reported.</summary>
+    /// <summary>Whether every write acknowledged before the watch began, or before <see cref="Interrupt"/>, was reported.</summary>
     public bool IsListed => _unlisted == 0;
 
-    /// <summary>When <see cref="Take"/> has something to read without further news; null if never.</summary>
+    /// <summary>When <see cref="Take"/> will next return a name if no more hints arrive. Null if never.</summary>
     public TimeSpan? NextRead => _queue.Count > 0 ? TimeSpan.Zero : _expiries.Count > 0 ? _expiries.Min.At : null;
 
     public PrefixQuestion QuestionFor(string silo) => _replicas.TryGetValue(silo, out var replica)
         ? new PrefixQuestion(prefix, durability, replica.News.Cursor, [.. replica.Open.Keys])
         : new PrefixQuestion(prefix, durability, null, []);
 
-    /// <summary>Takes a silo's answer to the last question for it.</summary>
+    /// <summary>Processes a silo's response to the last poll.</summary>
     public void Hear(string silo, PrefixNews news, TimeSpan now)
     {
         var replica = _replicas[silo] = new Replica(news with { Hints = [] });
         foreach (var hint in news.Hints)
             Hear(replica, hint, now);
 
-        // Replicas remove deleted registers: that a listing lacks one may be all that is left of its deletion.
+        // Sweeps remove deleted registers, so absence from a listing may be the only sign of a deletion.
         HashSet<string> listed = news.Listed.Length == 0 ? [] : [.. news.Hints.Select(hint => hint.Name)];
         foreach (var name in news.Listed.SelectMany(shard => _reported[shard].Keys).Where(name => !listed.Contains(name)))
             Want(name);
@@ -67,7 +67,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
             replica.IsSilent = true;
     }
 
-    /// <summary>The listing counts as incomplete until quorums have answered again, and what they name was read.</summary>
+    /// <summary>Marks the listing incomplete until quorums respond again and their hinted registers have been read.</summary>
     public void Interrupt() => _unlisted = null;
 
     /// <summary>The next registers to read strongly.</summary>
@@ -85,7 +85,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         return names;
     }
 
-    /// <summary>A read found no quorum; it is repeated after the others.</summary>
+    /// <summary>Requeues a read that found no quorum.</summary>
     public void NotRead(string name)
     {
         _queue.Enqueue(name);
@@ -93,8 +93,8 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
             _unlisted = _wanted.Count;
     }
 
-    /// <summary>Takes the result of a strong read.</summary>
-    /// <returns>Whether it is an event.</returns>
+    /// <summary>Processes the result of a strong read.</summary>
+    /// <returns>Whether to report an event.</returns>
     public bool Read(string name, RegisterVersion version, byte[]? value)
     {
         _wanted.Remove(name, out var hinted);
@@ -138,7 +138,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         if (hint.IsOpen ? hint.Version < reported?.Version : reported is null && !hint.HasValue)
             return;
 
-        // A read may overtake an open change, and the one replica that completes its quorum may die before it says so.
+        // A read may overtake an undecided change, and the replica that completes its quorum may crash before reporting it.
         if (hint.IsOpen)
             replica.Open[hint.Name] = hint.Version;
         Want(hint.Name);
@@ -174,13 +174,13 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
     {
         public PrefixNews News => news;
 
-        /// <summary>Its open changes that no read has found yet.</summary>
+        /// <summary>The replica's undecided changes that no read has returned yet.</summary>
         public Dictionary<string, RegisterVersion> Open { get; } = new(StringComparer.Ordinal);
 
         public bool IsSilent { get; set; }
     }
 
-    /// <summary>A register that exists, as far as the watcher was told.</summary>
+    /// <summary>A register that the watch has reported as existing.</summary>
     private sealed class Reported(RegisterVersion version, byte[]? leased)
     {
         public RegisterVersion Version => version;

@@ -4,22 +4,22 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Registers.Watching;
 
 /// <summary>
-/// Runs one <see cref="PrefixFollower"/>: keeps a question open at each silo and does the reads. Nothing new is asked while the caller
-/// handles an event, so a slow caller holds at most one answer of each silo.
+/// Runs one <see cref="PrefixFollower"/>: keeps a long poll open to each silo and performs the reads. No new poll starts while the caller
+/// handles an event, so a slow caller buffers at most one response per silo.
 /// </summary>
 internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider time, string prefix, RegisterDurability durability)
 {
     private const int ReadsAtOnce = 512;
 
-    /// <summary>Orleans keeps a key with its first gateway: only an unused key leads to a silo that joined later.</summary>
+    /// <summary>Orleans pins a key to its first gateway, so only an unused key can reach a silo that joined later.</summary>
     private const int Ways = 8192;
 
-    /// <summary>No silo has this name: the answer only says which there are.</summary>
+    /// <summary>No silo has this name, so the response only lists the silos.</summary>
     private const string AnySilo = "";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Long enough for two questions in a row to be lost with a silo.</summary>
+    /// <summary>Long enough for two consecutive polls to time out on a failed silo.</summary>
     private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(5);
 
     private readonly PrefixFollower _follower = new(prefix, durability);
@@ -58,7 +58,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         }
     }
 
-    /// <summary>Asks the silos that have answered, and waits for an answer or for something to read.</summary>
+    /// <summary>Polls each silo that has no poll open, and waits until a response arrives or a read is due.</summary>
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -75,7 +75,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         cancellationToken.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Gives null when no answer came. Each failure makes the next question wait longer, and takes it over another silo.</summary>
+    /// <summary>Returns null on failure. The next poll then has a longer timeout and goes through another gateway.</summary>
     private async Task<PrefixReply?> AskAsync(string silo, Route route, PrefixQuestion question)
     {
         try
@@ -95,7 +95,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         }
     }
 
-    /// <summary>Passes on the answers that have come; true if one of them listed a shard.</summary>
+    /// <summary>Passes the received responses to the follower. Returns true if any of them listed a shard.</summary>
     private async Task<bool> HearAsync()
     {
         var hasListings = false;
@@ -166,7 +166,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
 
     private int NextWay() => _ways = (_ways + 1) % Ways;
 
-    /// <summary>The way to one silo: Orleans connects different keys to different gateways.</summary>
+    /// <summary>The route to one silo. Orleans connects different keys to different gateways.</summary>
     private sealed class Route(int way)
     {
         public int Way { get; set; } = way;

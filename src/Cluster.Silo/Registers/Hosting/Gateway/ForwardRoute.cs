@@ -4,13 +4,13 @@ using Cluster.Silo.Registers.Messages;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>The way from the silo that a client is connected to, to the silo that carries its operations out.</summary>
+/// <summary>The route from the silo that a client is connected to, to the home that runs the client's operations.</summary>
 internal sealed class ForwardRoute : IRegisterRoute
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// A message is answered within tens of milliseconds; a silo that takes so long is passed over, long before membership finds it dead.
+    /// A response normally takes tens of milliseconds. A silo that times out is avoided long before membership declares it dead.
     /// </summary>
     private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromMilliseconds(700));
 
@@ -45,8 +45,8 @@ internal sealed class ForwardRoute : IRegisterRoute
     }
 
     /// <summary>
-    /// A read is begun anew at the next home. Of anything else only the silo that was lost knows what became of it, for as long as it may
-    /// be back.
+    /// Retries a read at the next home. Only the unresponsive silo knows the outcome of any other operation, so it is polled for as long as
+    /// it may recover.
     /// </summary>
     public void Lost(RegisterCall call, Exception failure)
     {
@@ -65,7 +65,7 @@ internal sealed class ForwardRoute : IRegisterRoute
             _ = Task.Delay(Pause, _dispatcher.Time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
     }
 
-    /// <summary>What was only asked about was sent another way, and may be known there.</summary>
+    /// <summary>A call that only polls for an outcome was sent by another route, whose silo may still know it.</summary>
     public void Forgotten(RegisterCall call)
     {
         if (call.SentBy is null)
@@ -76,9 +76,7 @@ internal sealed class ForwardRoute : IRegisterRoute
             call.EndUnanswered();
     }
 
-    /// <summary>
-    /// Nobody knows what became of it; whether that silo was lost or this one is cut off from the others is found out by a read.
-    /// </summary>
+    /// <summary>Fails a call whose outcome is unknown. A read determines whether the home failed or this silo has no quorum.</summary>
     private async Task EndAsync(RegisterCall call)
     {
         if (await _dispatcher.HasQuorumAsync(call.Op, call.Deadline))

@@ -2,6 +2,6 @@ namespace Cluster.Silo.Registers.Hosting;
 
 internal sealed partial class RegisterDispatcher
 {
-    /// <summary>Grains write registers as they are deactivated, and without the loop no operation is repeated or timed out.</summary>
+    /// <summary>Grains write registers while they deactivate, and those writes need the loop for retries and timeouts.</summary>
     protected override int Stage => ServiceLifecycleStage.ApplicationServices;
 }

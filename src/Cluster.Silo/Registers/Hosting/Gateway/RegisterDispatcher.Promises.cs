@@ -8,17 +8,18 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <remarks>
-/// Operations that are held up wait here: those that meet a promise until it is over, and those that another proposer has overtaken until
-/// it is known what became of them.
+/// Blocked operations wait here. An operation that finds a transaction's promise waits until the promise is settled. An operation that
+/// another proposer has preempted waits until its outcome is known.
 /// </remarks>
 internal sealed partial class RegisterDispatcher
 {
     /// <summary>
-    /// How long a promise may stand undecided before whoever meets it breaks it. Nothing but the fate of slow transactions rests on it.
+    /// How long a blocked operation waits for an undecided promise before aborting it. This affects only whether slow transactions commit,
+    /// never correctness.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
-    /// <summary>Between two tries when a decision register can't be reached.</summary>
+    /// <summary>The retry delay when a decision register is unreachable.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private static readonly Guid Client = Guid.NewGuid();
@@ -27,13 +28,13 @@ internal sealed partial class RegisterDispatcher
     private readonly ConcurrentDictionary<(string Register, Carstamp At), Lazy<Task>> _settling = new();
     private TimeSpan _sweepAt;
 
-    /// <summary>Called under a shard's gate, so it only starts what is to be done.</summary>
+    /// <summary>Called under a shard's lock, so it only schedules the work.</summary>
     private void Resume(LocalOp op) =>
         _ = Task.Run(() => op.Overtaken is { } change ? FindOutAndResumeAsync(op, change) : SettleAndResumeAsync(op));
 
     /// <summary>
-    /// Two silos that both take themselves for a register's home overtake each other, as happens while one is slow. Replicas remember for a
-    /// while which changes they took: the operation has taken effect, or it is begun again.
+    /// Completes a preempted operation that took effect, or restarts one that did not. Two silos preempt each other when both act as a
+    /// register's home, for example while one is slow. Replicas remember for a while which changes they accepted.
     /// </summary>
     private async Task FindOutAndResumeAsync(LocalOp op, ProposedChange change)
     {
@@ -45,7 +46,7 @@ internal sealed partial class RegisterDispatcher
             Send([Begin(op, Now)]);
     }
 
-    /// <summary>Asks all replicas, and again those that are silent, until one knows or the operation's time is over.</summary>
+    /// <summary>Queries all replicas, retrying on timeouts, until one knows the outcome or the deadline passes.</summary>
     private async Task<bool?> TraceAsync(LocalOp op, ProposedChange change)
     {
         var silent = configurations.Latest?.Shards[op.Op.Shard].Members.Select(member => member.Name).ToList() ?? [];
@@ -74,7 +75,7 @@ internal sealed partial class RegisterDispatcher
         }
         catch (Exception failure)
         {
-            // A silo that is gone, or of an earlier version, will never know.
+            // Retry only timeouts. A silo that has left, or that runs an earlier version, will never know the outcome.
             logger.CallsLost(failure, 1, silo);
             return (silo, failure is TimeoutException, null);
         }
@@ -87,7 +88,7 @@ internal sealed partial class RegisterDispatcher
             var met = op.Met!;
             if (op.Op.Promise is null)
             {
-                // All that wait for the same promise do it together. Who came first waits until its own deadline, so the others look again.
+                // Operations blocked by the same promise share one task. It ends at the first one's deadline, so the others check again.
                 var key = (op.Op.Name, met.Pending!.At);
                 var settling = new Lazy<Task>(() => SettleAsync(op, met));
                 var shared = _settling.GetOrAdd(key, settling);
@@ -112,13 +113,13 @@ internal sealed partial class RegisterDispatcher
         }
         catch (Exception failure)
         {
-            // Nothing was changed for the operation yet; who asked is told so, and the cause is told here.
+            // The operation has changed nothing yet. Report that to the caller, and log the cause.
             logger.ReplicaFailed(failure, op.Op.Shard);
             op.End(RegisterReply.NoQuorum);
         }
     }
 
-    /// <summary>Sees to the end of a promise, or gives up when the operation's time is over.</summary>
+    /// <summary>Settles a promise, or gives up at the operation's deadline.</summary>
     private async Task SettleAsync(LocalOp op, RegisterContent met)
     {
         var promise = met.Pending!.Promise;
@@ -130,7 +131,7 @@ internal sealed partial class RegisterDispatcher
             switch (settling.Step)
             {
                 case SettlingStep.Ask:
-                    // After the first look, it is told as soon as the decision register changes; that may be for another promise.
+                    // Read the decision register once, then watch it. The watch may also return for another promise's decision.
                     var question = PromiseOp(
                         promise.DecisionRegister, isFirst ? RegisterOpKind.Read : RegisterOpKind.Watch, op, settling.Left(Now)) with
                     {
@@ -161,7 +162,7 @@ internal sealed partial class RegisterDispatcher
         settling.Told(reply.Kind == RegisterReplyKind.Done ? DecisionRegisters.Find(reply.Value, promise) : null, Now);
     }
 
-    /// <summary>Puts what is to follow the promise, if it still stands; false when it is not known whether that was done.</summary>
+    /// <summary>Commits or aborts the promise if it is still pending. Returns false if the outcome is unknown.</summary>
     private async Task<bool> SettleMetAsync(LocalOp op, RegisterContent met, bool isKept)
     {
         var reply = await RunAsync(
@@ -184,10 +185,7 @@ internal sealed partial class RegisterDispatcher
         };
     }
 
-    /// <summary>
-    /// Ends promises that have stood for long without anybody having met them: whoever made them may be dead. To be called from time to
-    /// time.
-    /// </summary>
+    /// <summary>Settles old promises that no operation has run into, since their coordinator may have died. Call periodically.</summary>
     private void SettleForgotten()
     {
         var now = Now;
@@ -205,6 +203,6 @@ internal sealed partial class RegisterDispatcher
 
     private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
-    /// <summary>Carries out an operation of this silo's own, here or at its home.</summary>
+    /// <summary>Runs an operation that this silo issued, locally or at the register's home.</summary>
     private Task<RegisterReply> RunAsync(RegisterOp op) => Begin([op], CurrentHomes()).All[0];
 }

@@ -7,10 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// Carries out clients' operations: those whose home is here with this silo's proposers, the others by passing them on. Safe for use by
-/// many threads at once.
-/// </summary>
+/// <summary>Runs clients' operations on this silo's proposers, or forwards them to their home. Thread-safe.</summary>
 internal sealed partial class RegisterDispatcher(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent,
     WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, BackgroundClock clock, IFatalErrorHandler fatal,
@@ -19,18 +16,16 @@ internal sealed partial class RegisterDispatcher(
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>
-    /// So many rounds come at the pace after the last operation has ended: what could wait for others to go with goes then.
-    /// </summary>
+    /// <summary>The number of fast ticks after the last operation completes. They flush requests held back for batching.</summary>
     private const int RoundsAfter = 5;
 
-    /// <summary>How long an answer waits for operations that take long; their outcome has to be collected then.</summary>
+    /// <summary>How long a response waits for slow operations. After that, the caller must poll for their outcomes.</summary>
     private static readonly TimeSpan AnswerAfter = TimeSpan.FromMilliseconds(40);
 
-    /// <summary>A watched register that this silo has no replica of is read again after so long.</summary>
+    /// <summary>The polling interval for a watched register that has no replica on this silo.</summary>
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a silo may go on sending to a home that is gone, as far as membership tells.</summary>
+    /// <summary>How long homes are cached, and so how long a silo may keep sending to a home that has left the cluster.</summary>
     private static readonly TimeSpan HomesAfter = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan CollectFor = TimeSpan.FromMilliseconds(400);
@@ -50,9 +45,9 @@ internal sealed partial class RegisterDispatcher(
 
     public TimeProvider Time => time;
 
-    /// <summary>Begins operations of clients and answers soon.</summary>
+    /// <summary>Starts clients' operations and responds promptly, reporting unfinished ones as pending.</summary>
     /// <param name="ops">The operations.</param>
-    /// <param name="isHome">Whether they are carried out here, whoever else might think to be their home.</param>
+    /// <param name="isHome">Whether to run them here, even if another silo appears to be their home.</param>
     public async Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops, bool isHome)
     {
         var (homes, began) = (CurrentHomes(), Now);
@@ -67,15 +62,15 @@ internal sealed partial class RegisterDispatcher(
         if (!isHome)
             Measure(ops, replies, answers, began);
 
-        // A read whose answer gets lost is begun anew: it is asked for only after an answer that says to.
+        // A caller retries a read whose response is lost. It polls only for reads reported as pending, so only those are recorded.
         if (Array.Exists(answers, answer => answer.Kind == RegisterReplyKind.Pending))
             _ops.Add(ops, replies, index => ops[index].IsRead && answers[index].Kind == RegisterReplyKind.Pending);
         return new RegisterBatchReply(hosts.Local, answers, elsewhere, hosts.IsCutOff);
     }
 
     /// <summary>
-    /// Carries out a strong operation of the silo's own with its own proposers, wherever its home is: for registers that only this silo
-    /// writes. Waits for its end.
+    /// Runs a strong operation to completion on this silo's proposers, regardless of its home. Meant for registers that only this silo
+    /// writes.
     /// </summary>
     public Task<RegisterReply> ExecuteHereAsync(RegisterOp op)
     {
@@ -84,7 +79,7 @@ internal sealed partial class RegisterDispatcher(
         return local.Reply;
     }
 
-    /// <summary>Whether a majority of a register's replicas answers this silo, by a deadline and within a second.</summary>
+    /// <summary>Whether a quorum of the register's replicas responds before the deadline, waiting at most one second.</summary>
     public async Task<bool> HasQuorumAsync(RegisterOp op, TimeSpan deadline)
     {
         var left = deadline - Now < QuorumWithin ? deadline - Now : QuorumWithin;
@@ -95,8 +90,8 @@ internal sealed partial class RegisterDispatcher(
         return reply.Kind == RegisterReplyKind.Done;
     }
 
-    /// <summary>The same for several, which begin together.</summary>
-    /// <param name="ops">Each, and what is told of its end: at once, under a gate, so it only notes it.</param>
+    /// <summary>Starts several strong operations together on this silo's proposers, regardless of their homes.</summary>
+    /// <param name="ops">The operations with their completion callbacks. A callback runs under a lock and must be brief.</param>
     public void ExecuteHere(IReadOnlyList<(RegisterOp Op, Action<RegisterReply> Ended)> ops)
     {
         var (now, begun) = (Now, new HostedRegister?[ops.Count]);
@@ -107,7 +102,7 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// What programs in this silo ask for and its replicas can do alone: without a message, and what needs no disk without a thread, too.
+    /// Runs an in-process caller's operation without a message if the local replica suffices. Runs synchronously unless it needs the disk.
     /// </summary>
     public Task<RegisterReply>? TryExecute(RegisterOp op)
     {
@@ -121,10 +116,10 @@ internal sealed partial class RegisterDispatcher(
         return Task.FromResult(reply);
     }
 
-    /// <summary>A disk that hangs must not hold up the caller for ever.</summary>
+    /// <summary>Applies a timeout, so that a hung disk cannot block the caller forever.</summary>
     private async Task<RegisterReply> ExecuteNearAsync(RegisterOp op, long began)
     {
-        // Not on the scheduler of a grain that calls.
+        // Leave the calling grain's scheduler.
         var carriedOut = Task.Run(() => weak.ExecuteAsync(op));
         await ((Task)carriedOut).WaitAsync(op.Timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var reply = carriedOut.IsCompletedSuccessfully ? Completed(carriedOut) : RegisterReply.Unknown;
@@ -132,7 +127,7 @@ internal sealed partial class RegisterDispatcher(
         return reply;
     }
 
-    /// <summary>Waits a moment for any of the operations and tells what became of all.</summary>
+    /// <summary>Waits briefly for any of the operations to complete, and returns the state of all of them.</summary>
     public async Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] keys, bool isHome)
     {
         var replies = new Task<RegisterReply>[keys.Length];
@@ -142,10 +137,10 @@ internal sealed partial class RegisterDispatcher(
         return new RegisterBatchReply(hosts.Local, Answer(replies), [], hosts.IsCutOff);
     }
 
-    /// <summary>What is known of homes is out of date: the next operation is to find them anew.</summary>
+    /// <summary>Invalidates the cached homes.</summary>
     public void LookForHomes() => _homes = null;
 
-    /// <summary>Passes an operation on to another home, since the last one was lost.</summary>
+    /// <summary>Sends an operation to another home after the previous one failed to respond.</summary>
     public void Reroute(RegisterCall call)
     {
         var left = call.Deadline - Now;
@@ -187,7 +182,7 @@ internal sealed partial class RegisterDispatcher(
         }
     }
 
-    /// <summary>Counts what is done, and of the rest what it will come to.</summary>
+    /// <summary>Records metrics for completed operations now, and for pending ones when they complete.</summary>
     private void Measure(RegisterOp[] ops, Task<RegisterReply>[] replies, RegisterReply[] answers, TimeSpan began)
     {
         var took = Now - began;
@@ -205,10 +200,10 @@ internal sealed partial class RegisterDispatcher(
 
     private static async Task EndWithAsync(RegisterCall call, Task<RegisterReply> reply) => call.End(await reply);
 
-    /// <summary>Begins operations; where homes are given, those of other homes are passed on.</summary>
+    /// <summary>Starts operations. If homes are given, forwards the operations whose home is another silo.</summary>
     /// <returns>
-    /// What becomes of each, and the end of those that nothing keeps waiting: the others wait for a change of the register, or for earlier
-    /// operations on it. The end of all, if each of them waits.
+    /// Each operation's reply, and a task that completes when the non-waiting operations have. Watches and operations queued after earlier
+    /// ones on their register count as waiting. If every operation is waiting, the task covers all of them.
     /// </returns>
     private (Task<RegisterReply>[] All, Task Prompt) Begin(RegisterOp[] ops, string[]? homes)
     {
@@ -244,7 +239,7 @@ internal sealed partial class RegisterDispatcher(
             }
         }
 
-        // Whoever might ask for a write must find it as soon as anybody can have heard of it.
+        // Record writes before sending anything, so that a poll finds every write that another silo may have received.
         _ops.Add(ops, replies, index => !ops[index].IsRead);
         Send(begun.Select(op => op.Register));
         foreach (var (home, calls) in forwards)
@@ -263,8 +258,8 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// A weaker operation has to wait until it is known which silos hold the register: this one might find it absent, or write what nobody
-    /// else ever gets.
+    /// Delays a weaker operation until the register's replicas are known. Otherwise this silo might report the register as absent, or
+    /// accept a write that never reaches a replica.
     /// </summary>
     private async Task<RegisterReply> ExecuteOnceServedAsync(RegisterOp op)
     {
@@ -288,7 +283,7 @@ internal sealed partial class RegisterDispatcher(
         return begun;
     }
 
-    /// <summary>Sends what operations that have begun lead to.</summary>
+    /// <summary>Sends the replica requests of operations that have just started.</summary>
     private void Send(IEnumerable<HostedRegister?> begun)
     {
         var outgoing = new List<OutgoingCall>();
@@ -298,8 +293,8 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>
-    /// Strong reads until one finds another version: as soon as this silo's replica changes, and from time to time, should it be no member,
-    /// or have missed it.
+    /// Repeats strong reads until the version differs. Reads whenever the local replica changes, and also periodically, in case this silo
+    /// has no replica or missed the change.
     /// </summary>
     private async Task<RegisterReply> WatchAsync(RegisterOp op)
     {
@@ -323,7 +318,7 @@ internal sealed partial class RegisterDispatcher(
         return answers;
     }
 
-    /// <summary>Says why there is no quorum, where this silo knows.</summary>
+    /// <summary>Adds the reason for the missing quorum, if this silo knows it.</summary>
     private RegisterReply Explain(RegisterReply reply) =>
         reply is { Kind: RegisterReplyKind.NoQuorum or RegisterReplyKind.NoQuorumUnknown or RegisterReplyKind.Pending, Reason: null }
             && configurations.Problem is { } problem
@@ -340,7 +335,7 @@ internal sealed partial class RegisterDispatcher(
         if (home == hosts.Local)
             return Task.FromResult(RegisterReply.NotKnown);
 
-        // Only its outcome is asked for; were it begun anew it might happen twice.
+        // Only poll for the outcome. Restarting the operation could apply it twice.
         var call = new RegisterCall(
             new RegisterOp { Id = key.Id, Name = key.Name, Durability = key.Durability, Kind = RegisterOpKind.Write, Timeout = CollectFor },
             Now + CollectFor);

@@ -6,17 +6,17 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Takes clients' messages on the silo that they are connected to.</summary>
-/// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
+/// <summary>Receives clients' messages on the silo that they are connected to.</summary>
+/// <remarks>Idle workers are kept: Orleans would otherwise scan for them twice a second, for each route of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("registergateway")]
 internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHosts hosts, Links links, ILogger<RegisterGateway> logger)
     : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
-    /// <summary>How Orleans names the client that a silo has in its own process.</summary>
+    /// <summary>The prefix that Orleans gives the ID of a silo's in-process client.</summary>
     private const string OfASilo = "hosted-";
 
-    // Off the grain's scheduler: operations outlive the call that they came with, and the grain.
+    // Run off the grain's scheduler, because operations outlive both this call and the grain.
     public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => dispatcher.ExecuteAsync(ops, isHome: false));
 
     public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops) => Task.Run(() => dispatcher.CollectAsync(ops, isHome: false));
@@ -41,8 +41,8 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
     }
 
     /// <summary>
-    /// Refuses changes of registers that only silos change. Today's clients refuse them by themselves; those of earlier versions are told
-    /// that there was no effect, in an answer that they know.
+    /// Rejects clients' changes to registers that only silos may change. Current clients check this themselves. Earlier versions receive
+    /// NoQuorum, which they understand as "no effect".
     /// </summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {

@@ -5,20 +5,19 @@ using Cluster.Silo.Registers.Configuration;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Which silo carries out the operations on a shard, see <see cref="RegisterMap.HomeOf"/>. Silos may differ over it for a while,
-/// which costs a round trip and nothing else.
+/// Determines each shard's home; see <see cref="RegisterMap.HomeOf"/>. Silos may disagree temporarily, which only costs a round trip.
 /// </summary>
 internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations configurations, TimeProvider time)
 {
     private readonly SilentSilos _silent = new(time);
     private volatile Found? _found;
 
-    /// <summary>The silo did not answer: others carry out its operations for a while.</summary>
+    /// <summary>Records that the silo did not respond. Other silos run its operations for a while.</summary>
     public void NotHeard(string silo) => _silent.NotHeard(silo);
 
     public void Heard(string silo) => _silent.Heard(silo);
 
-    /// <summary>The homes of all shards, as far as they are known now; this silo for the rest.</summary>
+    /// <summary>Returns the home of each shard, or this silo where the home is unknown.</summary>
     public string[] All()
     {
         var present = hosts.Names.Where(IsTrusted).ToHashSet(StringComparer.Ordinal);
@@ -32,6 +31,6 @@ internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations c
 
     private bool IsTrusted(string silo) => silo == hosts.Local || !(_silent.IsPassedOver(silo) || hosts.IsUnreachable(silo));
 
-    /// <summary>What was found last: it is asked for many times a second, and seldom changes.</summary>
+    /// <summary>The cached result. Homes are requested many times a second and rarely change.</summary>
     private sealed record Found(RegisterMap? Map, HashSet<string> Present, string[] Homes);
 }

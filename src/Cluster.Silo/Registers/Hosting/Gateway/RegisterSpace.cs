@@ -6,8 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The memory that this silo's registers take: refuses writes beyond the quota, and finds the shards that are worth a sweep.
-/// Safe for use by many threads at once.
+/// Tracks the memory of this silo's registers, rejects writes over the quota, and finds shards that are worth a sweep. Thread-safe.
 /// </summary>
 internal sealed class RegisterSpace
 {
@@ -17,7 +16,7 @@ internal sealed class RegisterSpace
     /// <summary>A sweep stops its shard for a moment, so it waits until it frees this much, and a quarter of the shard.</summary>
     private const long WorthASweep = 64 << 10;
 
-    /// <summary>Counting garbage looks at every register, and the master waits for the answer.</summary>
+    /// <summary>Limits the shards scanned per call. Counting garbage visits every register while the master waits.</summary>
     private const int CountedAtOnce = 16;
 
     private static readonly TimeSpan SumAfter = TimeSpan.FromMilliseconds(10);
@@ -42,7 +41,7 @@ internal sealed class RegisterSpace
 
     public long Quota { get; }
 
-    /// <summary>About how much memory the registers take, as of a moment ago.</summary>
+    /// <summary>The estimated memory use of the registers. The value is cached briefly.</summary>
     public long Bytes
     {
         get
@@ -53,10 +52,10 @@ internal sealed class RegisterSpace
         }
     }
 
-    /// <summary>The reply to an operation that the quota or a full disk forbids; null when it may go on.</summary>
+    /// <summary>Returns the rejection if the quota or a full disk forbids the operation; otherwise null.</summary>
     public RegisterReply? Refuse(RegisterOp op)
     {
-        // A strong write goes on without this silo's replica. A weaker one would reach no other before it is in this log.
+        // A strong write can succeed without this replica. A weaker write is replicated only after it is in this silo's log.
         if (op.IsWeak && !op.IsRead && !_storage.Replicas.HasRoom(op.Shard))
             return new RegisterReply(RegisterReplyKind.NoQuorum, Reason: $"The disk of silo {_silo} is full. Free some space on it.");
         if (op.IsRead || Bytes < Quota || ReservedNames.Has(op.Name) || !Grows(op))
@@ -105,7 +104,7 @@ internal sealed class RegisterSpace
             if (op.Convergent is { } change)
                 return change.Value is not null || (change.IsCounter && registers[(char)change.Type + op.Name].Counter is null);
 
-            // The commit of the last write may still be on its way.
+            // The commit of the last write may still be in flight.
             var stored = op.IsWeak ? registers[registers.KeyOf(op.Name)].Value?.Value : Latest(durable.Replica.Peek(op.Name));
             return op.Value?.Length > StoredValue.LengthOf(stored);
         }

@@ -4,7 +4,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Versions as clients see them, and back.</summary>
+/// <summary>Converts between internal versions and the versions that clients see.</summary>
 internal static class RegisterVersions
 {
     public static RegisterVersion ToVersion(this Carstamp version) => new(version.Time, version.Writer, version.Step);

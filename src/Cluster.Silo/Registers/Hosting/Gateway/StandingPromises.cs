@@ -2,16 +2,14 @@ using System.Collections.Concurrent;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// Registers of this silo's replicas in which a promise stands, and since when this silo knows. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Tracks which registers on this silo hold a pending promise, and when each was first seen. Thread-safe.</summary>
 internal sealed class StandingPromises(TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, long> _since = new(StringComparer.Ordinal);
 
     public int Count => _since.Count;
 
-    /// <summary>The register has changed.</summary>
+    /// <summary>Called when a register changes.</summary>
     public void Notice(string register, bool isPromise)
     {
         if (isPromise)

@@ -2,16 +2,14 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// A value as replicas keep it: a byte that tells the layout, for some the time at which it ends, then the client's bytes.
-/// </summary>
+/// <summary>The format of a value on a replica: a layout byte, an optional expiry time, then the client's bytes.</summary>
 internal static class StoredValue
 {
     private const byte Plain = 0;
     private const byte Expiring = 1;
     private const int ExpiryBytes = 8;
 
-    /// <summary>Null stands for an absent value and stays null.</summary>
+    /// <summary>Adds the header. Null means an absent value and stays null.</summary>
     public static byte[]? Wrap(byte[]? value, DateTimeOffset? ends)
     {
         if (value is null)
@@ -25,7 +23,7 @@ internal static class StoredValue
         return stored;
     }
 
-    /// <summary>The client's bytes; null when the value is absent or has ended.</summary>
+    /// <summary>Returns the client's bytes, or null if the value is absent or has expired.</summary>
     public static byte[]? Unwrap(byte[]? stored, DateTimeOffset now) => stored switch
     {
         null => null,
@@ -35,27 +33,27 @@ internal static class StoredValue
             $"A register holds a value of layout {(stored.Length == 0 ? "none" : stored[0])}, which this version does not know."),
     };
 
-    /// <summary>How many of the client's bytes there are; 0 when the value is absent.</summary>
+    /// <summary>Returns the length of the client's bytes, or 0 if the value is absent.</summary>
     public static int LengthOf(byte[]? stored) => stored is null ? 0 : stored.Length - (stored is [Expiring, ..] ? 1 + ExpiryBytes : 1);
 
-    /// <summary>Whether a plain value's bytes are as asked, without a copy of them.</summary>
+    /// <summary>Tests a plain value's bytes without copying them.</summary>
     public static bool HasBytes(byte[]? stored, Func<ReadOnlySpan<byte>, bool> condition) =>
         stored is [Plain, ..] && condition(stored.AsSpan(1));
 
-    /// <summary>Reads something from a plain value's bytes, without a copy of them; the default where there are none.</summary>
+    /// <summary>Parses a plain value's bytes without copying them. Returns the default for any other value.</summary>
     public static T? Read<T>(byte[]? stored, Func<ReadOnlySpan<byte>, T> read) => stored is [Plain, ..] ? read(stored.AsSpan(1)) : default;
 
-    /// <summary>When the value ends; null if it never does.</summary>
+    /// <summary>Returns the expiry time, or null if the value never expires.</summary>
     public static DateTimeOffset? EndOf(byte[]? stored) =>
         EndMilliseconds(stored) is { } end ? DateTimeOffset.FromUnixTimeMilliseconds(end) : null;
 
     public static bool HasEnded(byte[]? stored, DateTimeOffset now) => EndMilliseconds(stored) <= now.ToUnixTimeMilliseconds();
 
-    /// <summary>When a value ends, in milliseconds since 1970; null for never.</summary>
+    /// <summary>Returns the expiry time in Unix milliseconds, or null if the value never expires.</summary>
     public static long? EndMilliseconds(ReadOnlySpan<byte> stored) =>
         stored is [Expiring, ..] && stored.Length > ExpiryBytes ? BinaryPrimitives.ReadInt64LittleEndian(stored[1..]) : null;
 
-    /// <summary>When a time to live ends that begins now; null for never, which includes all times after the year 9999.</summary>
+    /// <summary>Returns the expiry of a time to live that starts now. Null means never, or after the year 9999.</summary>
     public static DateTimeOffset? EndAfter(TimeSpan? timeToLive, TimeProvider time) =>
         timeToLive is { } lasts && time.GetUtcNow() is var now && lasts < DateTimeOffset.MaxValue - now ? now + lasts : null;
 }

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Healthy means that all active silos answer this one, and that a quorum of each shard votes. It is never worse than degraded:
-/// a restart brings no quorum back, and the silo still serves what needs none. An evicted silo leaves it healthy, or no silo would pass
-/// its startup probe while another one is down.
+/// Reports healthy when all active silos respond and a quorum of each shard votes. It never reports worse than degraded: a restart cannot
+/// restore a quorum, and the silo still serves operations that need none. An evicted silo alone does not degrade it. Otherwise no silo
+/// would pass its startup probe while another one is down.
 /// </summary>
 internal sealed class QuorumHealthCheck(
     PeerWatch peers, IQuorumStatus votes, RegisterConfigurations configurations, ILocalSiloDetails local) : IHealthCheck

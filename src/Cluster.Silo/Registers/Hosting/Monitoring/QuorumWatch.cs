@@ -71,13 +71,13 @@ internal sealed partial class QuorumWatch(
             _alertedAt = time.GetTimestamp();
             foreach (var name in hosts.Names.Where(name => !hosts.IsUnreachable(name)))
             {
-                // A lost call is repeated for as long as the cause lasts.
+                // A failed call can be ignored: the alert repeats for as long as its cause lasts.
                 hosts.FindUncut(name)?.WakeAsync().Ignore();
             }
         }
     }
 
-    /// <summary>Returns null while this silo has no map to serve registers by.</summary>
+    /// <summary>Returns null while this silo has no undisputed register map.</summary>
     private async Task<VoteCount?> CountAsync()
     {
         if (configurations.Latest is not { IsDisputed: false } map)

@@ -5,9 +5,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Healthy means that registers have as many replicas as there can be, and this silo's have caught up, so that another silo may go. Until
-/// then it is degraded, not unhealthy: it serves, and what it waits for may be a silo that is to start after it. It is unhealthy when it
-/// serves no registers until somebody does something about it.
+/// Reports healthy when registers are fully replicated and this silo's replicas have caught up, so that another silo may stop. Until then
+/// it reports degraded, because the silo serves requests and may be waiting for a silo that starts after it. It reports unhealthy when the
+/// silo cannot serve registers until an operator intervenes.
 /// </summary>
 internal sealed class RegisterHealthCheck(
     RegisterConfigurations configurations,
@@ -43,7 +43,7 @@ internal sealed class RegisterHealthCheck(
                 continue;
             held++;
 
-            // Its members had all caught up, and it is given up if one of them goes.
+            // A sweep starts only when all members have caught up, and is abandoned if one of them leaves.
             if (configuration is { IsActive: false, SweepBefore: not null })
                 continue;
             if (!configuration.IsActive

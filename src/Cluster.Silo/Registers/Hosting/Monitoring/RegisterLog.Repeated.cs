@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Errors that come again and again while their cause lasts, see <see cref="RepeatedErrors"/>.</summary>
+/// <summary>Throttles errors that recur while their cause lasts; see <see cref="RepeatedErrors"/>.</summary>
 internal static partial class RegisterLog
 {
     public static void SnapshotFailed(this ILogger logger, Exception exception)

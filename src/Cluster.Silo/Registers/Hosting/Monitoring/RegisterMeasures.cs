@@ -3,10 +3,7 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// Counts what operations of each level cost, and how stale reads were, on the silo that clients are connected to. Safe for use by many
-/// threads at once.
-/// </summary>
+/// <summary>Records latency and read staleness by consistency level, on the silo that the client is connected to. Thread-safe.</summary>
 internal sealed class RegisterMeasures
 {
     private static readonly ConsistencyKind[] Levels = Enum.GetValues<ConsistencyKind>();
@@ -16,7 +13,7 @@ internal sealed class RegisterMeasures
 
     private readonly long[] _spread = new long[DurationHistogram.Buckets];
 
-    /// <summary>A weaker write took so long to get here.</summary>
+    /// <summary>Records how long a weaker write took to reach this replica.</summary>
     public void Spread(TimeSpan after) => Interlocked.Increment(ref _spread[DurationHistogram.BucketOf(after)]);
 
     public void Count(RegisterOp op, RegisterReply reply, TimeSpan took)

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>The measurements of registers.</summary>
 internal sealed class RegisterMetrics : IDisposable
 {
     public const string MeterName = "Cluster.Registers";

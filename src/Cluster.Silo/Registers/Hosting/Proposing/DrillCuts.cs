@@ -5,8 +5,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Where a drill has cut this silo's links to others, for messages about registers: they get lost, as on a network that is down. A cut ends
-/// by itself. Safe for use by many threads at once.
+/// Simulates a network partition for a drill by dropping register messages to some silos. A cut expires automatically. Thread-safe.
 /// </summary>
 internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeProvider time, ILogger<DrillCuts> logger)
 {
@@ -14,7 +13,7 @@ internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeP
 
     public bool AreDrillsAllowed => options.Value.AllowDrills;
 
-    /// <summary>Cuts the links to these silos and restores all others; false, and nothing happens, when that is not allowed.</summary>
+    /// <summary>Cuts the links to these silos and restores all others. Returns false, with no effect, if drills are disabled.</summary>
     public bool TryCut(string[] silos, TimeSpan cutFor)
     {
         if (!AreDrillsAllowed)
@@ -27,7 +26,7 @@ internal sealed class DrillCuts(IOptions<ClusterRegistersOptions> options, TimeP
         return true;
     }
 
-    /// <summary>The host as messages reach it: not at all while the link is cut.</summary>
+    /// <summary>Returns the host, or a substitute that drops every call while the link is cut.</summary>
     public IReplicaHost Over(string silo, IReplicaHost host) =>
         _cut is { } cut && cut.Silos.Contains(silo) && time.GetElapsedTime(cut.Since) < cut.For ? new LostReplicaHost(silo, time) : host;
 

@@ -4,12 +4,12 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>This silo's proposer of one register and the operations that it carries out. The gate of its shard guards it.</summary>
+/// <summary>This silo's proposer for one register, with its running operations. Guarded by the shard's lock.</summary>
 internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaConfiguration configuration)
 {
     private static readonly TimeSpan ResendAfter = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Longer than almost any read takes.</summary>
+    /// <summary>How long a read waits before it queries more replicas. Almost all reads finish sooner.</summary>
     private static readonly TimeSpan WidenAfter = TimeSpan.FromMilliseconds(50);
 
     private readonly RegisterProposer _proposer = new(name, Random.Shared.NextInt64(1, long.MaxValue), configuration)
@@ -27,7 +27,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
 
     public int Shard => owner.Shard;
 
-    /// <summary>Whether operations or rounds are under way.</summary>
+    /// <summary>Whether operations or rounds are in progress.</summary>
     public bool IsBusy => _ops.Count > 0 || _proposer.Active > 0;
 
     /// <summary>When the last operation began.</summary>
@@ -35,9 +35,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
 
     public bool IsBehind => _proposer.LaterEpoch is not null;
 
-    /// <summary>
-    /// Begins an operation; what is to be sent for it has to be taken afterwards, so that operations that begin together can go together.
-    /// </summary>
+    /// <summary>Starts an operation. The caller takes its requests afterward, so that operations started together share messages.</summary>
     public void Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
     {
         UsedAt = now;
@@ -54,14 +52,14 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         op.Begin(_proposer, ended => End(ended, now, met));
     }
 
-    /// <summary>Takes what is to be sent; called from outside the gate.</summary>
+    /// <summary>Takes the outgoing requests. Call without holding the shard's lock.</summary>
     public void TakeCalls(List<OutgoingCall> calls) => owner.Receive(this, answer: null, calls);
 
-    /// <summary>Passes an answer to the proposer; called from outside the gate.</summary>
+    /// <summary>Passes a response to the proposer. Call without holding the shard's lock.</summary>
     public void Receive(string replica, long attempt, ReplicaResponse response, List<OutgoingCall> further) =>
         owner.Receive(this, (replica, attempt, response), further);
 
-    /// <summary>Passes an answer to the proposer, if there is one, and takes what is to be sent.</summary>
+    /// <summary>Passes the response, if any, to the proposer and takes the outgoing requests.</summary>
     public void Continue((string Replica, long Attempt, ReplicaResponse Response)? answer, List<OutgoingCall> calls)
     {
         if (answer is var (replica, attempt, response))
@@ -75,7 +73,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         Take(calls);
     }
 
-    /// <summary>Ends what has taken too long, and asks again where answers are missing.</summary>
+    /// <summary>Times out overdue operations and resends unanswered requests.</summary>
     public void Tick(TimeSpan now, List<OutgoingCall> calls)
     {
         foreach (var late in _ops.FindAll(op => op.Deadline <= now))
@@ -91,13 +89,13 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         if (!_proposer.IsYielding && now < _resendAt)
             return;
 
-        // Proposers that get into each other's way must not try again at the same pace.
+        // Add jitter, so that competing proposers do not retry in lockstep.
         _resendAt = now + ResendAfter * (0.75 + Random.Shared.NextDouble() / 2);
         _proposer.Resend();
         Take(calls);
     }
 
-    /// <summary>What a read found was the newest value at some moment after it began.</summary>
+    /// <summary>Caches a bounded read under its start time: its result was the newest value at some moment after that.</summary>
     private void End(LocalOp op, TimeSpan began, Action<LocalOp> met)
     {
         _ops.Remove(op);

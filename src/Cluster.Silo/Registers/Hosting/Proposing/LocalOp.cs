@@ -5,11 +5,11 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>A client's strong operation that a proposer of this silo carries out.</summary>
+/// <summary>A client's strong operation that runs on a proposer of this silo.</summary>
 /// <param name="op">The operation.</param>
-/// <param name="deadline">When it is given up, by the silo's monotonic clock.</param>
+/// <param name="deadline">When the operation times out, on the silo's monotonic clock.</param>
 /// <param name="silo">This silo's name.</param>
-/// <param name="time">Tells what has expired.</param>
+/// <param name="time">The clock for value expiry.</param>
 internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, TimeProvider time)
 {
     private readonly TaskCompletionSource<RegisterReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -22,30 +22,28 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
 
     public Task<RegisterReply> Reply => _reply.Task;
 
-    /// <summary>Told of the end at once, where nobody waits for <see cref="Reply"/>.</summary>
+    /// <summary>A synchronous completion callback, for callers that do not await <see cref="Reply"/>.</summary>
     public Action<RegisterReply>? Told { get; init; }
 
-    /// <summary>What the proposer makes of it; null before it was begun.</summary>
+    /// <summary>The proposer's state for this operation. Null until it starts.</summary>
     public RegisterOperation? Operation { get; private set; }
 
     /// <summary>Whether it waits for earlier operations on the register or for a configuration.</summary>
     public bool IsWaiting => Ended is null && Operation?.IsBegun != true;
 
     /// <summary>
-    /// A promise that stands in the way: the operation has had no effect and is to be begun again when the promise is over. Null when there
-    /// is none.
+    /// The content whose promise blocks the operation, or null. A blocked operation has had no effect and restarts once the promise is
+    /// settled.
     /// </summary>
     public RegisterContent? Met { get; private set; }
 
-    /// <summary>
-    /// The operation's change, when another proposer has overtaken it and it has to be found out what became of it; null otherwise.
-    /// </summary>
+    /// <summary>The proposed change, if another proposer preempted it and its outcome must be traced. Otherwise null.</summary>
     public ProposedChange? Overtaken { get; private set; }
 
-    /// <summary>Whether it is not over, and nobody carries it out: <see cref="Met"/> or <see cref="Overtaken"/> says why.</summary>
+    /// <summary>Whether the operation is blocked outside the proposer; see <see cref="Met"/> and <see cref="Overtaken"/>.</summary>
     public bool IsHeldUp => Met is not null || Overtaken is not null;
 
-    /// <summary>Hands the operation to the proposer; <paramref name="ended"/> is called once it has ended or is held up.</summary>
+    /// <summary>Submits the operation to the proposer. Calls <paramref name="ended"/> when it completes or is blocked.</summary>
     public void Begin(RegisterProposer proposer, Action<LocalOp> ended)
     {
         void Completed(RegisterOperation operation)
@@ -69,8 +67,8 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
 
                 if (op.IsRead && StoredValue.HasEnded(content.Stored, time.GetUtcNow()))
                 {
-                    // That the value has ended becomes a deletion with a version of its own: from here on it is absent for everybody,
-                    // whatever their clocks say.
+                    // Turn the expiry into a deletion with its own version. The value is then absent for all readers, regardless of their
+                    // clocks.
                     Operation = proposer.Update(current => current.Version == found.Version ? new RegisterChange(null) : null, Completed);
                     return;
                 }
@@ -94,7 +92,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         };
     }
 
-    /// <summary>The reply that ended it; null before.</summary>
+    /// <summary>The final reply. Null until the operation completes.</summary>
     public RegisterReply? Ended { get; private set; }
 
     public void End(RegisterReply reply)
@@ -105,12 +103,12 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         Interlocked.Exchange(ref _batch, null)?.Signal();
     }
 
-    /// <summary>Ends an operation that was overtaken.</summary>
-    /// <param name="isChosen">Whether its change is known to have been chosen; null when that cannot be found out.</param>
-    /// <returns>False: it had no effect, and may be begun again.</returns>
+    /// <summary>Completes an operation that was preempted.</summary>
+    /// <param name="isChosen">Whether its change was chosen, or null if that cannot be determined.</param>
+    /// <returns>False if the operation had no effect and may be restarted.</returns>
     public bool TryEndOvertaken(bool? isChosen)
     {
-        // What changed nothing can as well look again.
+        // An operation that changed nothing is safe to restart.
         if (isChosen == false || !Operation!.Tentative.Changed)
             return false;
         if (isChosen == true)
@@ -119,17 +117,17 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         return true;
     }
 
-    /// <summary>Signals to a batch when the operation has ended, or at once if it has.</summary>
+    /// <summary>Signals the batch when the operation completes, or immediately if it already has.</summary>
     public void SignalTo(OpBatch batch)
     {
         Interlocked.Exchange(ref _batch, batch);
 
-        // Whoever takes the batch signals: it may have ended between the two.
+        // The operation may complete concurrently. Only the thread that clears _batch signals.
         if (_reply.Task.IsCompleted)
             Interlocked.Exchange(ref _batch, null)?.Signal();
     }
 
-    /// <summary>Whether it ends promises or decides them, and so waits for none.</summary>
+    /// <summary>Whether the operation settles, decides or forgets a promise. Promises never block such an operation.</summary>
     private bool IsAboutPromises => op.Kind is RegisterOpKind.Settle or RegisterOpKind.Decide or RegisterOpKind.Forget;
 
     private byte[]? Stored() => StoredValue.Wrap(op.Value, StoredValue.EndAfter(op.TimeToLive, time));

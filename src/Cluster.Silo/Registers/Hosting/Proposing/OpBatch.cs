@@ -2,18 +2,15 @@ using Cluster.Messaging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// Operations that are answered together: one wake-up when all have ended, where a continuation for each would be one each.
-/// </summary>
+/// <summary>Operations that share one response. Wakes the caller once when all have completed, instead of once for each.</summary>
 internal sealed class OpBatch : IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource _done = new();
     private int _left = 1;
 
-    /// <summary>Ends when all operations have ended; only after <see cref="Close"/>.</summary>
+    /// <summary>Completes when all operations have completed and <see cref="Close"/> has been called.</summary>
     public Task Done => _done.Task;
 
-    /// <summary>Waits for a task, too.</summary>
     public void Add(Task task)
     {
         if (task.IsCompleted)
@@ -24,21 +21,20 @@ internal sealed class OpBatch : IThreadPoolWorkItem
             TaskScheduler.Default);
     }
 
-    /// <summary>Waits for an operation, too.</summary>
     public void Add(LocalOp op)
     {
         Expect();
         op.SignalTo(this);
     }
 
-    /// <summary>No more will be added.</summary>
+    /// <summary>Marks the end of additions.</summary>
     public void Close()
     {
         if (Interlocked.Decrement(ref _left) == 0)
             Execute();
     }
 
-    /// <summary>One has ended. The caller may hold a lock, so the answer is made after its pass.</summary>
+    /// <summary>Counts one completion. The caller may hold a lock, so the response is deferred until its pass ends.</summary>
     public void Signal()
     {
         if (Interlocked.Decrement(ref _left) == 0)

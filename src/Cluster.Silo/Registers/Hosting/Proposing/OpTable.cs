@@ -4,15 +4,15 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The operations that came through this silo of late, for those who ask what became of them: they ask until an operation's time is over,
-/// and it is kept for longer. Safe for use by many threads at once.
+/// Remembers this silo's recent operations for callers that poll for their outcomes. Callers poll until an operation's timeout, and entries
+/// are kept longer than that. Thread-safe.
 /// </summary>
 internal sealed class OpTable(TimeProvider time)
 {
-    /// <summary>Operations that came within so long of each other are forgotten together.</summary>
+    /// <summary>The time span of one generation. Its operations are evicted together.</summary>
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(3);
 
-    /// <summary>Beyond so many, those that have ended are kept for one to two generations only.</summary>
+    /// <summary>Above this count, completed operations are kept for only one or two generations.</summary>
     private const int Many = 200_000;
 
     private readonly Lock _gate = new();
@@ -25,7 +25,7 @@ internal sealed class OpTable(TimeProvider time)
             return _old.Prepend(_young).Select(generation => generation.Find(id)).FirstOrDefault(reply => reply is not null);
     }
 
-    /// <summary>Keeps the operations whose index a condition holds for.</summary>
+    /// <summary>Records the operations whose index matches the predicate.</summary>
     public void Add(RegisterOp[] ops, Task<RegisterReply>[] replies, Predicate<int> isKept)
     {
         lock (_gate)
@@ -58,7 +58,7 @@ internal sealed class OpTable(TimeProvider time)
         }
     }
 
-    /// <summary>Forgets what has long been over. To be called from time to time.</summary>
+    /// <summary>Evicts operations that completed long ago. Call periodically.</summary>
     public void Age()
     {
         lock (_gate)
@@ -78,14 +78,14 @@ internal sealed class OpTable(TimeProvider time)
                 }
             }
 
-            // Only at the next turn are those dropped whose time is over now: after a pause of this silo there may be questions about them
-            // that nobody has read yet.
+            // Drop expired generations only at the next rotation. After a pause of this silo, polls for their operations may still be
+            // queued.
             foreach (var generation in _old)
                 generation.IsOver = time.GetElapsedTime(generation.Began) > generation.Longest;
             if (_young.Count > 0)
                 _old.Add(_young);
 
-            // Large tables are used again while writes go on: new ones would bring on full collections.
+            // Reuse large dictionaries while writes continue. Allocating new ones would trigger full garbage collections.
             spare?.Clear();
             _young = new Generation(time.GetTimestamp(), _young.Writes.Count > 0 && spare is not null ? spare : new(_young.Writes.Count));
         }
@@ -105,7 +105,7 @@ internal sealed class OpTable(TimeProvider time)
 
         public int Count => Replies.Count + writes.Count;
 
-        /// <summary>The longest that any of the operations may take.</summary>
+        /// <summary>The longest timeout among the operations.</summary>
         public TimeSpan Longest { get; set; }
 
         public bool IsOver { get; set; }

@@ -3,15 +3,15 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>A request of a proposer on its way to a replica.</summary>
+/// <summary>A proposer's request to a replica.</summary>
 internal readonly record struct OutgoingCall(HostedRegister Register, ReplicaCall Call)
 {
     public ReplicaShardRequest ToReplica => new(Register.Shard, Call.Request);
 
-    /// <summary>A commit tells replicas what they would find out anyway; it travels with the next message.</summary>
+    /// <summary>A commit can wait for the next message, because replicas would learn the decision without it.</summary>
     public bool CanWait => Call.Request is CommitRequest;
 
-    /// <summary>About how many bytes it takes.</summary>
+    /// <summary>The approximate size of the request.</summary>
     public int Bytes => Call.Request switch
     {
         StoreRequest store => store.Value.Value?.Length ?? 0,
@@ -19,6 +19,6 @@ internal readonly record struct OutgoingCall(HostedRegister Register, ReplicaCal
         _ => 0,
     };
 
-    /// <summary>Reads must not wait behind what waits for the disk.</summary>
+    /// <summary>Reads must not queue after requests that wait for the disk.</summary>
     public bool IsRead => Call.Request is ReadRequest;
 }

@@ -4,9 +4,8 @@ using Cluster.Silo.Registers.Configuration;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Whom this silo's reads ask first: its own replica, then the silos that answer, in the order in which they follow it on the ring. So a
-/// silo's reads share messages, and each silo serves as many.
-/// Only what a read costs rests on it. Safe for use by many threads at once.
+/// Orders replicas for this silo's reads: the local replica first, then the responsive silos that follow it on the ring. A silo's reads
+/// therefore share messages, and the load is even. The order affects only performance. Thread-safe.
 /// </summary>
 internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations configurations, TimeProvider time)
 {
@@ -15,7 +14,7 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
     private readonly SilentSilos _silent = new(time);
     private volatile Order? _order;
 
-    /// <summary>The rank of a silo's replica for reads; the lowest are asked.</summary>
+    /// <summary>Returns the rank of a silo's replica. Reads query the lowest ranks.</summary>
     public int Of(string silo)
     {
         if (silo == hosts.Local)
@@ -27,7 +26,7 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
         return order.Distances.GetValueOrDefault(silo, Last);
     }
 
-    /// <summary>A read waited for the silo longer than it should.</summary>
+    /// <summary>Records that the silo was too slow to answer a read.</summary>
     public void NotHeard(string silo) => _silent.NotHeard(silo);
 
     public void Heard(string silo) => _silent.Heard(silo);

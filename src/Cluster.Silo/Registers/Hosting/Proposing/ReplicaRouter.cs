@@ -7,15 +7,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Takes proposers' requests to replicas, on this silo or another, and the answers back.</summary>
+/// <summary>Routes proposers' requests to local and remote replicas, and delivers the responses.</summary>
 internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, ReplicaRanks ranks, ILogger<ReplicaRouter> logger)
 {
     public static readonly OutboxLimits Limits = new(UnderWay: 4, ItemsPerMessage: 1024, BytesPerMessage: 2 << 20, Kept: 16 * 1024);
 
-    /// <summary>Reads have their own: they must not wait behind what waits for a disk.</summary>
+    /// <summary>Reads have separate batchers, so that they do not queue after requests that wait for a disk.</summary>
     private readonly ConcurrentDictionary<(string Silo, bool Reads), Outbox<OutgoingCall>> _outboxes = new();
 
-    /// <summary>Sends requests, and those that answers lead to.</summary>
+    /// <summary>Sends requests, and any follow-up requests that their responses trigger.</summary>
     public void Send(List<OutgoingCall> calls)
     {
         if (calls.Count == 0)
@@ -44,7 +44,7 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
         }
     }
 
-    /// <summary>To be called from time to time: what could wait has waited.</summary>
+    /// <summary>Sends the requests that were held back for batching. Call periodically.</summary>
     public void Flush()
     {
         foreach (var outbox in _outboxes.Values)
@@ -61,7 +61,7 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
             CanWait = call => call.CanWait,
         };
 
-    /// <summary>Sends requests to another silo in one message. What gets lost is asked again by the proposers.</summary>
+    /// <summary>Sends requests to another silo in one message. The proposers resend lost requests.</summary>
     private async Task CarryAsync(string silo, OutgoingCall[] calls)
     {
         if (hosts.TryHandle(silo, ReplicaMessages.Encode(Array.ConvertAll(calls, call => call.ToReplica))) is { } answers)

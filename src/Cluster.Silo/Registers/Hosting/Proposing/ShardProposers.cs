@@ -3,10 +3,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>This silo's proposers of one shard. Safe for use by many threads at once.</summary>
+/// <summary>This silo's proposers for one shard. Thread-safe.</summary>
 internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider time)
 {
-    /// <summary>Idle proposers are kept, since who led a register changes it in one round trip; not more of them than this.</summary>
+    /// <summary>The limit on cached proposers. Caching pays because a register's last leader changes it in one round trip.</summary>
     private const int Kept = 4096;
 
     /// <summary>A shard with more proposers may forget those that were not used for <see cref="IdleAfter"/>. Each takes 1 KB.</summary>
@@ -28,7 +28,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     /// <inheritdoc cref="RegisterProposer.Clock"/>
     public Func<long> Clock { get; } = () => Garbage.TimeOf(time.GetUtcNow());
 
-    /// <summary>Whether anything has begun that has not ended.</summary>
+    /// <summary>Whether any operation or round is in progress.</summary>
     public bool IsBusy
     {
         get
@@ -41,11 +41,11 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     /// <summary>Whether a silo has too many proposers. In a large cluster, its few home shards use the allowance of all shards.</summary>
     public static bool AreCrowded(ShardProposers[] shards) => shards.Sum(one => one._registers.Count) > KeptIdle * RegisterShards.Durable;
 
-    /// <summary>Begins an operation, or keeps it until there is a configuration.</summary>
+    /// <summary>Starts an operation, or queues it until there is a configuration.</summary>
     /// <param name="op">The operation.</param>
     /// <param name="now">The time.</param>
-    /// <param name="met">Told, under the gate, when the operation has met a promise and is not this object's any more.</param>
-    /// <returns>The register from which what is to be sent has to be taken; null when there is nothing to send yet.</returns>
+    /// <param name="met">Called under the lock to take over the operation if a promise blocks it or it is preempted.</param>
+    /// <returns>The register to take outgoing requests from, or null if there is nothing to send yet.</returns>
     public HostedRegister? Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
     {
         lock (_gate)
@@ -68,7 +68,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
         }
     }
 
-    /// <summary>Acts under another configuration from now on.</summary>
+    /// <summary>Switches to the configuration if it is active and newer.</summary>
     public void Configure(ReplicaConfiguration configuration, TimeSpan now, List<OutgoingCall> calls)
     {
         lock (_gate)
@@ -84,7 +84,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
         }
     }
 
-    /// <summary>To be called from time to time; true when a replica spoke of a later configuration, or there is none yet.</summary>
+    /// <summary>Call periodically. Returns true if a replica reported a later configuration, or operations await the first.</summary>
     public bool Tick(TimeSpan now, bool isCrowded, List<OutgoingCall> calls)
     {
         lock (_gate)

@@ -5,8 +5,8 @@ using Cluster.Storage;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// The newest map that this silo has acted on, in a file beside its log. It tells whose registers the log holds, and lets the silos go on
-/// when the cluster's record of the map is lost.
+/// Persists the newest map that this silo has acted on, next to its log. The file identifies whose registers the log holds, and lets the
+/// silos continue if the cluster's record of the map is lost.
 /// </summary>
 internal sealed class KeptMap
 {
@@ -34,13 +34,13 @@ internal sealed class KeptMap
         }
     }
 
-    /// <summary>Null before the first.</summary>
+    /// <summary>Null until the first map is saved.</summary>
     public RegisterMap? Latest => _latest;
 
-    /// <summary>Keeps a map; returns when it is on the disk.</summary>
+    /// <summary>Saves a map and flushes it to disk.</summary>
     public void Keep(RegisterMap map)
     {
-        // Renamed into place when it is on the disk, so that no crash leaves half a file. The log deletes what such a crash leaves.
+        // Flush, then rename, so that a crash cannot leave a partial file. The log deletes leftover temporary files.
         var file = Path.Combine(_folder, Name);
         var written = $"{file}.tmp";
         using (var stream = new FileStream(written, FileMode.Create))

@@ -25,7 +25,7 @@ internal sealed class LogMarkKeeper(
 {
     private const string StateName = "registers-mark";
 
-    /// <summary>The mark follows the first change after a pause at once, and later ones at this pace. No write waits for it.</summary>
+    /// <summary>The mark is updated right after the first change of an idle log, then at this interval. No write waits for it.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan IdlePace = TimeSpan.FromHours(1);
@@ -36,7 +36,7 @@ internal sealed class LogMarkKeeper(
     private string? _eTag;
     private bool _knowsETag;
 
-    /// <summary>What the start showed, until the log's record of it is deleted.</summary>
+    /// <summary>The result of the startup check, kept until the log's start record is deleted.</summary>
     private Recall? _found;
 
     private DurableReplicas Replicas => storage.Replicas;
@@ -88,7 +88,7 @@ internal sealed class LogMarkKeeper(
             return false;
         }
 
-        // A read of our own: a map that another silo sent may have been read while the former process still voted.
+        // Read the map from storage. A map sent by another silo may date from when this silo's previous process was still voting.
         if (await maps.ReadAsync().WaitAsync(cancellationToken) is not { Map: { } map })
             return false;
         configurations.Take(map);
@@ -122,7 +122,7 @@ internal sealed class LogMarkKeeper(
         if (!_knowsETag)
             await ReadAsync(cancellationToken);
 
-        // A write that fails may have happened.
+        // A failed write may still have taken effect.
         _knowsETag = false;
         _eTag = await Row.WriteAsync(JsonSerializer.Serialize(mark), _eTag).WaitAsync(cancellationToken);
         (_mark, _knowsETag) = (mark, true);

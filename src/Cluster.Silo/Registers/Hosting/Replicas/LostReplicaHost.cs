@@ -6,10 +6,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Stands in for a silo that messages do not reach: whoever calls waits, and learns nothing.</summary>
+/// <summary>Simulates an unreachable silo: every call times out.</summary>
 internal sealed class LostReplicaHost(string silo, TimeProvider time) : IReplicaHost
 {
-    /// <summary>As long as the shortest of the calls' own time-outs.</summary>
+    /// <summary>Matches the shortest response timeout of the real calls.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public Task<byte[]> HandleAsync(byte[] requests) => LoseAsync<byte[]>();

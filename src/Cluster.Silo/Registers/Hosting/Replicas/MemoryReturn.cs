@@ -1,15 +1,15 @@
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Collects garbage when the registers have grown or shrunk by much and the process has come to rest. The collector runs only when
-/// something allocates, so an idle silo would keep the memory of expired registers for good.
+/// Forces a garbage collection when the registers' size has changed substantially and the process is idle. Only allocations trigger the
+/// collector, so an idle silo would otherwise never release the memory of expired registers.
 /// </summary>
 internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, TimeProvider time, IFatalErrorHandler fatal)
     : SiloLoop(fatal)
 {
     private const long WorthACollection = 32 << 20;
 
-    /// <summary>A process that allocates less between two looks is at rest.</summary>
+    /// <summary>A process that allocates less than this between two checks counts as idle.</summary>
     private const long AtRest = 8 << 20;
 
     /// <summary>Compacting stops every call, for a time that grows with the live objects. A larger heap is only swept.</summary>

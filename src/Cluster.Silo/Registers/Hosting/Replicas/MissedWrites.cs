@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// Fetches the strong writes that this silo's replicas missed while it ran: behind a partition, on a full disk, or as the last member
-/// to catch up. Anti-entropy finds them, and storing a decided value is what a read's write-back does.
+/// Fetches the strong writes that this silo's replicas missed while running: during a network partition, on a full disk, or as the last
+/// member to catch up. Anti-entropy finds them. Storing a decided value is safe, since a read's write-back does the same.
 /// </summary>
 internal sealed class MissedWrites(
     ReplicaHosts hosts,
@@ -24,7 +24,7 @@ internal sealed class MissedWrites(
 {
     private const int PerMessage = 32;
 
-    /// <summary>Looks in a row that have to find nothing: anti-entropy reports a long gap part by part.</summary>
+    /// <summary>The number of consecutive checks that must find nothing. Anti-entropy reports a long gap in parts.</summary>
     private const int QuietLooks = 3;
 
     private readonly ConcurrentDictionary<(int Shard, string Register), Carstamp> _reported = new();
@@ -38,7 +38,7 @@ internal sealed class MissedWrites(
         convergent.Heard = Note;
         while (true)
         {
-            // Under load most of what is reported is on its way here, and has come after the pause.
+            // Under load, most reported writes are merely in flight and arrive during the delay.
             var reported = _reported.ToArray();
             await clock.WaitAsync(Schedule.MissedWrites, stopping);
             var shards = reported.GroupBy(write => write.Key.Shard);
@@ -79,7 +79,7 @@ internal sealed class MissedWrites(
                     isBehind |= isMember && names.Length > 0 && await FetchAsync(shard, configuration.Epoch, silo, names);
                 }
 
-                // What no other replica has was lost with a shard in memory, or is the base of a weaker write.
+                // A version that no other replica has was lost with an in-memory shard, or is the base of a weaker write.
                 foreach (var write in writes.Where(w => !isBehind || !Lacks(shard, w.Key.Register, w.Value)))
                     _reported.TryRemove(write);
             }

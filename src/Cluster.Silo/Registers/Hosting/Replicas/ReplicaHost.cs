@@ -10,9 +10,7 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>
-/// Takes messages of other silos. It leaves its own scheduler at once: what it calls is safe for many threads, and waits for disks.
-/// </summary>
+/// <summary>Receives messages from other silos. Handlers run on the thread pool, because they are thread-safe and wait for disks.</summary>
 [Reentrant]
 internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, ReplicaServices services)
     : GrainService(id, silo, loggers), IReplicaHost

@@ -28,17 +28,17 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
     /// <summary>This silo's name.</summary>
     public string Local { get; }
 
-    /// <summary>Whether the network keeps this silo from a majority of silos.</summary>
+    /// <summary>Whether a network partition separates this silo from a majority of silos.</summary>
     public bool IsCutOff => _peers.IsCutOff;
 
-    /// <summary>The names of the silos that take part now, in their order, this one included once it does.</summary>
+    /// <summary>The sorted names of the active silos, including this one once it is active.</summary>
     public IList<string> Names => Present.Keys;
 
     private SortedList<string, FoundHost> Present
     {
         get
         {
-            // Counted before it is looked: what changes meanwhile makes the next one look again.
+            // Read the counter before rebuilding, so that a concurrent change makes the next caller rebuild again.
             var changes = Volatile.Read(ref _changes);
             if (_found is not { } found || found.Changes != changes)
                 _found = found = new Found(changes, Look());
@@ -46,16 +46,16 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
         }
     }
 
-    /// <summary>Whether the network has no way to a silo, though it is a member.</summary>
+    /// <summary>Whether a silo is a member but cannot be reached over the network.</summary>
     public bool IsUnreachable(string name) => _peers.View.Unreachable is { Count: > 0 } names && names.Contains(name);
 
     /// <summary>The host of a silo; null while it is not a member.</summary>
     public IReplicaHost? Find(string name) => FindUncut(name) is { } host ? _cuts.Over(name, host) : null;
 
-    /// <summary>The host of a silo, also where a drill has cut the link to it.</summary>
+    /// <summary>The host of a silo, even if a drill has cut the link to it.</summary>
     public IReplicaHost? FindUncut(string name) => Present.GetValueOrDefault(name)?.Host;
 
-    /// <summary>Hands requests to the replicas of a silo, over a link where there is one; null while it is gone or unreachable.</summary>
+    /// <summary>Sends requests to a silo's replicas, over a link if possible. Returns null if it is gone or unreachable.</summary>
     /// <inheritdoc cref="IReplicaHost.HandleAsync"/>
     public Task<byte[]>? TryHandle(string name, byte[] requests)
     {
@@ -69,7 +69,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
 
     private SortedList<string, FoundHost> Look()
     {
-        // Around a restart the former incarnation may still stand in the list: the newest counts.
+        // After a restart, the previous incarnation may still be listed. Use the newest.
         var present = new SortedList<string, FoundHost>(StringComparer.Ordinal);
         foreach (var name in _silos.Active.GroupBy(member => member.Name, StringComparer.Ordinal))
         {

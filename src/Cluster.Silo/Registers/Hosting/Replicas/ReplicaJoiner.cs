@@ -21,18 +21,18 @@ internal sealed class ReplicaJoiner(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan StalledPause = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long a silent source is waited for before restarted ones count without it.</summary>
+    /// <summary>How long to wait for an unresponsive source before relying on restarted sources without it.</summary>
     private static readonly TimeSpan WaitsForSilent = TimeSpan.FromSeconds(3);
 
     /// <summary>
-    /// A transfer that gets no page for so long is given up, and the master asks for another: a source that was in doubt may have
-    /// caught up meanwhile.
+    /// A transfer that receives no page for this long is abandoned, and the master requests a new one. A source that was in doubt may have
+    /// caught up by then.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<int, (long Epoch, Task Joining)> _joining = new();
 
-    /// <summary>Begins to catch up, where that is not under way or done.</summary>
+    /// <summary>Starts catching up, unless that is already in progress or complete.</summary>
     public void Join(ShardConfiguration target)
     {
         lock (_joining)
@@ -84,7 +84,7 @@ internal sealed class ReplicaJoiner(
         if (transfer.IsComplete)
             return;
 
-        // Registers in memory begin anew by themselves when their majority is lost.
+        // In-memory shards automatically restart empty when they lose their majority.
         if (hasWaited && !RegisterShards.IsInMemory(shard))
             configurations.Stall(shard, transfer.Configuration.Epoch, StalledTransfer.Explain(transfer.Tally));
         await Task.Delay(hasWaited ? StalledPause : Pause, time);

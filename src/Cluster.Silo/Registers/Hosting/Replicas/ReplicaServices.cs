@@ -9,7 +9,7 @@ using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>What the replica host of a silo answers with.</summary>
+/// <summary>The services that handle the calls to a silo's replica host.</summary>
 internal sealed class ReplicaServices(
     ILocalSiloDetails silo,
     ISiloMetadataCache metadata,
@@ -49,7 +49,7 @@ internal sealed class ReplicaServices(
 
     /// <summary>
     /// Registers the link handlers for the messages of <see cref="ReplicaHost"/> and <see cref="RegisterGateway"/>. Only the gateway knows
-    /// who may change the platform's own registers.
+    /// whether a caller may change the platform's own registers.
     /// </summary>
     public void Participate(ISiloLifecycle lifecycle)
     {
@@ -69,8 +69,8 @@ internal sealed class ReplicaServices(
     }
 
     /// <summary>
-    /// Begins to catch up with configurations of the map that this silo has taken. Others wait until it has: a replica that joins refuses
-    /// what it served before, and must not do so for another map's sake.
+    /// Starts catching up with configurations from the map that this silo has adopted. Other configurations must wait for their map: a
+    /// joining replica rejects earlier epochs, and a foreign map must not cause that.
     /// </summary>
     public void Join(ShardConfiguration[] targets)
     {
@@ -81,7 +81,7 @@ internal sealed class ReplicaServices(
         }
     }
 
-    /// <summary>Gives a page of a shard to a replica that joins a later configuration of the same map.</summary>
+    /// <summary>Returns a page of a shard for a replica that is joining a later configuration of the same map.</summary>
     public async Task<FetchResponse> FetchAsync(int shard, FetchRequest request)
     {
         if (CanSeal(shard, request.Epoch))
@@ -91,7 +91,7 @@ internal sealed class ReplicaServices(
 
     public async Task<ReplicaHostStatus> DescribeAsync()
     {
-        // Whether the silo is vacant is looked at last: a replica that is said to refuse earlier epochs gets nothing under them any more.
+        // Check vacancy after reading the epochs. A replica reported to reject earlier epochs can then accept no more writes under them.
         var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.StandAsync));
         return new ReplicaHostStatus(
             silo.Name,
@@ -113,10 +113,10 @@ internal sealed class ReplicaServices(
     private long VotingEpoch(ReplicaStanding standing, int shard) =>
         standing.Complete == standing.Epoch && storage.Replicas.HasRoom(shard) ? standing.Epoch : 0;
 
-    /// <summary>A sweep needs every member, and would stop its shard until it is given up.</summary>
+    /// <summary>A full silo requests no sweeps. A sweep needs every member, and would block its shard until abandoned.</summary>
     private bool IsFull => storage.Replicas.IsFull || configurations.Latest?.Revision > storage.Map.Latest?.Revision;
 
-    /// <summary>Whether a replica can record that it refuses earlier epochs: the map is kept, and the log has room.</summary>
+    /// <summary>Whether a replica can record that it rejects earlier epochs: the map is saved, and the log has room.</summary>
     private bool CanSeal(int shard, long epoch)
     {
         if (configurations.Latest?.Shards[shard].Epoch >= epoch)

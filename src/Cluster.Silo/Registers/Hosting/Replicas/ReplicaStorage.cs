@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Opens the silo's log as the silo starts, shortens it while the silo runs, and closes it as the last thing.</summary>
+/// <summary>Opens the silo's log at startup, truncates it with snapshots, and closes it at the end of shutdown.</summary>
 internal sealed partial class ReplicaStorage(
     ILocalSiloDetails silo, IOptions<ClusterRegistersOptions> options, IConfiguration configuration, BackgroundClock clock,
     ILogger<ReplicaStorage> logger)
@@ -28,15 +28,15 @@ internal sealed partial class ReplicaStorage(
     public DurableReplicas Replicas =>
         _replicas ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
-    /// <summary>The map that the silo has kept beside its log.</summary>
+    /// <summary>The map that the silo has saved next to its log.</summary>
     public KeptMap Map => _map ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
     /// <summary>The folder of the log.</summary>
     public string Folder => RegisterFolder.Of(silo.Name, options.Value, configuration);
 
     /// <summary>
-    /// Names this silo's changes of counters, sets and maps, see <see cref="LogMark.Actor"/>. Until the log has been compared with its
-    /// mark, it is a name of this process alone.
+    /// The actor ID for this silo's changes to counters, sets and maps; see <see cref="LogMark.Actor"/>. Until the log has been compared
+    /// with its mark, the ID is unique to this process.
     /// </summary>
     public long Actor { get; set; }
 
@@ -66,7 +66,7 @@ internal sealed partial class ReplicaStorage(
         }
         catch (LogCorruptException damage)
         {
-            // The silo ends with the message and exit code 1, not with a crash.
+            // Make the silo print the message and exit with code 1 instead of crashing.
             throw new ClusterException(damage.Message, damage);
         }
     }
@@ -94,7 +94,7 @@ internal sealed partial class ReplicaStorage(
                 }
                 catch (IOException failure)
                 {
-                    // The log is as it was, or says itself that it failed.
+                    // Either the log is unchanged, or it reports its own failure.
                     logger.SnapshotFailed(failure);
                 }
             }

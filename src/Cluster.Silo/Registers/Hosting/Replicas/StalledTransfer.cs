@@ -2,7 +2,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Tells an operator why replicas cannot catch up, and what to do.</summary>
+/// <summary>Explains to an operator why replicas cannot catch up, and what to do.</summary>
 internal static class StalledTransfer
 {
     /// <summary>The cause and the remedy; null if the transfer merely lacks a quorum.</summary>

@@ -11,23 +11,22 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
-/// This silo's replicas of convergent registers of all shards: tells the others of changes, hands over what they missed, and compares with
-/// them.
+/// This silo's replicas of convergent registers, for all shards. Propagates changes, and runs hinted handoff and anti-entropy.
 /// </summary>
 internal sealed class ConvergentReplicas : SiloLoop
 {
-    /// <summary>How far ahead a time from elsewhere may lie before a clock counts as broken.</summary>
+    /// <summary>How far a remote timestamp may be ahead before its clock counts as broken.</summary>
     private static readonly TimeSpan MaxAhead = TimeSpan.FromMinutes(1);
 
-    /// <summary>Gossip stays fast for so many ticks after the last activity, which is enough to draw each other replica.</summary>
+    /// <summary>The number of fast gossip ticks after the last activity. It is enough to pick each other replica.</summary>
     private const int FastTicks = 10;
 
-    /// <summary>How long weak writes wait for others to go to the disk and the other replicas with.</summary>
+    /// <summary>How long weak writes are batched before they go to the disk and to the other replicas.</summary>
     private static readonly TimeSpan LeavePace = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
-    /// So much longer for each register that went the last time: what weak writes cost all silos stays a part of a processor, however fast
-    /// they are made.
+    /// The extra batching delay for each register in the previous batch. It limits the cost of weak writes on all silos to a fraction of a
+    /// core, regardless of the write rate.
     /// </summary>
     private static readonly TimeSpan LeavePacePerRegister = TimeSpan.FromMicroseconds(75);
 
@@ -70,28 +69,28 @@ internal sealed class ConvergentReplicas : SiloLoop
     public TimeProvider Time { get; }
 
     /// <summary>
-    /// Told of each strong value as this silo's replica gets it, decided or only accepted, as it is stored, and of all that it had when the
-    /// silo started. Must return at once. Not for listeners that come when the silo runs: they would not be told of what it had.
+    /// Raised with the stored bytes of each strong value that this silo accepts or learns as decided, and of every value in the log at
+    /// startup. Handlers must not block. They must subscribe before the silo starts, or they miss the values from the log.
     /// </summary>
     public event Action<string, byte[]?>? Learned;
 
-    /// <summary>The promises that stand in this silo's replicas.</summary>
+    /// <summary>The pending promises in this silo's replicas.</summary>
     public StandingPromises Promises { get; }
 
     /// <summary>
-    /// Stamps this silo's weaker writes. Those in memory have a clock of their own, with a name that is new at each start: what it has
-    /// given out is forgotten with them.
+    /// The clock that stamps this silo's weaker writes. In-memory shards use a separate clock with a new actor ID at each start, because
+    /// its timestamps are lost with their registers.
     /// </summary>
     public HybridClock ClockOf(int shard) => RegisterShards.IsInMemory(shard) ? _memoryClock.Value : _clock.Value;
 
-    /// <summary>Names this silo's changes for ever: another one after its disk was lost.</summary>
+    /// <summary>The permanent actor ID for this silo's changes. The silo gets a new one if its disk is lost.</summary>
     public long Actor => _storage.Actor;
 
-    /// <summary>How many registers are owed to replicas that could not be reached.</summary>
+    /// <summary>The number of registers with changes waiting for unreachable replicas.</summary>
     public int Owed => Existing.Sum(shard => shard.Owed);
 
-    /// <summary>Whether this silo has no register of any kind, strong ones and such as are only accepted included.</summary>
-    /// <remarks>A floor counts as a register: a new map would give out again the versions below it.</remarks>
+    /// <summary>Whether this silo has no register of any kind, not even an accepted but undecided strong value.</summary>
+    /// <remarks>A floor counts as a register, because a new map would reissue the versions below it.</remarks>
     public bool IsVacant => Existing.All(shard => shard.IsEmpty)
         && !_storage.Replicas.AllAccepted().Any()
         && Enumerable.Range(0, RegisterShards.Durable).All(shard => _storage.Replicas.Shard(shard).Replica.Floor.Version == Carstamp.Zero);
@@ -103,7 +102,7 @@ internal sealed class ConvergentReplicas : SiloLoop
         if (Volatile.Read(ref _shards[shard]) is { } known)
             return known;
 
-        // No lock: a strong replica calls this under its gate. Configured twice, since a map may come before it is in the array.
+        // Lock-free, because a strong replica calls this under its lock. Configure twice: a map may arrive before the shard is published.
         var added = new ConvergentShard(_storage.Replicas.Shard(shard), _hosts.Local, this);
         added.Configure();
         var first = Interlocked.CompareExchange(ref _shards[shard], added, null) ?? added;
@@ -118,7 +117,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     /// <inheritdoc cref="DurableReplicas.HasRoom"/>
     public bool HasRoom(int shard) => _storage.Replicas.HasRoom(shard);
 
-    /// <summary>Fails instead of waiting for a full disk: the other silos go on writing, and the calls would pile up.</summary>
+    /// <summary>Fails instead of waiting on a full disk, because other silos keep writing and the calls would pile up.</summary>
     public Task MergeAsync(int shard, string key, ConvergentState state) => HasRoom(shard)
         ? Shard(shard).Merge(key, state)
         : Task.FromException(new IOException($"The disk of {_storage.Folder} is full."));
@@ -133,16 +132,16 @@ internal sealed class ConvergentReplicas : SiloLoop
         }
     }
 
-    /// <summary>Told the shard of each message from another silo, and the message.</summary>
+    /// <summary>Called with the shard and the content of each message from another silo.</summary>
     public Action<int, Repair.ConvergentMessage>? Heard { get; set; }
 
-    /// <summary>Sends messages to the convergent replicas of another silo. Those that get lost are found again by comparison.</summary>
+    /// <summary>Sends messages to another silo's convergent replicas. Anti-entropy makes up for lost messages.</summary>
     public void Send(string silo, IEnumerable<ConvergentItem> items) =>
         _outboxes.GetOrAdd(silo, NewOutbox).Add([.. items]);
 
     public Task AppendAsync(int shard, byte[] record) => _storage.Replicas.AppendConvergentAsync(shard, record);
 
-    /// <summary>A state came from another replica.</summary>
+    /// <summary>Advances the clock and records the propagation time of a state received from another replica.</summary>
     public void Converged(int shard, ConvergentState state)
     {
         if (state.Value is not { Version.At: var at } || at == default)
@@ -153,12 +152,12 @@ internal sealed class ConvergentReplicas : SiloLoop
         _measures.Spread(after);
     }
 
-    /// <summary>A shard has something that waits for others to go with.</summary>
+    /// <summary>Wakes the loop because a shard has changes for the next batch.</summary>
     public void LeavesSoon() => _pause.Tell();
 
     public void Failed(Exception failure, int shard) => _logger.ReplicaFailed(failure, shard);
 
-    /// <summary>Takes over what the log held, once it is open and before anybody can ask.</summary>
+    /// <summary>Loads the log's contents, after the log opens and before any request can arrive.</summary>
     private void Restore()
     {
         _storage.Replicas.Decided = (shard, register, value) =>
@@ -237,7 +236,7 @@ internal sealed class ConvergentReplicas : SiloLoop
 
     private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
-    /// <summary>One draw serves all shards, so that those with the same replicas share a message.</summary>
+    /// <summary>Runs anti-entropy. One random draw serves all shards, so shards with the same replicas share a message.</summary>
     private void Compare()
     {
         if (_storage.Replicas.IsFull)
@@ -249,10 +248,10 @@ internal sealed class ConvergentReplicas : SiloLoop
                 : null);
     }
 
-    /// <summary>Of a map that is disputed no silo has a replica that weaker operations could use.</summary>
+    /// <summary>Applies a map. While it is disputed, no silo has a replica that weaker operations can use.</summary>
     private void Configure(RegisterMap map)
     {
-        // First, so that no weaker write is made below the map's origin.
+        // Do this first, so that no weaker write gets a version below the map's origin.
         for (var shard = 0; shard < _shards.Length && !map.IsDisputed; shard++)
             Notice(shard, map.Shards[shard]);
         string[][] members = [.. map.Shards.Select(shard => map.IsDisputed ? [] : shard.Members.Select(member => member.Name).ToArray())];

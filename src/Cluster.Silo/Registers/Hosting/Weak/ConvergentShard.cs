@@ -11,7 +11,7 @@ namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>
 /// This silo's replica of the convergent registers of one shard, and of the values of all its strong registers as weaker readers see them.
-/// Safe for use by many threads at once.
+/// Thread-safe.
 /// </summary>
 internal sealed class ConvergentShard : IThreadPoolWorkItem
 {
@@ -23,7 +23,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
 
     private const int HintLimit = 10_000;
 
-    /// <summary>How long a new member leaves it to the transfer to bring the values, which a comparison would bring once more.</summary>
+    /// <summary>How long a new member defers anti-entropy, which would fetch the same values as its state transfer.</summary>
     private static readonly TimeSpan TransferFirst = TimeSpan.FromSeconds(30);
 
     private readonly int _shard;
@@ -54,7 +54,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         _replica = new ConvergentReplica<ConvergentState>(silo, Store, HintLimit);
     }
 
-    /// <summary>How many registers are owed to replicas that could not be reached.</summary>
+    /// <summary>The number of registers with changes waiting for unreachable replicas.</summary>
     public int Owed
     {
         get
@@ -73,7 +73,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>How many registers have changes that wait to go to the other replicas.</summary>
+    /// <summary>The number of registers with changes not yet sent to the other replicas.</summary>
     public int Untold
     {
         get
@@ -89,7 +89,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     public static string ValueKey(int shard, string register) =>
         (RegisterShards.IsInMemory(shard) ? InMemoryPrefix : ValuePrefix) + register;
 
-    /// <summary>Takes over the members that the owner knows now.</summary>
+    /// <summary>Adopts the owner's current member list.</summary>
     public void Configure()
     {
         lock (_gate)
@@ -108,14 +108,14 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             return Store[key];
     }
 
-    /// <summary>As <see cref="Read"/>, and for how long it has been so; null when since before the silo started.</summary>
+    /// <summary>Like <see cref="Read"/>, plus the time since the last change, or null if that preceded the silo's start.</summary>
     public (ConvergentState State, TimeSpan? Since, TimeSpan? Staleness) Look(string key)
     {
         lock (_gate)
             return (Store[key], Store.ChangedAt(key) is var at and not 0 ? _owner.Time.GetElapsedTime(at) : null, Staleness);
     }
 
-    /// <summary>Shows the registers whose names begin so, in no order; operations on the shard wait meanwhile.</summary>
+    /// <summary>Visits the registers with a name prefix, in no particular order. Blocks the shard's operations meanwhile.</summary>
     public void ForEach(string prefix, Action<string, ConvergentState> show)
     {
         lock (_gate)
@@ -125,9 +125,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>
-    /// What a register holds here, and how long ago this replica was known to agree with so many others that together they are a majority.
-    /// </summary>
+    /// <summary>Returns a register's local state, and the time since this replica was last known to agree with a majority.</summary>
     public (ConvergentState State, TimeSpan? Staleness) Read(string key)
     {
         lock (_gate)
@@ -144,14 +142,14 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             return Store.HasReached(key, seen);
     }
 
-    /// <summary>See <see cref="WeakStore.Over"/>; to be called by the change of a <see cref="Write"/>.</summary>
+    /// <summary>See <see cref="WeakStore.Over"/>. Call it from the callback of <see cref="Write"/>.</summary>
     public Carstamp Over(ConvergentState state, Carstamp seen) => Store.Over(state, seen);
 
-    /// <summary>Changes a register here and tells the others. The change gets the state and gives a delta and a result.</summary>
+    /// <summary>Changes a register locally and propagates the change to the other replicas.</summary>
     /// <param name="key">The register.</param>
-    /// <param name="change">Gives the delta.</param>
-    /// <param name="isUrgent">Whether somebody waits for it to be durable; if not, it may wait a little for others to go with.</param>
-    /// <returns>The result, and a task that ends when the change is durable here.</returns>
+    /// <param name="change">Computes a delta and a result from the current state.</param>
+    /// <param name="isUrgent">Whether a caller waits for durability. If not, the change may be delayed for batching.</param>
+    /// <returns>The result, and a task that completes when the change is durable on this silo.</returns>
     public (TResult Result, Task Durable) Write<TResult>(
         string key, Func<ConvergentState, (ConvergentState Delta, TResult Result)> change, bool isUrgent = true)
     {
@@ -164,7 +162,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Merges what somebody else has; ends when it is durable here.</summary>
+    /// <summary>Merges another replica's state. Completes when it is durable on this silo.</summary>
     public Task Merge(string key, ConvergentState state)
     {
         lock (_gate)
@@ -175,14 +173,14 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Lets go what has waited for others to go with; ends when all so far is durable.</summary>
+    /// <summary>Flushes the batched changes. Completes when all changes so far are durable.</summary>
     public Task LeaveAsync()
     {
         lock (_gate)
             return _replica.HasSomethingToTake ? Leave(isUrgent: true) : _durable;
     }
 
-    /// <summary>Takes note that the strong replica has a new decided value, which weaker readers see from now on.</summary>
+    /// <summary>Called when the strong replica has a new decided value, which weaker readers now see.</summary>
     public void Learn(string register, Versioned value)
     {
         lock (_gate)
@@ -193,7 +191,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The time of the newest weaker write that is here.</summary>
+    /// <summary>The timestamp of the newest weaker write on this replica.</summary>
     public HybridTime Newest()
     {
         lock (_gate)
@@ -224,14 +222,14 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
                 _owner.Converged(_shard, state);
             }
 
-            // A confirmation leads to nothing. What waits for others to go with goes on waiting while another silo is answered: two that
-            // both write would hurry each other.
+            // An acknowledgment needs no response. A response does not flush this replica's own batched changes, or two writing silos would
+            // defeat each other's batching.
             if (message is not ReceivedMessage && _replica.HasSomethingToTake)
                 Leave(isUrgent: true, takesNews: false);
         }
     }
 
-    /// <summary>Whether the shard was changed, read weakly or found to differ since the last call, or owes changes.</summary>
+    /// <summary>Whether the shard was changed, read weakly or found to differ since the last call, or has changes to deliver.</summary>
     public bool TakeActivity()
     {
         lock (_gate)
@@ -246,7 +244,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            // A silo that is no member has something to give at most, and would be given everything.
+            // A non-member compares only if it has weak writes to hand off, because a comparison would send it the whole shard.
             _replica.Tick(AwaitsTransfer || (_memberSince is null && !HasWeakWrites()) ? null : partner, wantsComparisons: _wasRead);
             _wasRead = false;
             if (_replica.HasSomethingToTake)
@@ -254,9 +252,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>
-    /// How long ago this replica was known to agree with so many others that together they are a majority; null when that never was.
-    /// </summary>
+    /// <summary>The time since this replica was last known to agree with a majority, counting itself. Null if it never was.</summary>
     private TimeSpan? Staleness => _others.Length == 0 ? TimeSpan.Zero : _agreedAt is { } at ? _owner.Time.GetElapsedTime(at) : null;
 
     private bool AwaitsTransfer =>
@@ -269,7 +265,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         _ => [],
     };
 
-    /// <summary>Ends when the register changes here.</summary>
+    /// <summary>Completes when the register changes on this replica.</summary>
     public Task ChangeOf(string key)
     {
         lock (_gate)
@@ -280,7 +276,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>The states, for a backup. Strong values stand in the replica's own records.</summary>
+    /// <summary>Returns the weakly written states, for a backup. Strong values are in the strong replica's records.</summary>
     public IReadOnlyList<LogRecord> Capture()
     {
         lock (_gate)
@@ -308,7 +304,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         return _scanned.HasWeakWrites && !Store.IsEmpty;
     }
 
-    /// <summary>Works out since when this replica and so many others as are a majority with it are known to agree.</summary>
+    /// <summary>Computes when this replica was last known to agree with a majority, counting itself.</summary>
     private void Agree()
     {
         var wanted = (_others.Length + 1) / 2;
@@ -317,12 +313,12 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// What was merged goes to the log, and what speaks of it leaves when it is durable. While that is under way the next gathers: many
-    /// changes of one register are one record and one message then.
+    /// Schedules a flush, which logs the merged states and sends their messages once they are durable. The next batch accumulates
+    /// meanwhile, so many changes to one register become one record and one message.
     /// </summary>
-    /// <param name="isUrgent">Whether it leaves now, and not with others that come soon.</param>
-    /// <param name="takesNews">Whether what this replica has to tell of its own leaves with it.</param>
-    /// <returns>Ends when all so far is durable.</returns>
+    /// <param name="isUrgent">Whether to flush now instead of with the next batch.</param>
+    /// <param name="takesNews">Whether the flush also sends this replica's own changes.</param>
+    /// <returns>A task that completes when all changes so far are durable.</returns>
     private Task Leave(bool isUrgent, bool takesNews = true)
     {
         _isUrgent |= isUrgent;
@@ -331,7 +327,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             _isLeaving = true;
 
-            // Not on the scheduler of a grain that writes.
+            // Leave the writing grain's scheduler.
             Pass.Begin(this);
         }
         else if (!isUrgent && !_takesNews)
@@ -357,7 +353,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
                 _owner.Failed(failure, _shard);
                 left.SetException(failure);
 
-                // Nobody waits for weak writes.
+                // Observe the exception, since no caller awaits a weak write.
                 _ = left.Task.Exception;
                 continue;
             }

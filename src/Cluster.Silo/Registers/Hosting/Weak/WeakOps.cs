@@ -9,16 +9,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Registers.Hosting;
 
-/// <summary>Carries out the operations for which a replica on this silo is enough, or some number of replicas.</summary>
+/// <summary>Runs the operations that need only the local replica, or a specified number of replicas.</summary>
 internal sealed class WeakOps(
     ReplicaHosts hosts, ConvergentReplicas replicas, RegisterSpace space, TimeProvider time, ILogger<WeakOps> logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Whether this silo has a replica of the shard that takes changes. One on a full disk falls ever further behind.</summary>
+    /// <summary>Whether this silo has a writable replica of the shard. A replica on a full disk becomes increasingly stale.</summary>
     public bool CanServe(int shard) => HasReplica(shard) && replicas.HasRoom(shard);
 
-    /// <summary>The silo that carries out a weaker operation which a client has sent to this one.</summary>
+    /// <summary>Chooses the silo to run a weaker operation that a client has sent to this silo.</summary>
     public string SiloFor(int shard, string home)
     {
         if (CanServe(shard))
@@ -28,7 +28,7 @@ internal sealed class WeakOps(
         return replicas.Members(shard).Intersect(hosts.Names).FirstOrDefault(silo => silo != home && !hosts.IsUnreachable(silo), home);
     }
 
-    /// <summary>Whether an operation is done at once, without waiting for a disk or another silo.</summary>
+    /// <summary>Whether an operation completes synchronously, without waiting for a disk or another silo.</summary>
     public static bool IsImmediate(RegisterOp op) => op.Convergent is not null
         ? op.IsRead
         : op.Kind switch
@@ -39,10 +39,10 @@ internal sealed class WeakOps(
             _ => false,
         };
 
-    /// <summary>Carries out an operation. Never fails: what went wrong is told by the reply.</summary>
+    /// <summary>Runs an operation. Never throws: the reply reports failures.</summary>
     public Task<RegisterReply> ExecuteAsync(RegisterOp op) => IsImmediate(op) ? Task.FromResult(Execute(op)) : BeginAndWaitAsync(op);
 
-    /// <summary>Carries out an operation that <see cref="IsImmediate"/>.</summary>
+    /// <summary>Runs an operation for which <see cref="IsImmediate"/> is true.</summary>
     public RegisterReply Execute(RegisterOp op)
     {
         try
@@ -104,7 +104,7 @@ internal sealed class WeakOps(
         return acknowledged.Count >= op.Replicas - 1 ? done : new RegisterReply(RegisterReplyKind.NoQuorumUnknown);
     }
 
-    /// <summary>Writes to this silo's replica; without a value when nothing was written.</summary>
+    /// <summary>Writes to the local replica. The returned value is null if the write was rejected.</summary>
     private (RegisterReply Reply, LastWriterWins? Written, Task Durable) Write(RegisterOp op)
     {
         if (space.Refuse(op) is { } refusal)
@@ -161,7 +161,7 @@ internal sealed class WeakOps(
             if (time.GetElapsedTime(began) >= op.Timeout)
                 return RegisterReply.TooStale;
 
-            // This replica lags behind what the session saw elsewhere: it gets what it lacks from the others now.
+            // The session has seen a newer version than this replica has. Fetch it from the other replicas.
             await ReadRepairAsync(op, replicas.Members(op.Shard), 1);
             if (!HasReached(op, floor))
                 await Task.Delay(Pause, time);
@@ -177,8 +177,8 @@ internal sealed class WeakOps(
         return answers >= op.Replicas - 1 ? Read(op) : RegisterReply.NoQuorum;
     }
 
-    /// <summary>Merges the states of others, and tells those who lag behind the result.</summary>
-    /// <returns>How many answered.</returns>
+    /// <summary>Merges other replicas' states, and sends the result to the stale replicas.</summary>
+    /// <returns>The number of other replicas that responded.</returns>
     private async Task<int> ReadRepairAsync(RegisterOp op, IReadOnlyList<string> members, int wanted)
     {
         var key = ConvergentShard.ValueKey(op.Shard, op.Name);
@@ -199,7 +199,7 @@ internal sealed class WeakOps(
         return repair.Answers - 1;
     }
 
-    /// <summary>Asks all others and returns when so many have answered, or when the operation's time is over.</summary>
+    /// <summary>Calls all other replicas. Returns when enough have responded, no call is left, or the operation times out.</summary>
     private async Task<IReadOnlyList<(string Silo, TAnswer Answer)>> AskAsync<TAnswer>(
         RegisterOp op, IReadOnlyList<string> members, int wanted, Func<Messages.IReplicaHost, Task<TAnswer>> ask)
     {
@@ -257,7 +257,7 @@ internal sealed class WeakOps(
         if (seen.At != default)
             return new RegisterReply(RegisterReplyKind.Done, version, StoredValue.Unwrap(stored, time.GetUtcNow()), hosts.Local, staleness);
 
-        // A strong value beside which a promise stands, or stood: the value before it, with the version that a compare-and-set would find.
+        // If a strong value has a pending or aborted promise, return the prior value with the version that a compare-and-set would find.
         var content = RegisterContent.Of(new Versioned(seen.Over, default, stored));
         var reply = new RegisterReply(
             RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), hosts.Local,
