@@ -6,7 +6,7 @@ namespace Cluster.Transactions.Postgres;
 internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection connection, PreparedName name, TimeProvider time)
     : IAsyncDisposable
 {
-    /// <summary>A setting that lasts just as long as the transaction on the server.</summary>
+    /// <summary>A transaction-local setting that identifies the transaction on the server.</summary>
     private const string Marker = "cluster.transaction";
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
@@ -17,7 +17,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     {
         Active,
 
-        /// <summary>It may be prepared.</summary>
+        /// <summary>The transaction may be prepared on the server.</summary>
         Preparing,
         Over,
     }
@@ -28,7 +28,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
 
     public NpgsqlDataSource Source => source;
 
-    /// <summary>Whether nothing is left to be done.</summary>
+    /// <summary>Whether the branch has committed or rolled back.</summary>
     public bool IsOver => _state == State.Over;
 
     /// <summary>Opens a connection and begins a transaction on it.</summary>
@@ -52,12 +52,12 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     }
 
     /// <summary>
-    /// Prepares what was done, also when that seems to be nothing: writes to foreign tables and notifications get no transaction id, and
-    /// would take effect before the decision if this were a commit.
+    /// Prepares the transaction even if it appears read-only. Notifications and writes to foreign tables get no transaction ID, and a plain
+    /// commit would apply them before the decision.
     /// </summary>
-    /// <exception cref="PostgresException">It can't be prepared; it is rolled back.</exception>
-    /// <exception cref="NpgsqlException">It is not known whether it is prepared.</exception>
-    /// <exception cref="InvalidOperationException">The code that used the connection has ended the transaction by itself.</exception>
+    /// <exception cref="PostgresException">The transaction cannot be prepared and is rolled back.</exception>
+    /// <exception cref="NpgsqlException">The transaction may or may not be prepared.</exception>
+    /// <exception cref="InvalidOperationException">User code has ended the transaction on the connection.</exception>
     public async Task PrepareAsync(CancellationToken cancellationToken)
     {
         var prepares = Connection;
@@ -84,7 +84,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         }
     }
 
-    /// <summary>Does what was decided; goes on while the server can't be reached, until it is cancelled.</summary>
+    /// <summary>Commits or rolls back as decided. Retries while the server is unreachable, until canceled.</summary>
     public async Task FinishAsync(bool isCommitted, CancellationToken cancellationToken)
     {
         if (_state == State.Active)
@@ -104,7 +104,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
             catch (Exception failure)
                 when (failure is NpgsqlException and not PostgresException || failure is PostgresException known && IsLost(known))
             {
-                // It is as it was when the server is back.
+                // A prepared transaction survives the outage, so retry.
             }
 
             if (_state == State.Preparing)
@@ -130,14 +130,14 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         _ => false,
     };
 
-    /// <summary>The server went away: it is not known what became of the command.</summary>
+    /// <summary>Whether the connection to the server was lost, which leaves the command's outcome unknown.</summary>
     private static bool IsLost(PostgresException failure) =>
         failure.SqlState is PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown or PostgresErrorCodes.CannotConnectNow
         || failure.SqlState.StartsWith("08", StringComparison.Ordinal);
 
     /// <summary>
-    /// Looks whether the transaction that was begun here is the one on the connection. It also fails where a command has failed, after
-    /// which PostgreSQL would answer PREPARE with a silent rollback.
+    /// Verifies that the connection is still in the transaction that this branch began. Also throws if an earlier command failed, in which
+    /// case PREPARE would silently roll back.
     /// </summary>
     private async Task CheckAsync(NpgsqlConnection on, CancellationToken cancellationToken)
     {
@@ -150,7 +150,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         }
     }
 
-    /// <summary>PostgreSQL's word, with what it means to somebody who has never asked it to prepare anything.</summary>
+    /// <summary>Adds an explanation to PostgreSQL's error, since the user never issued PREPARE explicitly.</summary>
     private PostgresException Explained(PostgresException failure) => new(
         $"Transaction {name.Transaction} can't commit: PostgreSQL says \"{failure.MessageText}\". Nothing was changed. "
         + $"A transaction over several participants can't use temporary tables, foreign tables"

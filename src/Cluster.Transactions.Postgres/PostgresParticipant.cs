@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cluster.Transactions.Postgres;
 
-/// <summary>A branch as the transaction sees it.</summary>
+/// <summary>Adapts a branch to the participant interface.</summary>
 internal sealed class PostgresParticipant(PostgresBranch branch, int number) : IInnerParticipant
 {
     public string Name => $"PostgreSQL {number}";
@@ -37,7 +37,7 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
     public async ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
         await branch.FinishAsync(false, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>What the code read is as PostgreSQL's isolation makes it; nothing more can be asked.</summary>
+    /// <summary>Always succeeds: PostgreSQL's isolation level governs the reads, and no further validation is possible.</summary>
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(true);
 
     public bool IsConflict(Exception failure) => PostgresBranch.IsWorthAnotherAttempt(failure);

@@ -8,8 +8,8 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>
-/// Finishes prepared transactions of one database whose coordinators are gone: looks for those of this cluster, asks for their decisions,
-/// makes one where there is none, and commits or rolls back. Any number may run beside each other and beside the coordinators.
+/// Completes this cluster's orphaned prepared transactions in one database. It commits or rolls back each as decided, and decides to abort
+/// if there is no decision. Any number of instances may run concurrently with each other and with the coordinators.
 /// </summary>
 internal sealed class PostgresTransactionRecovery(
     NpgsqlDataSource source, ClusterRegisters registers, IOptions<PostgresRecoveryOptions> options, TimeProvider time,
@@ -33,7 +33,7 @@ internal sealed class PostgresTransactionRecovery(
             catch (Exception failure)
                 when (failure is NpgsqlException or ClusterException or TimeoutException && !stoppingToken.IsCancellationRequested)
             {
-                // The database or the cluster is away; both may come back. Told once.
+                // The database or the cluster is unreachable. Keep polling, and log once per outage.
                 if (isWell)
                     logger.RecoveryInterrupted(failure, source.ConnectionString is { Length: > 0 }
                         ? new NpgsqlConnectionStringBuilder(source.ConnectionString).Database ?? ""
@@ -44,7 +44,7 @@ internal sealed class PostgresTransactionRecovery(
         while (await WaitAsync(timer, stoppingToken).ConfigureAwait(false));
     }
 
-    /// <summary>Looks once, and finishes what has been prepared for too long.</summary>
+    /// <summary>Polls once, and completes the transactions that have been prepared for too long.</summary>
     internal async Task LookAsync(CancellationToken cancellationToken)
     {
         var prefix = PreparedName.Prefix(await _identity.GetAsync(cancellationToken).ConfigureAwait(false));
@@ -53,7 +53,7 @@ internal sealed class PostgresTransactionRecovery(
             _since.Remove(gone);
         foreach (var name in names)
         {
-            // By this process's own clock: the server's says nothing about it.
+            // Measure the age with the local clock, which is not comparable with the server's.
             if (!_since.TryAdd(name, time.GetTimestamp()) && time.GetElapsedTime(_since[name]) >= options.Value.LeaveFor)
                 await FinishAsync(name, prefix, cancellationToken).ConfigureAwait(false);
         }
@@ -65,7 +65,7 @@ internal sealed class PostgresTransactionRecovery(
         var isCommitted = reading.IsKept;
         if (reading is { IsKnown: true, IsKept: null })
         {
-            // A decision is forgotten only when all is finished; that it still stands shows that there was none.
+            // A decision is deleted only after all participants finish. If the branch is still prepared, there was no decision.
             if (!(await PreparedTransactions.ListAsync(source, prefix, cancellationToken).ConfigureAwait(false)).Contains(name))
                 return;
             isCommitted = await _decisions.DecideAsync(name.Transaction, isKept: false, cancellationToken).ConfigureAwait(false);

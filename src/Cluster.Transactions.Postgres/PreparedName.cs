@@ -4,15 +4,15 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>
-/// The name of a prepared transaction in PostgreSQL: <c>cluster/IDENTITY/TRANSACTION/NUMBER</c>. Whoever finds it can tell which cluster
-/// decides it, and by which entry of which decision register.
+/// The name of a prepared transaction in PostgreSQL: <c>cluster/IDENTITY/TRANSACTION/NUMBER</c>. It identifies the cluster, the decision
+/// register and the entry that decide the transaction.
 /// </summary>
 /// <param name="Cluster">The identity of the cluster.</param>
 /// <param name="Transaction">The transaction.</param>
-/// <param name="Number">Tells several databases of one transaction apart, since they may be on one server.</param>
+/// <param name="Number">Distinguishes the databases of one transaction, which may share a server.</param>
 internal sealed record PreparedName(Guid Cluster, RegisterPromise Transaction, int Number)
 {
-    /// <summary>How PostgreSQL bounds it, with the byte that ends it.</summary>
+    /// <summary>PostgreSQL's limit of 200 bytes, minus the null terminator.</summary>
     private const int MaxLength = 199;
 
     public static string Prefix(Guid cluster) => $"cluster/{cluster:N}/";

@@ -2,10 +2,10 @@ using Npgsql;
 
 namespace Cluster.Transactions.Postgres;
 
-/// <summary>What is done to prepared transactions of a database. Each may be repeated.</summary>
+/// <summary>Idempotent operations on a database's prepared transactions.</summary>
 internal static class PreparedTransactions
 {
-    /// <summary>Refuses a server that takes none.</summary>
+    /// <summary>Verifies that the server allows prepared transactions.</summary>
     /// <exception cref="ClusterException">The server's max_prepared_transactions is 0.</exception>
     public static async Task CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
@@ -19,7 +19,7 @@ internal static class PreparedTransactions
         }
     }
 
-    /// <summary>Those of this database whose names begin so.</summary>
+    /// <summary>Lists this database's prepared transactions whose names start with the prefix.</summary>
     public static async Task<IReadOnlyList<PreparedName>> ListAsync(
         NpgsqlDataSource source, string prefix, CancellationToken cancellationToken)
     {
@@ -38,9 +38,7 @@ internal static class PreparedTransactions
         return names;
     }
 
-    /// <summary>
-    /// Commits or rolls back one; does nothing if it was finished already, or was never prepared. False when somebody else is at it.
-    /// </summary>
+    /// <summary>Commits or rolls back a prepared transaction, if it exists. Returns false if another session is working on it.</summary>
     public static async Task<bool> FinishAsync(
         NpgsqlDataSource source, PreparedName name, bool isCommitted, CancellationToken cancellationToken)
     {
@@ -52,7 +50,7 @@ internal static class PreparedTransactions
         }
         catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.UndefinedObject)
         {
-            // Somebody else was faster.
+            // Another session has already completed the transaction, or it was never prepared.
             return true;
         }
         catch (PostgresException failure) when (failure.SqlState == PostgresErrorCodes.ObjectNotInPrerequisiteState)

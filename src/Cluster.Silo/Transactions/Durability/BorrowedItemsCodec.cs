@@ -5,8 +5,8 @@ using Cluster.Silo.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Durability;
 
 /// <summary>
-/// The borrowed items as the value of one item of the home: their number, then participant, name and value of each. The layout is part of
-/// the files on disk.
+/// Encodes the borrowed items as the value of one item at the home: a count, then the participant, name and value of each. This layout is
+/// part of the on-disk format.
 /// </summary>
 internal static class BorrowedItemsCodec
 {

@@ -7,18 +7,18 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Durability;
 
 /// <summary>
-/// A participant's record as bytes: the layout, whether there are open promises, the stamp, and the rest. The layout is part of the files
-/// on disk.
+/// Encodes a participant's record: the layout number, a flag for undecided promises, the stamp, and then the contents. This layout is part
+/// of the on-disk format.
 /// </summary>
 internal static class ParticipantRecordCodec
 {
     private const byte Layout = 2;
 
-    /// <summary>Commits did not tell whether their coordinators know of them.</summary>
+    /// <summary>The older layout, which lacks <c>IsKnown</c> for commits, and <c>IsWhole</c> and <c>After</c> for promises.</summary>
     private const byte LayoutBefore = 1;
 
     /// <summary>
-    /// The same bytes as <see cref="Layout"/>. Version 0.1.0 refuses them, and so never takes a <see cref="Loan.Mark"/> for a value.
+    /// Encoded like <see cref="Layout"/>. Version 0.1.0 rejects this number, so it never mistakes a <see cref="Loan.Mark"/> for a value.
     /// </summary>
     private const byte LayoutWithLoans = 3;
     private const int FlagsAt = 1;
@@ -28,11 +28,11 @@ internal static class ParticipantRecordCodec
     [ThreadStatic]
     private static ByteWriter? _writer;
 
-    /// <summary>Whether a record has open promises, from its first bytes alone.</summary>
+    /// <summary>Whether a record has undecided promises. Reads only the header.</summary>
     public static bool HasPromises(ReadOnlySpan<byte> bytes) =>
         bytes.Length > FlagsAt && bytes[0] is Layout or LayoutBefore or LayoutWithLoans && (bytes[FlagsAt] & HasPromisesFlag) != 0;
 
-    /// <summary>The activation that wrote a record, from its first bytes alone; 0 if they are none of a record.</summary>
+    /// <summary>Reads from the header which activation wrote a record. Returns 0 if the input is too short.</summary>
     public static long OwnerOf(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= OwnerAt + sizeof(long) ? BinaryPrimitives.ReadInt64LittleEndian(bytes[OwnerAt..]) : 0;
 

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Where the answer to a request goes.</summary>
-/// <param name="Route">The process that hears it.</param>
-/// <param name="Asker">The participant there that asked; null for a coordinator.</param>
+/// <summary>The destination of a response.</summary>
+/// <param name="Route">The process that receives the response.</param>
+/// <param name="Asker">The participant that sent the request, or null if a coordinator sent it.</param>
 internal sealed record Address(string Route, string? Asker);

@@ -2,10 +2,10 @@ using Cluster.Registers;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Makes a grain's activation a participant, with its first state, until it is deactivated.</summary>
+/// <summary>Attaches a participant to a grain activation, from the creation of its first state until deactivation.</summary>
 internal sealed class GrainParticipants(ParticipantHosts hosts, ParticipantServices services)
 {
-    /// <summary>The participant of an activation; the same for all its states.</summary>
+    /// <summary>Gets or creates the participant that all states of an activation share.</summary>
     public ParticipantHost Of(IGrainContext grain)
     {
         if (grain.GetComponent<ParticipantHost>() is { } known)

@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>What a transaction does at a participant, as the grain's code waits for it. The participant's gate guards it.</summary>
+/// <summary>Tracks the operations that grain code awaits in one transaction. Guarded by the participant host's lock.</summary>
 internal sealed class LocalSession(TransactionId transaction)
 {
     private readonly Dictionary<int, TaskCompletionSource<ParticipantReply>> _waiting = [];
@@ -12,10 +12,9 @@ internal sealed class LocalSession(TransactionId transaction)
     /// <summary>The number of the last operation.</summary>
     public int Operations { get; set; }
 
-    /// <summary>Why the participant ended it; null while it has not.</summary>
+    /// <summary>Why the participant ended the session, or null if it is still active.</summary>
     public AbortCause? Ended { get; set; }
 
-    /// <summary>When it ended.</summary>
     public TimeSpan EndedAt { get; set; }
 
     public bool IsWaiting => _waiting.Count > 0;
@@ -33,7 +32,7 @@ internal sealed class LocalSession(TransactionId transaction)
             source.TrySetResult(reply);
     }
 
-    /// <summary>Ends all that waits.</summary>
+    /// <summary>Fails all pending operations with the given cause.</summary>
     public void End(string participant, AbortCause cause)
     {
         foreach (var source in _waiting.Values)

@@ -8,23 +8,20 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <remarks>
-/// Operations of the grain's own code on its states. They are made where the participant is, so none gets lost or comes twice.
-/// </remarks>
+/// <remarks>The grain's operations on its own states. These are local calls, so they are never lost or duplicated.</remarks>
 internal sealed partial class ParticipantHost
 {
-    /// <summary>How long a call waits for a lock before it is looked whether others are let in.</summary>
+    /// <summary>How often a call that waits for a lock checks whether the activation still accepts calls.</summary>
     private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(400);
 
     /// <summary>
-    /// Null while there are none. A busy participant can have thousands that have ended, too many for an
-    /// <see cref="ArrayMap{TKey, TValue}"/>.
+    /// Null when empty. A busy participant can have thousands of ended sessions, too many for an <see cref="ArrayMap{TKey, TValue}"/>.
     /// </summary>
     private Dictionary<TransactionId, LocalSession>? _sessions;
     private bool _isChecked;
 
-    /// <summary>Carries out an operation in the transaction of the caller, when its lock is granted.</summary>
-    /// <returns>What was read; null for nothing.</returns>
+    /// <summary>Performs an operation in the caller's transaction, waiting for the item's lock if necessary.</summary>
+    /// <returns>The value read, or null if there is none.</returns>
     public async ValueTask<byte[]?> OperateAsync(string item, Access access, byte[]? value)
     {
         CheckGrain();
@@ -70,7 +67,7 @@ internal sealed partial class ParticipantHost
         }
         catch (ClusterException)
         {
-            // Another attempt may find a majority.
+            // A retry may reach a quorum.
             scope.Doom(AbortCause.SessionLost);
             throw;
         }
@@ -147,16 +144,15 @@ internal sealed partial class ParticipantHost
                 Do(participant => participant.Retire(Now));
         }
 
-        // The coordinator ends the session at its deadline. Should it be gone, nobody else would before long.
+        // The coordinator normally ends the session at its deadline. If it has crashed, the locks would stay until the idle timeout.
         var abandon = new AbandonRequest(context.Id, null);
         Do(participant => participant.Receive(new Address(string.Empty, null), abandon, Now), abandon);
         return new SessionEndedReply(context.Id, name, null, AbortCause.Deadline);
     }
 
     /// <summary>
-    /// An activation that is to be deactivated waits for its calls to end and lets no other call in: if one waits here for a lock whose
-    /// transaction needs another call, neither would ever end. The runtime tells nobody that it has begun; that a call to oneself is not
-    /// let in tells.
+    /// Detects deactivation by pinging the grain, because Orleans does not signal that it has begun. A deactivating grain waits for its
+    /// running calls and accepts no new ones. That deadlocks if a running call waits for a lock whose holder needs another call.
     /// </summary>
     private async Task<bool> TakesCallsAsync()
     {
@@ -169,7 +165,7 @@ internal sealed partial class ParticipantHost
         return false;
     }
 
-    /// <summary>Brings answers to the grain's code that waits for them.</summary>
+    /// <summary>Delivers replies to the grain code that awaits them.</summary>
     private void AnswerLocally(ParticipantEffect[] effects)
     {
         foreach (var effect in effects)
@@ -183,7 +179,7 @@ internal sealed partial class ParticipantHost
         }
     }
 
-    /// <summary>After a request of its coordinator a session may be over, without a word to whoever waits for a lock in it.</summary>
+    /// <summary>Cleans up after a coordinator request, which can end a session without replying to its waiting operations.</summary>
     private void EndIfOver(TransactionParticipant participant, ParticipantRequest request)
     {
         var transaction = request.Transaction;
@@ -201,7 +197,7 @@ internal sealed partial class ParticipantHost
             End(session, AbortCause.SessionLost);
     }
 
-    /// <summary>That it ended is kept for a while: what comes after it in its transaction must not begin anew.</summary>
+    /// <summary>Marks a session as ended and retains it, so that a later operation of its transaction cannot start a new one.</summary>
     private void End(LocalSession session, AbortCause cause)
     {
         (session.Ended, session.EndedAt) = (session.Ended ?? cause, Now);
@@ -229,7 +225,7 @@ internal sealed partial class ParticipantHost
             _sessions = null;
     }
 
-    /// <summary>A no says why, where that is known.</summary>
+    /// <summary>Adds the abort cause to a no vote, if the cause is known.</summary>
     private ParticipantReply Explained(ParticipantReply reply)
     {
         if (reply is not VoteReply { Vote: Vote.No } no)

@@ -11,8 +11,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// A grain's activation as a participant: all its states are the items of one <see cref="TransactionParticipant"/>. Takes the record over
-/// when it is first needed. Safe for use by many threads at once.
+/// Hosts the <see cref="TransactionParticipant"/> of a grain activation, with one item for each of the grain's states. Takes over the
+/// durable record on first use. Thread-safe.
 /// </summary>
 internal sealed partial class ParticipantHost(string name, ParticipantServices services, IGrainContext grain)
 {
@@ -33,10 +33,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
 
     private TimeSpan Now => services.Wakeups.Now;
 
-    /// <summary>The grain has a state of that name. Called while it is made.</summary>
+    /// <summary>Registers a state name. Called during grain construction.</summary>
     public void Declare(string item) => _items = _items.Add(item);
 
-    /// <summary>Takes a request; its answer goes to <paramref name="route"/>.</summary>
+    /// <summary>Handles a request. The response is sent to <paramref name="route"/>.</summary>
     public void Receive(string route, ParticipantCall call)
     {
         var from = new Address(route, call.Asker);
@@ -56,8 +56,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>
-    /// Takes the record over, if that was not done, and so looks after its promises. Who wakes has seen promises in a replica; if there are
-    /// none any more, the replica's silo was away, and the record is written for it once more.
+    /// Takes over the record if necessary, which starts recovery of its promises. The caller has seen promises in a replica. If the record
+    /// has none left, that replica missed a write, so the record is rewritten to update it.
     /// </summary>
     public void Wake()
     {
@@ -67,10 +67,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             Do(participant => participant.Refresh(Now));
     }
 
-    /// <summary>Takes the answer to a question of this participant.</summary>
+    /// <summary>Receives the response to a request that this participant sent.</summary>
     public void Hear(ParticipantAnswer answer) => Do(participant => participant.Learn(answer.ToReply(), Now));
 
-    /// <summary>Adds how transactions stand here now.</summary>
+    /// <summary>Adds this participant's current transaction counts to the statistics.</summary>
     public TransactionStatistics Count(TransactionStatistics to)
     {
         lock (_gate)
@@ -85,21 +85,21 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
     }
 
-    /// <summary>Which transactions have waited here for at least so long, and for whom; null before the participant is used.</summary>
+    /// <summary>Lists the lock waits of at least the given duration. Returns null until the record is loaded.</summary>
     public ParticipantWaits? Waits(TimeSpan least)
     {
         lock (_gate)
             return _participant?.Waits(least, Now);
     }
 
-    /// <summary>Lets a promise to commit the transaction be asked about now.</summary>
+    /// <summary>Starts resolving the transaction immediately if it is prepared here.</summary>
     public void Hasten(string transaction) => Do(participant =>
     {
         if (participant.FindPromise(transaction) is { } found)
             participant.Hasten(found, Now);
     });
 
-    /// <summary>The time has come that it asked for, if it has not asked for an earlier one since, which counts then.</summary>
+    /// <summary>Handles a scheduled wakeup, unless it was superseded by an earlier one.</summary>
     public void Tick(TimeSpan at)
     {
         bool isToLoad;
@@ -118,7 +118,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         ForgetEnded();
     }
 
-    /// <summary>Takes the record over, if that was not done.</summary>
+    /// <summary>Takes over the record unless this activation already has.</summary>
     /// <exception cref="QuorumUnreachableException">No majority of the record's replicas answered in time.</exception>
     public Task LoadAsync()
     {
@@ -131,8 +131,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>
-    /// Ends what is not prepared and writes what is not durable, as far as there is time. Promises that stay open are found by whoever
-    /// comes next.
+    /// Ends unprepared sessions and flushes pending changes, within a time limit. The next activation recovers any undecided promises.
     /// </summary>
     public async Task RetireAsync(CancellationToken cancellationToken)
     {
@@ -169,7 +168,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         }
         catch (ClusterException failure)
         {
-            // The request is lost; it comes again. But the record may have been taken over, and now nobody else looks after its promises.
+            // The sender retries the request. Retry the load too: if the takeover was written, only this activation resolves promises.
             services.Logger.TakeOverFailed(failure, name);
             lock (_gate)
             {
@@ -192,7 +191,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             var written = await services.Store.WriteAsync(name, held.Value is null ? RegisterVersion.None : held.Version, record);
             if (written.Kind != RegisterReplyKind.Done)
             {
-                // It may have been written all the same.
+                // The write may still have taken effect.
                 written = await ReadAsync();
                 if (written.Value is null || ParticipantRecordCodec.DecodeStamp(written.Value) != record.Stamp)
                     continue;
@@ -233,7 +232,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         Perform(effects);
     }
 
-    /// <summary>What is common to all steps, within the gate.</summary>
+    /// <summary>Collects the effects and does the bookkeeping after every step. The caller holds the lock.</summary>
     private ParticipantEffect[] AfterStep(TransactionParticipant participant, ParticipantRequest? request)
     {
         var effects = participant.TakeEffects();
@@ -249,7 +248,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         return effects;
     }
 
-    /// <summary>Makes sure that it is woken by then. Within the gate.</summary>
+    /// <summary>Schedules a wakeup no later than the given time. The caller holds the lock.</summary>
     private void WakeAt(TimeSpan at)
     {
         if (at >= _wakesAt)
@@ -330,7 +329,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             DeactivationReasonCode.DuplicateActivation, "Another activation has taken over its transactional states."));
     }
 
-    /// <summary>What it has promised and nobody has decided here yet.</summary>
+    /// <summary>Lists the transactions that are prepared here and still undecided.</summary>
     public IEnumerable<UndecidedTransaction> Promises()
     {
         lock (_gate)

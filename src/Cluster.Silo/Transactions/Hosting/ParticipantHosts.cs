@@ -5,7 +5,7 @@ using Cluster.Transactions.Calling;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>The participants that are active on this silo. Safe for use by many threads at once.</summary>
+/// <summary>The participants that are active on this silo. Thread-safe.</summary>
 internal sealed class ParticipantHosts : ILocalParticipants
 {
     private readonly ConcurrentDictionary<string, ParticipantHost> _hosts = new(StringComparer.Ordinal);
@@ -16,21 +16,21 @@ internal sealed class ParticipantHosts : ILocalParticipants
 
     public void Remove(ParticipantHost host) => _hosts.TryRemove(KeyValuePair.Create(host.Name, host));
 
-    /// <summary>Adds how transactions stand at all participants now.</summary>
+    /// <summary>Adds the current transaction counts of all participants to the statistics.</summary>
     public TransactionStatistics Count(TransactionStatistics to) => _hosts.Values.Aggregate(to, (sum, host) => host.Count(sum));
 
-    /// <summary>Which transactions have waited for items for at least so long, and for whom.</summary>
+    /// <summary>Lists the lock waits of at least the given duration.</summary>
     public ParticipantWaits[] Waits(TimeSpan least) =>
         [.. _hosts.Values.Select(host => host.Waits(least)).OfType<ParticipantWaits>().Where(waits => waits.Items.Length > 0)];
 
-    /// <summary>Lets those that have promised to commit the transaction ask the others now.</summary>
+    /// <summary>Makes the participants that have prepared the transaction start resolving it immediately.</summary>
     public void Hasten(string transaction)
     {
         foreach (var host in _hosts.Values)
             host.Hasten(transaction);
     }
 
-    /// <summary>What participants here have promised and nobody has decided there yet.</summary>
+    /// <summary>Lists the transactions that are prepared on this silo and still undecided.</summary>
     public IEnumerable<UndecidedTransaction> Promises() => _hosts.Values.SelectMany(host => host.Promises());
 
     public bool TryDeliver(string route, ParticipantCall call)

@@ -8,15 +8,14 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Takes what participants tell each other and nobody waits for to the silos that they were on last, many in a message, a while after it
-/// was said. Safe for use by many threads at once.
+/// Batches one-way notices between participants, and sends them after a delay to each recipient's last known silo. Thread-safe.
 /// </summary>
 internal sealed class ParticipantNotices(
     ParticipantHosts hosts, ITransactionWatchClient watches, IClusterMembershipService membership, ILocalSiloDetails local,
     TimeProvider time, IFatalErrorHandler fatal, ILogger<ParticipantNotices> logger)
     : SiloLoop(fatal)
 {
-    /// <summary>So many participants' places are known; the rest is found by the runtime.</summary>
+    /// <summary>The location cache is cleared above this size. Notices for unknown locations are dropped.</summary>
     private const int MostPlaces = 100_000;
 
     private const int CallsPerMessage = 1024;
@@ -34,7 +33,7 @@ internal sealed class ParticipantNotices(
         ref _outbox,
         () => new(Departure.AtOnce, Sort, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
 
-    /// <summary>Whoever asked participants to prepare tells where they were.</summary>
+    /// <summary>Caches the participant locations that a coordinator sent with a prepare request.</summary>
     public void Learn(ParticipantSession[] participants, string?[] silos)
     {
         for (var index = 0; index < participants.Length && index < silos.Length; index++)
@@ -45,7 +44,7 @@ internal sealed class ParticipantNotices(
         }
     }
 
-    /// <summary>Tells a participant something; it may get lost.</summary>
+    /// <summary>Queues a notice for best-effort delivery.</summary>
     public void Send(ParticipantCall call)
     {
         Outbox.Add(call);
@@ -53,7 +52,7 @@ internal sealed class ParticipantNotices(
     }
 
     /// <summary>
-    /// Takes what another silo's participants say to those here; those that are not here are not looked for, they find out otherwise.
+    /// Delivers notices from another silo. A notice for a participant that is not active here is dropped: that participant inquires later.
     /// </summary>
     public void Deliver(ParticipantCall[] calls)
     {

@@ -33,7 +33,7 @@ internal sealed class ParticipantPlacementResolver(IServiceProvider services) : 
     }
 }
 
-/// <summary>Carries out <see cref="ParticipantPlacement"/>, and leaves to Orleans the cases in which it would gain nothing.</summary>
+/// <summary>Implements <see cref="ParticipantPlacement"/>. Falls back to Orleans' placement when colocation gains nothing.</summary>
 internal sealed class ParticipantDirector(
     RegisterConfigurations configurations,
     RegisterHomes homes,

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>What all participants of a silo share.</summary>
+/// <summary>The services that all participants of a silo share.</summary>
 internal sealed class ParticipantServices(
     ILocalSiloDetails silo,
     IGrainFactory grains,
@@ -30,7 +30,7 @@ internal sealed class ParticipantServices(
 
     public PeerSender Answers => answers;
 
-    /// <summary>The way of what is told to other participants and may wait.</summary>
+    /// <summary>Sends deferred one-way notices to other participants.</summary>
     public ParticipantNotices Tells => tells;
 
     public RecordOwners Owners => owners;
@@ -39,12 +39,12 @@ internal sealed class ParticipantServices(
 
     public TransactionRunner Runner => runner.Value;
 
-    /// <summary>Told of transactions that wait for long.</summary>
+    /// <summary>Reports long lock waits to the deadlock detector.</summary>
     public TransactionWaits Waits => waits;
 
     public ILogger Logger => logger;
 
-    /// <summary>What is told of a participant's doings; null when nobody is to see them.</summary>
+    /// <summary>Creates a participant's diagnostics observer, or returns null if the journal is disabled.</summary>
     public IParticipantWatch? WatchOf(string participant) => options.Value.Journal > 0 ? new ParticipantWatch(participant, journal) : null;
 
     public ParticipantSettings Settings { get; } = new()

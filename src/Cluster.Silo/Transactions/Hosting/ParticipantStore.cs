@@ -10,9 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Participants' records in strong registers, written with this silo's own proposers: only the activation writes its record, so after its
-/// first write it leads the register and a write is one round. What participants ask for together goes together, and what has ended
-/// together is told by one thread. Safe for use by many threads at once.
+/// Stores participant records in strong registers, using this silo's own proposers. An activation is the only writer of its record, so
+/// after its first write it leads the register and each write takes one round. Requests are batched, and one thread runs the callbacks of
+/// operations that complete together. Thread-safe.
 /// </summary>
 internal sealed class ParticipantStore
 {
@@ -37,15 +37,15 @@ internal sealed class ParticipantStore
             (asked, failure) => logger.WorkFailed(failure, asked.Length));
     }
 
-    /// <summary>Reads what the register holds, by a quorum.</summary>
+    /// <summary>Reads the record from a quorum.</summary>
     public void Read(string participant, Action<RegisterReply> ended) => _asked.Add((Op(participant, RegisterOpKind.Read), ended));
 
-    /// <summary>Writes a record over the version that was read or written last.</summary>
+    /// <summary>Writes the record by compare-and-set on the version last read or written.</summary>
     public void Write(string participant, RegisterVersion over, ParticipantRecord record, Action<RegisterReply> ended) =>
         _asked.Add(
             (Op(participant, RegisterOpKind.CompareAndSet) with { Expected = over, Value = ParticipantRecordCodec.Encode(record) }, ended));
 
-    /// <summary>What the register holds, by a quorum.</summary>
+    /// <summary>Reads the record from a quorum.</summary>
     public Task<RegisterReply> ReadAsync(string participant)
     {
         var read = new TaskCompletionSource<RegisterReply>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,7 +53,7 @@ internal sealed class ParticipantStore
         return read.Task;
     }
 
-    /// <summary>Writes a record over the version that was read or written last.</summary>
+    /// <summary>Writes the record by compare-and-set on the version last read or written.</summary>
     public Task<RegisterReply> WriteAsync(string participant, RegisterVersion over, ParticipantRecord record)
     {
         var written = new TaskCompletionSource<RegisterReply>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -67,7 +67,7 @@ internal sealed class ParticipantStore
         {
             ended(reply);
         }
-#pragma warning disable CA1031 // One participant's failure must not keep the others from their answers.
+#pragma warning disable CA1031 // One participant's failure must not prevent the other callbacks.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -8,12 +8,12 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Sends this silo's requests and answers of transactions to other processes. Messages may get lost, and the process that asked repeats
-/// them. Safe for use by many threads at once.
+/// Sends this silo's transaction requests and responses to other processes. Messages may be lost, in which case the requester retries.
+/// Thread-safe.
 /// </summary>
 internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>Processes come and go; with so many, all are forgotten and found again.</summary>
+    /// <summary>The peer cache is cleared at this size, so that processes that have exited do not accumulate.</summary>
     private const int MostPeers = 1024;
 
     private readonly ConcurrentDictionary<string, Peer> _peers = new(StringComparer.Ordinal);
@@ -50,10 +50,10 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
             _answers.Add((to.Route, answer));
     }
 
-    /// <summary>Sends a request to the process that its participant was in last; null when that is not known.</summary>
+    /// <summary>Sends a request to the participant's last known process. Pass null if that is unknown.</summary>
     public void Send(string? to, ParticipantCall call) => _calls.Add((to ?? Here.Route, call));
 
-    /// <summary>The process at a route, for grain calls.</summary>
+    /// <summary>Returns the grain observer of the process at a route.</summary>
     public ITransactionPeer ObserverAt(string route) => PeerAt(route).Observer;
 
     private void SendAnswers((string Route, ParticipantAnswer Answer)[] all)
@@ -96,7 +96,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
 
         public ITransactionPeer Observer => observer;
 
-        /// <summary>The link over which the process has just asked.</summary>
+        /// <summary>The link on which the process recently sent a request, if any.</summary>
         public Link? Back
         {
             get => links.Time.GetElapsedTime(_heardAt) < TrustedFor ? field : null;

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Knows the participants whose records, as this silo's replicas have them, hold promises, and wakes those that nobody looks after: who has
-/// written a record looks after it while its silo lives, and may know more than the record tells; when the silo is dead, nobody else may
-/// ever call the participant. Waking one that is awake costs a message and changes nothing, so silos need not agree on who does it.
+/// Tracks the records with promises in this silo's replicas, and wakes the participants of orphaned ones. While its silo is alive, the
+/// activation that wrote a record resolves its promises, and may know more than the record shows. After that silo dies, the participant
+/// might never be called again. Waking an active participant is harmless, so silos need not coordinate.
 /// </summary>
 internal sealed class PromiseWatch : SiloLoop
 {
@@ -20,19 +20,19 @@ internal sealed class PromiseWatch : SiloLoop
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// For so much longer than what is over may stay unwritten a record is left alone: a silo that lives and does not look after it has
-    /// moved the participant and failed to write it.
+    /// How long a live silo's record may stay unchanged beyond the lazy write delay. After that, the participant is assumed to have left
+    /// the silo without completing its last write.
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>The other replicas' silos come after the one that looks after the record, should that have missed it.</summary>
+    /// <summary>How long the other replicas' silos wait before they act as a fallback for the record's home.</summary>
     private static readonly TimeSpan LaterBy = TimeSpan.FromMilliseconds(800);
 
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
 
-    /// <summary>By the names of the records' registers.</summary>
+    /// <summary>Keyed by the name of the record's register.</summary>
     private readonly Dictionary<string, Standing> _standing = new(StringComparer.Ordinal);
     private readonly ReplicaHosts _hosts;
     private readonly RegisterHomes _homes;
@@ -54,8 +54,8 @@ internal sealed class PromiseWatch : SiloLoop
     }
 
     /// <summary>
-    /// The participants that have held promises for so long or longer, and whose records were written last by none of these silos
-    /// (<see cref="RecordOwners.Of"/>).
+    /// Lists the participants that have had promises for at least the given time, except those whose records were last written by one of
+    /// the given silos (<see cref="RecordOwners.Of"/>).
     /// </summary>
     public IReadOnlyList<string> OlderThan(TimeSpan age, IReadOnlySet<int> silos)
     {

@@ -3,8 +3,7 @@ using Cluster.Silo.Membership;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Remembers when this silo learned that another had died, for clients, who learn of no death by themselves. Safe for use by many threads
-/// at once.
+/// Records when this silo last learned of a silo's death. Clients query it, because they cannot observe deaths themselves. Thread-safe.
 /// </summary>
 internal sealed class SiloDeaths(SiloWatch silos, TimeProvider time) : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -12,7 +11,7 @@ internal sealed class SiloDeaths(SiloWatch silos, TimeProvider time) : ILifecycl
 
     private long _last;
 
-    /// <summary>How long ago; null if none has died within the last minute.</summary>
+    /// <summary>The time since the last death, or null if no silo died in the last minute.</summary>
     public TimeSpan? SinceLast =>
         Interlocked.Read(ref _last) is var last and not 0 && time.GetElapsedTime(last) is var since && since < Remembered ? since : null;
 

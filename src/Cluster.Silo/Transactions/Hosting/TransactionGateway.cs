@@ -8,15 +8,15 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Takes clients' messages on the silo that they are connected to.</summary>
-/// <remarks>Orleans would look for idle workers twice a second, for each way of each client.</remarks>
+/// <summary>Receives clients' messages on the silo that they are connected to.</summary>
+/// <remarks>Idle workers are kept, because Orleans would scan for them twice a second for each gateway grain of each client.</remarks>
 [StatelessWorker(1, removeIdleWorkers: false), Reentrant]
 [GrainType("transactiongateway")]
 internal sealed class TransactionGateway(
     ILocalSiloDetails silo, TransactionRunner runner, Links links, UndecidedTransactions undecided, SiloDeaths deaths, ReplicaHosts hosts)
     : Grain, ITransactionGateway
 {
-    // Off the grain's scheduler: participants are safe for many threads.
+    // Runs off the grain scheduler, because participant hosts are thread-safe.
     public Task<string> DeliverAsync(string route, ParticipantCall[] calls) => Task.Run(() =>
     {
         Pass.Together(calls, said => runner.Messenger.Deliver(route, said), isFree: true);

@@ -3,7 +3,7 @@ using Cluster.Transactions.Calling;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Takes requests to a grain that is a participant.</summary>
+/// <summary>Receives protocol requests for a grain that is a participant.</summary>
 internal sealed class TransactionParticipantExtension(IGrainContext grain, PeerSender answers) : ITransactionParticipantExtension
 {
     public Task WakeAsync()
@@ -23,7 +23,7 @@ internal sealed class TransactionParticipantExtension(IGrainContext grain, PeerS
             return Task.CompletedTask;
         }
 
-        // Off the grain's scheduler: the participant is safe for many threads and must not wait for the grain's code.
+        // Runs off the grain scheduler, because the host is thread-safe and must not wait for grain code.
         HostWork.Queue((Host: host, Route: route, Calls: calls), static delivery =>
         {
             foreach (var call in delivery.Calls)

@@ -8,21 +8,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>
-/// Shows whoever looks for deadlocks which transactions wait for items, over all silos. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Collects the transactions' lock waits from all silos for the deadlock detector. Thread-safe.</summary>
 internal sealed class TransactionWaits(
     IGrainFactory grains, IClusterMembershipService membership, ITransactionWatchClient silos, TimeProvider time,
     ILogger<TransactionWaits> logger) : IFurtherWaits
 {
-    /// <summary>Shorter waits are no deadlock yet.</summary>
+    /// <summary>Deadlock detection ignores shorter waits.</summary>
     public static readonly TimeSpan Least = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan BetweenSuspicions = TimeSpan.FromMilliseconds(50);
     private readonly long _began = time.GetTimestamp();
     private long _toldAt = long.MinValue;
 
-    /// <summary>A transaction here has waited for a while.</summary>
+    /// <summary>Notifies the deadlock detector of a long wait on this silo. Notifications are rate-limited.</summary>
     public void Suspect()
     {
         var (now, told) = (time.GetElapsedTime(_began).Ticks, Volatile.Read(ref _toldAt));

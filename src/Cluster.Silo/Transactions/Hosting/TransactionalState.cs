@@ -7,10 +7,10 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>A state of a grain: an item of its participant.</summary>
+/// <summary>A grain's transactional state, stored as one item of its participant.</summary>
 internal sealed class TransactionalState<T> : ITransactionalState<T>
 {
-    /// <summary>What a state holds that was never written.</summary>
+    /// <summary>Creates the value of a state that was never written.</summary>
     internal static readonly Func<T> Initial = FindInitial();
 
     private readonly ParticipantHost _host;
@@ -62,7 +62,7 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
 
     private byte[] Encode(T value) => Check(TypedValue.Write(_serializer, value), _name);
 
-    /// <exception cref="ArgumentException">It is too large.</exception>
+    /// <exception cref="ArgumentException">The value is too large.</exception>
     internal static byte[] Check(byte[] value, string name) => TypedValue.LengthOf(value) <= ClusterTransactions.MaxStateBytes
         ? value
         : throw new ArgumentException(

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Tells of promises that stand: of those that participants know, from all silos that answer, and of those in records that were written
-/// last on other silos. A replica that was away may have promises that have long been over, so a majority is asked for these; where none
-/// answers, the replica's word counts.
+/// Lists undecided transactions. Each silo that responds reports its active participants, and records last written by any other silo are
+/// read from storage. A stale replica may hold promises that were decided long ago, so these records are read from a quorum. The local
+/// replica is the fallback if no quorum responds.
 /// </summary>
 internal sealed class UndecidedTransactions(
     PromiseWatch promises, ParticipantHosts hosts, ReplicaStorage storage, ParticipantStore store, IClusterMembershipService membership,
@@ -21,7 +21,7 @@ internal sealed class UndecidedTransactions(
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
-    /// <summary>All that are older, as far as silos answer.</summary>
+    /// <summary>Lists the undecided transactions of at least the given age, from all silos that respond.</summary>
     public async Task<UndecidedTransaction[]> OlderThanAsync(TimeSpan age)
     {
         var known = await AskAllAsync(silo => silo.PromisesAsync(age));
@@ -30,14 +30,14 @@ internal sealed class UndecidedTransactions(
         return [.. known.Concat(left).SelectMany(answer => answer.Undecided).Distinct()];
     }
 
-    /// <summary>Those of this silo's participants.</summary>
+    /// <summary>Lists the undecided transactions of this silo's participants.</summary>
     public UndecidedTransaction[] Here(TimeSpan age)
     {
         var now = time.GetUtcNow();
         return [.. hosts.Promises().Where(undecided => now - undecided.StartedAt >= age)];
     }
 
-    /// <summary>Those in records that none of these silos has written last, of the records that this silo has replicas of.</summary>
+    /// <summary>Lists the undecided transactions in records replicated here, except records last written by the given silos.</summary>
     public async Task<UndecidedTransaction[]> LeftByAllButAsync(TimeSpan age, IReadOnlySet<int> writers)
     {
         var found = new List<UndecidedTransaction>();

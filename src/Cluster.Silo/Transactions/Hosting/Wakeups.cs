@@ -2,7 +2,7 @@ using Cluster.Messaging;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Brings participants the passing of time, each when it needs it. Safe for use by many threads at once.</summary>
+/// <summary>A shared timer that ticks each participant at the time it requested. Thread-safe.</summary>
 internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
@@ -53,7 +53,7 @@ internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : Sil
         }
     }
 
-    /// <summary>Those whose time has come. Who asks for more while it is woken has its turn after the next pause.</summary>
+    /// <summary>Dequeues the due wakeups. A wakeup that is scheduled while these run waits until after the next pause.</summary>
     private List<(ParticipantHost Host, TimeSpan At)> TakeDue()
     {
         var due = new List<(ParticipantHost Host, TimeSpan At)>();

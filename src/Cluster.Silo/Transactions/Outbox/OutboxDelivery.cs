@@ -10,16 +10,16 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Transactions.Outbox;
 
 /// <summary>
-/// Hands over the messages of committed transactions. Each silo knows which outboxes its replicas have messages in; the home of an outbox
-/// hands them over, and should it miss that, another after a while. An outbox is read by a majority, which waits for the decision of a
-/// transaction that is about to write it; so what is found there was committed. A message is taken out when its handler has taken it, and
-/// so is handed over again after a crash in between.
+/// Delivers the messages of committed transactions. Each silo tracks the nonempty outboxes in its replicas. An outbox's home delivers the
+/// messages, and the other silos act as a fallback after a delay. The quorum read of an outbox waits for the decision of any transaction
+/// that is about to write it, so it returns only committed messages. A message is removed after its handler succeeds, so a crash in between
+/// causes redelivery.
 /// </summary>
 internal sealed class OutboxDelivery : SiloLoop
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Other silos than the home come after so long.</summary>
+    /// <summary>How long silos other than the home wait before they deliver.</summary>
     private static readonly TimeSpan LaterBy = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan HandlerTimeout = TimeSpan.FromSeconds(30);
@@ -46,7 +46,7 @@ internal sealed class OutboxDelivery : SiloLoop
         replicas.Learned += Learn;
     }
 
-    /// <summary>Whether this silo knows of no message that is still to be handed over.</summary>
+    /// <summary>Whether this silo knows of no undelivered messages.</summary>
     public bool IsIdle => _waiting.IsEmpty;
 
     protected override async Task RunAsync(CancellationToken stopping)
@@ -77,7 +77,7 @@ internal sealed class OutboxDelivery : SiloLoop
             return;
         }
 
-        // One that was found to be empty may be forgotten at this moment.
+        // A delivery that found the outbox empty may remove its entry concurrently.
         Waiting waiting;
         do
         {
@@ -117,7 +117,7 @@ internal sealed class OutboxDelivery : SiloLoop
         catch (Exception failure) when (failure is ClusterException or TimeoutException
             || (failure is OperationCanceledException && stopping.IsCancellationRequested))
         {
-            // What was handed over and not taken out is handed over again.
+            // Messages that were delivered but not removed are delivered again.
         }
         finally
         {
@@ -134,7 +134,7 @@ internal sealed class OutboxDelivery : SiloLoop
             await _routes.DeliverAsync(message.Content, message.Key, over.Token);
             return true;
         }
-#pragma warning disable CA1031 // Whatever the handler throws: the message is handed over again, and it is told once.
+#pragma warning disable CA1031 // Any handler failure causes redelivery, and is logged once.
         catch (Exception failure) when (!stopping.IsCancellationRequested)
 #pragma warning restore CA1031
         {
@@ -157,7 +157,7 @@ internal sealed class OutboxDelivery : SiloLoop
         }
     }
 
-    /// <summary>An outbox that may have messages. Safe for use by many threads at once.</summary>
+    /// <summary>An outbox that may have messages. Thread-safe.</summary>
     private sealed class Waiting(long since)
     {
         private readonly Lock _gate = new();
@@ -176,7 +176,7 @@ internal sealed class OutboxDelivery : SiloLoop
                 Changes++;
         }
 
-        /// <summary>Whether it is to be looked at now; then the caller does so.</summary>
+        /// <summary>Claims the outbox if a delivery is due. On true, the caller must run the delivery.</summary>
         public bool IsDue(TimeProvider time, TimeSpan after)
         {
             lock (_gate)
@@ -201,7 +201,7 @@ internal sealed class OutboxDelivery : SiloLoop
             }
         }
 
-        /// <summary>There are no messages any more, if none has come meanwhile.</summary>
+        /// <summary>Stops tracking an empty outbox, unless it has changed since it was read.</summary>
         public void Forget(int change, Action forget)
         {
             lock (_gate)

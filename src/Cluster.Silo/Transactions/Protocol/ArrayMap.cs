@@ -60,7 +60,7 @@ internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TVal
 
     private readonly struct Sought(TKey key) : IComparable<KeyValuePair<TKey, TValue>>
     {
-        // A string's own order depends on the culture, and takes some different strings for the same.
+        // The default string comparison depends on the culture and treats some distinct strings as equal.
         public int CompareTo(KeyValuePair<TKey, TValue> other) =>
             key is string text ? string.CompareOrdinal(text, other.Key as string) : key.CompareTo(other.Key);
     }

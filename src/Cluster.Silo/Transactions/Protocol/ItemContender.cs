@@ -2,12 +2,12 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>A session that holds an item which somebody waits for, or waits for it.</summary>
-/// <param name="Transaction">Whose session it is.</param>
-/// <param name="Session">The session; never used twice.</param>
-/// <param name="Operation">Of one that waits: the number of the operation; 0 of one that holds.</param>
-/// <param name="Exclusive">Whether it holds, or wants to hold, alone.</param>
-/// <param name="Age">For how long it has waited.</param>
+/// <summary>A session that holds or waits for the lock of a contended item.</summary>
+/// <param name="Transaction">The session's transaction.</param>
+/// <param name="Session">The session ID, which is never reused.</param>
+/// <param name="Operation">The number of the waiting operation, or 0 for a holder.</param>
+/// <param name="Exclusive">Whether the held or requested lock is exclusive.</param>
+/// <param name="Age">How long the session has waited.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Silo.Transactions.ItemContender")]
 internal sealed record ItemContender(
     [property: Id(0)] TransactionOrigin Transaction,

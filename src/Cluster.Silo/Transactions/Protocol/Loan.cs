@@ -6,7 +6,7 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// </summary>
 internal static class Loan
 {
-    /// <summary>No serialized value starts with this byte. The mark is part of the files on disk.</summary>
+    /// <summary>No serialized value starts with 0xFF. The mark is part of the on-disk format.</summary>
     public static byte[] Mark { get; } = [0xFF, .. "lent"u8];
 
     public static bool IsMark(byte[]? value) => value.AsSpan().SequenceEqual(Mark);

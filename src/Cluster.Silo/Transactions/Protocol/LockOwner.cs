@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>A session as the lock table sees it.</summary>
+/// <summary>Represents a session in the lock table.</summary>
 internal sealed class LockOwner(TransactionId transaction)
 {
     public TransactionId Transaction => transaction;

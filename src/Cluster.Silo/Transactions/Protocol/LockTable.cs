@@ -3,9 +3,9 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// Shared and exclusive locks of a participant's items, under wound-wait (Rosenkrantz, Stearns and Lewis 1978): whoever waits, waits for an
-/// older transaction; so no waiting ever closes a circle, within a participant or across them.
-/// Waiters stand in the order of their age and nobody overtakes, except that only sequencers get the lock of a lent item.
+/// Shared and exclusive locks on a participant's items, using wound-wait (Rosenkrantz, Stearns and Lewis 1978). A transaction waits only
+/// for older ones, so waits never form a cycle, within a participant or across participants. Locks are granted strictly oldest first,
+/// except that only sequencers can lock a lent item.
 /// </summary>
 internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLent = null)
 {
@@ -17,11 +17,11 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
     /// <summary>Whether <see cref="TakeGranted"/>, <see cref="TakeWounded"/> or <see cref="TakePassedOver"/> has anything.</summary>
     public bool HasNews => _granted is not null || _wounded is not null || _passedOver is not null;
 
-    /// <summary>Whether the owner holds the item at least so.</summary>
+    /// <summary>Whether the owner holds the item's lock in the given mode or a stronger one.</summary>
     public bool Holds(LockOwner owner, string item, bool exclusive) =>
         _locks.TryGetValue(item, out var found) && found.Holders.TryGetValue(owner, out var held) && (held || !exclusive);
 
-    /// <summary>Asks for a lock, or for more than is held; it comes out of <see cref="TakeGranted"/>, perhaps at once.</summary>
+    /// <summary>Requests or upgrades a lock. <see cref="TakeGranted"/> reports the grant, which may be immediate.</summary>
     public void Acquire(LockOwner owner, string item, bool exclusive)
     {
         if (!_locks.TryGetValue(item, out var found))
@@ -31,7 +31,7 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
         Settle(item, found);
     }
 
-    /// <summary>Lets go of everything that the owner holds or waits for.</summary>
+    /// <summary>Releases all of the owner's locks and cancels its waits.</summary>
     public void Release(LockOwner owner)
     {
         foreach (var item in owner.Items.ToArray())
@@ -43,20 +43,20 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
         }
     }
 
-    /// <summary>Looks at all waiters again: an item may be lent no longer.</summary>
+    /// <summary>Reevaluates all waiters, because an item may no longer be lent.</summary>
     public void Review()
     {
         foreach (var (item, found) in _locks)
             Settle(item, found);
     }
 
-    /// <summary>Whom the owner waits for: those who hold the item, or stand before it in the queue.</summary>
+    /// <summary>The transactions that block the owner: the item's holders, and the waiters ahead of it in the queue.</summary>
     public IReadOnlyList<TransactionId> WhoKeeps(LockOwner owner, string item) => _locks.TryGetValue(item, out var found)
         ? [.. found.Holders.Keys.Concat(found.Waiters.TakeWhile(waiter => waiter.Owner != owner).Select(waiter => waiter.Owner))
             .Where(other => other != owner).Select(other => other.Transaction).Distinct()]
         : [];
 
-    /// <summary>The items that somebody waits for, with those who hold them and those who wait, the next to be let in first.</summary>
+    /// <summary>The items that have waiters, each with its holders and its waiters in queue order.</summary>
     public IEnumerable<(
         string Item,
         IEnumerable<(LockOwner Owner, bool Exclusive)> Holders,
@@ -65,13 +65,12 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
                 .Select(found =>
                     (found.Key, found.Value.Holders.Select(holder => (holder.Key, holder.Value)), found.Value.Waiters.AsEnumerable()));
 
-    /// <summary>Whether somebody is going to write the item, or may.</summary>
     public bool IsHeldExclusively(string item) => _locks.TryGetValue(item, out var found) && found.Holders.ContainsValue(true);
 
     /// <summary>Locks that were granted since the last call.</summary>
     public (LockOwner Owner, string Item)[] TakeGranted() => Take(ref _granted);
 
-    /// <summary>Owners whose sessions must end, since an older transaction waits for them. They hold on until they are released.</summary>
+    /// <summary>Owners that must abort because they block an older transaction. They keep their locks until released.</summary>
     public LockOwner[] TakeWounded() => Take(ref _wounded);
 
     /// <summary>The oldest owner that was found waiting for a lent item since the last call.</summary>
@@ -121,7 +120,7 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
 
     private sealed class ItemLock
     {
-        /// <summary>Who holds it, and whether exclusively.</summary>
+        /// <summary>Maps each holder to whether its lock is exclusive.</summary>
         public Dictionary<LockOwner, bool> Holders { get; } = [];
 
         /// <summary>Oldest first.</summary>

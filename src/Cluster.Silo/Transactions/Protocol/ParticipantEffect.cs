@@ -2,33 +2,34 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>What a participant wants done.</summary>
+/// <summary>An action that the host performs for a participant.</summary>
 internal abstract record ParticipantEffect;
 
-/// <summary>Answer whoever sent a request; the answer may get lost.</summary>
-/// <param name="To">What came with the request.</param>
-/// <param name="Reply">The answer.</param>
+/// <summary>Send a reply to a request. The reply may be lost.</summary>
+/// <param name="To">The sender that was passed in with the request.</param>
+/// <param name="Reply">The reply.</param>
 internal sealed record ReplyEffect(object To, ParticipantReply Reply) : ParticipantEffect;
 
 /// <summary>
-/// Send a request to another participant; an <see cref="InquiryReply"/> is to come back through <see cref="TransactionParticipant.Learn"/>.
+/// Send a request to another participant, and pass its reply, such as an <see cref="InquiryReply"/>, to
+/// <see cref="TransactionParticipant.Learn"/>.
 /// </summary>
 internal sealed record AskEffect(string Participant, ParticipantRequest Request) : ParticipantEffect;
 
-/// <summary>Tell another participant something; nothing comes back, it may get lost, and there is no hurry.</summary>
+/// <summary>Send a one-way notice to another participant. The notice may be delayed or lost.</summary>
 internal sealed record TellEffect(string Participant, AppliedRequest Request) : ParticipantEffect;
 
 /// <summary>
-/// Replace the register's content, if it is still the one with the stamp <paramref name="Expected"/>, by <paramref name="Record"/>, on a
-/// quorum of disks; where the stamps are equal, only read it from a quorum. Then call <see cref="TransactionParticipant.Synced"/>.
+/// Write <paramref name="Record"/> durably to a quorum if the register still has the stamp <paramref name="Expected"/>. If the two stamps
+/// are equal, do a quorum read instead. Then call <see cref="TransactionParticipant.Synced"/>.
 /// </summary>
 internal sealed record SyncEffect(long Attempt, RecordStamp Expected, ParticipantRecord Record) : ParticipantEffect;
 
-/// <summary>Tell whoever looks for deadlocks that a transaction has waited for an item for a while.</summary>
+/// <summary>Notify the deadlock detector of a long lock wait.</summary>
 internal sealed record SuspectEffect : ParticipantEffect;
 
 /// <summary>Ask the sequencer to return what it has borrowed; the request may get lost.</summary>
-/// <param name="StartedAt">The age of the transaction that waits.</param>
+/// <param name="StartedAt">The start time of the waiting transaction.</param>
 internal sealed record RecallEffect(long StartedAt) : ParticipantEffect;
 
 /// <summary>

@@ -3,9 +3,9 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// All that is durable of a participant: one strong register, changed by compare-and-set on its stamp. An activation takes over by writing
-/// the next epoch; from then on every write of the one before fails, so a promise or a refusal of an activation holds for those that follow
-/// it.
+/// A participant's durable state: one strong register, updated by compare-and-set on its stamp. An activation takes over by writing the
+/// next epoch, which makes all further writes of earlier activations fail. An activation's promises and refusals therefore remain valid for
+/// its successors.
 /// </summary>
 internal sealed record ParticipantRecord
 {
@@ -18,14 +18,14 @@ internal sealed record ParticipantRecord
     public ArrayMap<SessionId, PreparedTransaction> Prepared { get; init; }
 
     /// <summary>
-    /// Kept until every other writer has applied it durably and the coordinator knows the outcome, or has been silent for long.
+    /// A commit is retained until every other writer has applied it durably, and the coordinator knows the outcome or has timed out.
     /// </summary>
     public ArrayMap<SessionId, CommittedTransaction> Committed { get; init; }
 
-    /// <summary>Of sessions up to here a commit may have been forgotten that the coordinator has not acknowledged.</summary>
+    /// <summary>The highest session whose commit was forgotten without the coordinator's acknowledgment.</summary>
     public SessionId ForgottenThrough { get; init; }
 
-    /// <summary>Whether an item is lent, or is promised to be.</summary>
+    /// <summary>Whether an item is lent, or a prepared transaction would lend one.</summary>
     public bool HasLoans
     {
         get
@@ -49,18 +49,18 @@ internal sealed record ParticipantRecord
         }
     }
 
-    /// <summary>The record under a new activation, to be written over the one that was read.</summary>
-    /// <param name="owner">Belongs to the activation alone.</param>
+    /// <summary>Returns the record that a new activation writes over this one to take ownership.</summary>
+    /// <param name="owner">The activation's unique ID.</param>
     public ParticipantRecord TakeOver(long owner) => this with { Stamp = new RecordStamp(Stamp.Epoch + 1, owner, 0) };
 
     public ParticipantRecord Prepare(PreparedTransaction prepared) => this with { Prepared = Prepared.With(prepared.Session, prepared) };
 
     public ParticipantRecord Abort(SessionId session) => this with { Prepared = Prepared.Without(session) };
 
-    /// <summary>Applies what a transaction wrote.</summary>
+    /// <summary>Applies a transaction's writes.</summary>
     /// <param name="prepared">The transaction.</param>
-    /// <param name="remembers">Whether others may have to learn of the commit from here.</param>
-    /// <param name="isKnown">Whether its coordinator knows of it.</param>
+    /// <param name="remembers">Whether to retain the commit for later inquiries.</param>
+    /// <param name="isKnown">Whether the coordinator knows the outcome.</param>
     public ParticipantRecord Commit(PreparedTransaction prepared, bool remembers, bool isKnown)
     {
         var items = Items;
@@ -77,13 +77,13 @@ internal sealed record ParticipantRecord
         };
     }
 
-    /// <summary>The coordinator will not ask about the commit.</summary>
+    /// <summary>Records that the coordinator knows the outcome and will not ask again.</summary>
     public ParticipantRecord Know(CommittedTransaction committed) =>
         this with { Committed = Committed.With(committed.Session, committed with { IsKnown = true }) };
 
     public ParticipantRecord Forget(SessionId session) => this with { Committed = Committed.Without(session) };
 
-    /// <summary>Forgets a commit although its coordinator may still ask; it will then be told that it is not known.</summary>
+    /// <summary>Forgets an unacknowledged commit. If the coordinator asks later, it gets an unknown outcome.</summary>
     public ParticipantRecord ForgetUnasked(SessionId session) =>
         Forget(session) with { ForgottenThrough = session > ForgottenThrough ? session : ForgottenThrough };
 }

@@ -1,53 +1,51 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>A participant's patience. No outcome rests on it.</summary>
+/// <summary>A participant's timeouts and limits. Correctness does not depend on them.</summary>
 internal sealed record ParticipantSettings
 {
-    /// <summary>How long a session that is not prepared may be silent before it is dropped.</summary>
+    /// <summary>How long an unprepared session may be idle before it is aborted.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same for a session of a batch: it holds many locks, and its coordinator does not wait for people.</summary>
+    /// <summary>The idle timeout for a batch's session, which holds many locks and never waits for user input.</summary>
     public TimeSpan BriefTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How long a prepared transaction waits for its coordinator before the participant finds the outcome itself, and between its tries.
+    /// How long a prepared transaction waits for its coordinator before the participant resolves it. Also the retry interval.
     /// </summary>
     public TimeSpan InDoubtPatience { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// How long changes that nobody waits for may stay in memory; they usually leave with the next vote. What a crash brings back is
-    /// decided as before.
+    /// How long a change may stay in memory if no reply waits for it. The next vote usually writes it sooner. If a crash loses the change,
+    /// recovery reaches the same decision.
     /// </summary>
     public TimeSpan LazyWrite { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>The same for changes that somebody waits for who is in no hurry.</summary>
+    /// <summary>How long a change may stay in memory if another party waits for it, but not urgently.</summary>
     public TimeSpan AwaitedWrite { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// A participant that remembers more commits than that for other writers asks them to write soon what they have applied.
-    /// </summary>
+    /// <summary>Above this many retained commits, a participant asks the other writers to flush their applied commits soon.</summary>
     public int RememberedBeforeHurry { get; init; } = 16;
 
     /// <summary>
-    /// How long a commit of which only the other writers have not said that they applied it is remembered before they are asked.
+    /// How long to wait for the other writers to confirm a commit that the coordinator has acknowledged, before sending inquiries.
     /// </summary>
     public TimeSpan ConfirmAfter { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a commit is remembered for a coordinator that does not say that it is done. Longer than any deadline.</summary>
+    /// <summary>How long a commit is retained without the coordinator's acknowledgment. Must exceed every transaction timeout.</summary>
     public TimeSpan RememberFor { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// How long a session waits for an item before it is looked whether it could wait for ever, since others wait for a lock that it, or
-    /// its owner, holds.
+    /// How long a session waits for an item before deadlock detection runs. A deadlock is possible if others wait for a lock that the
+    /// transaction or its owner holds.
     /// </summary>
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long it goes on waiting before that is looked at again, from the beginning.</summary>
+    /// <summary>The interval at which deadlock detection is triggered again while the wait continues.</summary>
     public TimeSpan SuspectAgainAfter { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a transaction waits for a lent item before the sequencer is asked again.</summary>
     public TimeSpan RecallAgainAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>How long an unanswered write of the record waits before it is tried again.</summary>
+    /// <summary>The timeout after which a sync of the record is retried.</summary>
     public TimeSpan SyncPatience { get; init; } = TimeSpan.FromSeconds(1);
 }

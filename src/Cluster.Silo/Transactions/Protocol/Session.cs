@@ -2,35 +2,35 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>What a transaction has done at a participant and not yet prepared. In memory only.</summary>
+/// <summary>A transaction's state at a participant before it prepares. Held in memory only.</summary>
 internal sealed class Session(TransactionId transaction, SessionId id, object coordinator)
 {
     public TransactionId Transaction => transaction;
 
     public SessionId Id => id;
 
-    /// <summary>Whom to tell when the session ends.</summary>
+    /// <summary>The sender to notify when the session ends.</summary>
     public object Coordinator => coordinator;
 
     public LockOwner Owner { get; } = new(transaction);
 
     public ArrayMap<string, byte[]?> Writes { get; set; }
 
-    /// <summary>The results of operations by number, for requests that come again; null while one waits for its lock.</summary>
+    /// <summary>Operation results by number, for duplicate requests. An entry is null while the operation waits for its lock.</summary>
     public Dictionary<int, OperationReply?> Results { get; } = [];
 
     public List<(OperationRequest Request, object From, TimeSpan Since)> Waiting { get; } = [];
 
-    /// <summary>Where its code runs; null when nobody said.</summary>
+    /// <summary>Where the transaction's code runs, or null if unknown.</summary>
     public TransactionOrigin? Origin { get; init; }
 
-    /// <summary>Items whose lock was not granted at once; told to people only.</summary>
+    /// <summary>Items whose locks were not granted immediately. For diagnostics only.</summary>
     public HashSet<string> WaitedFor { get; } = [];
 
-    /// <summary>Sessions whose promised writes it has seen or is going to overwrite, and that are not decided.</summary>
+    /// <summary>The dependencies: undecided sessions whose prepared writes this session has read or will overwrite.</summary>
     public HashSet<SessionId> After { get; } = [];
 
-    /// <summary>The question that is answered when nothing that it has seen is undecided any more.</summary>
+    /// <summary>The prepare or validate request that is deferred until all dependencies are decided.</summary>
     public (object From, ParticipantRequest Request)? Deferred { get; set; }
 
     public TimeSpan HeardAt { get; set; }

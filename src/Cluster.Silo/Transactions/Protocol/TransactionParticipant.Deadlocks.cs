@@ -1,15 +1,15 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The participant's part in finding deadlocks that locks are part of: it tells when a session has waited for a while, and shows who waits
-/// for whom. Among items alone there is none to find.
+/// Supports the detection of deadlocks that involve distributed locks, by reporting long waits and listing holders and waiters. Wound-wait
+/// prevents deadlocks among items alone.
 /// </summary>
 internal sealed partial class TransactionParticipant
 {
     private TimeSpan _suspectAt = TimeSpan.MaxValue;
 
     /// <summary>
-    /// Who has waited here for at least so long, and for whom. Those that are prepared wait for nobody, and are left out.
+    /// Lists the waits of at least the given duration, with the holders. Prepared transactions never wait for a lock and are omitted.
     /// </summary>
     public ParticipantWaits Waits(TimeSpan least, TimeSpan now)
     {
@@ -40,7 +40,7 @@ internal sealed partial class TransactionParticipant
             : null;
     }
 
-    /// <summary>Most waits are over before it is worth a message.</summary>
+    /// <summary>Delays notifying the deadlock detector, because most waits end quickly.</summary>
     private void BeganToWait() => SuspectAt(_now + _settings.SuspectAfter);
 
     private void TickDeadlocks()
@@ -53,7 +53,7 @@ internal sealed partial class TransactionParticipant
         {
             if (since + _settings.SuspectAfter > _now)
             {
-                // One message for all whose time comes within a short while.
+                // Coalesce waits that become due at about the same time into one notification.
                 var at = _now + (_settings.SuspectAfter / 4);
                 SuspectAt(since + _settings.SuspectAfter > at ? since + _settings.SuspectAfter : at);
             }
@@ -61,7 +61,7 @@ internal sealed partial class TransactionParticipant
             {
                 isTold = true;
                 Emit(new SuspectEffect());
-                SuspectAt(_now + _settings.SuspectAgainAfter); // whoever was told may have crashed
+                SuspectAt(_now + _settings.SuspectAgainAfter); // the deadlock detector may have crashed
             }
         }
     }

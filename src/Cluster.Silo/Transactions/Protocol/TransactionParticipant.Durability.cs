@@ -3,8 +3,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <remarks>
-/// One write of the record is under way at a time; what changes meanwhile, of however many transactions, shares the next (group commit). A
-/// write whose outcome is unknown is repeated as it is: if the first went through, the register says that it holds just this.
+/// At most one write of the record is in flight. All changes made meanwhile share the next write (group commit). A write with an unknown
+/// outcome is retried unchanged. If the first attempt succeeded, the register already holds that write's stamp.
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {
@@ -19,12 +19,12 @@ internal sealed partial class TransactionParticipant
     private long _attempts;
     private long _firstAttempt;
 
-    /// <summary>Whether all that this activation knows is durable, but for what need not be remembered any more.</summary>
+    /// <summary>Whether all changes are durable, except the cleanup of retained commits.</summary>
     public bool IsSettled => _syncing is null && _dueAt is null;
 
-    /// <summary>The answer to a <see cref="SyncEffect"/>.</summary>
+    /// <summary>Handles the result of a <see cref="SyncEffect"/>.</summary>
     /// <param name="attempt">The effect's number.</param>
-    /// <param name="held">The stamp of what the register holds now, ours or another's; null when that is not known.</param>
+    /// <param name="held">The register's current stamp, which may be another activation's, or null if unknown.</param>
     /// <param name="now">The time.</param>
     public void Synced(long attempt, RecordStamp? held, TimeSpan now)
     {
@@ -33,7 +33,7 @@ internal sealed partial class TransactionParticipant
             return;
         if (stamp.Epoch > Epoch)
         {
-            // What was under way may have been written before the other took over: only the other can tell now.
+            // The write in flight may have succeeded before the takeover. Only the new activation knows, so send no replies.
             IsStopped = true;
             _effects = null;
             return;
@@ -54,8 +54,7 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// Writes the record anew although nothing has changed, if it holds no promises: a replica that was away may still have some that are
-    /// over.
+    /// Rewrites a record that has no promises, even if it is unchanged. A stale replica may still hold promises that are already decided.
     /// </summary>
     public void Refresh(TimeSpan now)
     {
@@ -69,7 +68,7 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// Says something as soon as a sync that begins after this moment has shown that it is durable and that nobody has taken over.
+    /// Defers a reply until a sync that starts after this call proves that the state is durable and no other activation has taken over.
     /// </summary>
     private void AfterSync(ParticipantRequest request, Action say, bool isUrgent = true)
     {

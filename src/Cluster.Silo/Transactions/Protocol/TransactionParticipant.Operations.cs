@@ -73,9 +73,7 @@ internal sealed partial class TransactionParticipant
         Reply(from, reply);
     }
 
-    /// <summary>
-    /// Carries out what waited for locks that have become free, and ends sessions that older transactions need out of the way.
-    /// </summary>
+    /// <summary>Runs the operations whose locks were granted, aborts wounded sessions, and recalls lent items that have waiters.</summary>
     private void FollowLocks()
     {
         while (_locks.HasNews)

@@ -8,7 +8,7 @@ internal sealed partial class TransactionParticipant
     private ArrayMap<SessionId, RememberedCommit> _remembered;
     private TimeSpan _confirmAt = TimeSpan.MaxValue;
 
-    /// <summary>Another participant has answered what an <see cref="AskEffect"/> asked.</summary>
+    /// <summary>Handles another participant's reply to an <see cref="AskEffect"/>.</summary>
     public void Learn(ParticipantReply reply, TimeSpan now)
     {
         _now = now;
@@ -25,9 +25,9 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
-    /// <summary>The answer to an <see cref="AbortDecisionEffect"/>.</summary>
-    /// <param name="session">The session it named.</param>
-    /// <param name="held">What the register holds now; null when that is not known.</param>
+    /// <summary>Handles the result of an <see cref="AbortDecisionEffect"/>.</summary>
+    /// <param name="session">The effect's session.</param>
+    /// <param name="held">The decision in the register, or null if unknown.</param>
     /// <param name="now">The time.</param>
     public void Decided(SessionId session, Decision? held, TimeSpan now)
     {
@@ -43,8 +43,8 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// An unprepared session ends with the answer, so that the answer stays true. One that is not known was never prepared, or committed so
-    /// long ago that every writer has applied it; who asks is one, so then nobody waits for this answer.
+    /// Answers a writer's inquiry. An unprepared session is aborted, so that the refusal stays true. An unknown session either never
+    /// prepared, or committed and was applied by every writer. In the second case the inquirer is no longer in doubt, so refusing is safe.
     /// </summary>
     private void Answer(object from, InquiryRequest request)
     {
@@ -52,13 +52,13 @@ internal sealed partial class TransactionParticipant
             return;
         if (Find(request.Session) is not null)
         {
-            // Who asks may not know all writers, and waits for who does.
+            // The inquirer may lack the full writer list and rely on this participant to resolve the transaction, so start now.
             if (_promises.TryGetValue(request.Session, out var promise)
                 && promise is { IsDoubted: false, Prepared: { IsWhole: true, Writers.Count: > 2 } })
                 promise.AskedAt = _now - _settings.InDoubtPatience - TimeSpan.FromMilliseconds(1);
 
-            // What the sync has shown counts, not what has happened since: a commit that only memory knows could be lost, and be forgotten
-            // elsewhere.
+            // Report the synced state and ignore later changes. A commit that exists only in memory could be lost here after the other
+            // writers have forgotten it.
             AfterSync(request, () => WhenBinding(promise, isBinding =>
             {
                 var standing = !isBinding ? Standing.Refused
@@ -67,7 +67,7 @@ internal sealed partial class TransactionParticipant
                     : Standing.Refused;
                 Reply(from, new InquiryReply(request.Transaction, _name, request.Session, standing));
 
-                // That it is prepared says nothing to who does not know all writers.
+                // An inquirer without the full writer list cannot decide from "prepared", so reply again after the decision.
                 if (standing == Standing.Prepared && promise is { IsCommitted: null, Prepared: { IsWhole: true, Writers.Count: > 2 } })
                     promise.Asking.Add((from, request));
             }));
@@ -79,7 +79,7 @@ internal sealed partial class TransactionParticipant
         Reply(from, new InquiryReply(request.Transaction, _name, request.Session, Standing.Refused));
     }
 
-    /// <summary>Lets a promise of the transaction be asked about now, not when the patience is over.</summary>
+    /// <summary>Starts resolving a prepared transaction immediately, without waiting for the in-doubt timeout.</summary>
     public void Hasten(TransactionId transaction, TimeSpan now)
     {
         _now = now;
@@ -92,7 +92,7 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
-    /// <summary>The transaction of that name that a promise was given to; null if there is none.</summary>
+    /// <summary>Finds the prepared transaction with the given name, or returns null.</summary>
     public TransactionId? FindPromise(string transaction)
     {
         foreach (var promise in _promises.Values)
@@ -110,16 +110,15 @@ internal sealed partial class TransactionParticipant
             ? []
             : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
         {
-            // What is not durable here yet is not a promise yet; nothing may be concluded from it.
+            // A promise does not count as a vote until it is durable, so no outcome may be derived from it yet.
             var prepared = promise.Prepared;
             if (!_held.Prepared.ContainsKey(prepared.Session))
                 continue;
             promise.AskedAt = _now;
 
-            // The others are asked even if it stands after something undecided: what they say holds, so of many promises that stand after
-            // each other none has to wait until it is its turn to ask.
-            // But a decision register is not asked without aborting what a coordinator that lives is about to commit, as soon as this one
-            // binds.
+            // Inquire even if the promise has undecided dependencies. The replies stay valid, so a chain of dependent promises can inquire
+            // in parallel. A decision register is the exception: consulting it would abort a transaction that a live coordinator is about
+            // to commit as soon as this promise becomes binding.
             if (promise is { After.Count: > 0, IsRestored: false } && prepared.Rule == DecisionRule.ByRegister)
             {
                 promise.IsOverdue = true;
@@ -155,7 +154,7 @@ internal sealed partial class TransactionParticipant
         }
     }
 
-    /// <summary>All writers have promised durably and what each stands after is committed: so is the transaction.</summary>
+    /// <summary>Commits the transaction if all writers have prepared durably and all their dependencies have committed.</summary>
     private void ApplyIfAllPromised(Promise promise)
     {
         var prepared = promise.Prepared;
@@ -166,7 +165,7 @@ internal sealed partial class TransactionParticipant
             Apply(promise);
     }
 
-    /// <summary>Keeps a commit for those who may ask about it, and tells the other writers when it is durable here.</summary>
+    /// <summary>Retains a commit for later inquiries, and notifies the other writers once it is durable here.</summary>
     private void Remember(CommittedTransaction committed, TimeSpan confirmAt)
     {
         _remembered = _remembered.With(committed.Session, new RememberedCommit(confirmAt, others: committed.Writers.Count - 1));
@@ -180,7 +179,7 @@ internal sealed partial class TransactionParticipant
             TellOthers(committed);
     }
 
-    /// <summary>A commit is durable here: this participant will never ask about it again.</summary>
+    /// <summary>Notifies the other writers that a commit is durable here, so this participant can never again be in doubt.</summary>
     private void TellOthers(CommittedTransaction applied)
     {
         var isKnown = applied.IsKnown || !_record.Committed.TryGetValue(applied.Session, out var remembered) || remembered.IsKnown;
@@ -206,7 +205,7 @@ internal sealed partial class TransactionParticipant
         Confirm(committed, request.Writer);
     }
 
-    /// <summary>The coordinator will not ask about a commit any more.</summary>
+    /// <summary>Records that the coordinator knows of a commit and will not ask about it again.</summary>
     private void LearnThatKnown(SessionId session)
     {
         if (!_record.Committed.TryGetValue(session, out var committed) || committed.IsKnown)
@@ -227,7 +226,7 @@ internal sealed partial class TransactionParticipant
         _confirmAt = TimeSpan.MaxValue;
         foreach (var (session, remembered) in _remembered)
         {
-            // Nor is a commit that is not durable here yet anything to tell others.
+            // Do not contact the other writers about a commit until it is durable here.
             if (_now >= remembered.ConfirmAt && _held.Committed.TryGetValue(session, out var committed))
             {
                 remembered.ConfirmAt = _now + _settings.InDoubtPatience;
@@ -259,7 +258,7 @@ internal sealed partial class TransactionParticipant
             Confirm(committed, reply.Participant);
     }
 
-    /// <summary>Another writer has applied a commit durably.</summary>
+    /// <summary>Records that another writer has applied a commit durably.</summary>
     private void Confirm(CommittedTransaction committed, string writer)
     {
         if (!_remembered.TryGetValue(committed.Session, out var remembered))
@@ -269,8 +268,8 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// Nobody will ask any more. That need not be written: what a crash brings back is remembered until the others are asked. But the
-    /// commit is durable here before it is forgotten: whoever asks, and is told that it is not known, takes it for durable.
+    /// Forgets a commit that no party still needs. This triggers no write: after a crash, the entry is retained until inquiries confirm it
+    /// again. The commit itself must be durable first, because a committed writer treats an unknown session as durably applied.
     /// </summary>
     private void ForgetIfConfirmed(SessionId session)
     {
@@ -299,7 +298,7 @@ internal sealed partial class TransactionParticipant
     {
         private HashSet<string>? _confirmed;
 
-        /// <summary>When those are asked who have not said that they applied it.</summary>
+        /// <summary>When to send inquiries to the other writers if confirmations are still missing.</summary>
         public TimeSpan ConfirmAt { get; set; } = confirmAt;
 
         /// <summary>Whether all other writers have applied it durably.</summary>

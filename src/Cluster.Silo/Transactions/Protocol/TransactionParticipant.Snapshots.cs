@@ -3,10 +3,9 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <remarks>
-/// Reads without locks, by two collects: a reader gets committed versions and asks, when it has all, whether they are current still. What
-/// was current before the first question and after it was current at it. An item that is held to be written counts as changed, promised or
-/// not: a transaction stands where it held all its locks, and somebody who came after it, and got what it had only read, may be over
-/// already.
+/// Lock-free reads by double collect: a reader fetches committed versions, then validates that all are still current. If so, they were all
+/// current when validation began. An exclusively locked item counts as changed even before its writer prepares. The writer is serialized at
+/// the moment it held all its locks, and a later transaction may already have locked an item that the writer only read, and finished.
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {

@@ -22,8 +22,8 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        // All locks of the transaction are held now, here and elsewhere: that is the moment it stands at. The locks may go; the yes has to
-        // wait until it is certain that at this moment no other activation was handing out the same items.
+        // The transaction now holds all its locks at all participants, so this is its serialization point and the locks can be released.
+        // The yes vote waits for a sync, which proves that no other activation was serving the same items at this point.
         _watch?.Saw(session.Transaction, TransactionEventKind.Validated);
         End(session, told: null, isValidated: true);
         AfterSync(request, () => Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.Yes)));
@@ -31,7 +31,7 @@ internal sealed partial class TransactionParticipant
 
     private void Prepare(object from, PrepareRequest request)
     {
-        // A newer activation has it, and a no from here would be taken for final.
+        // The session belongs to a newer activation. A no vote from this one would be treated as final.
         if (request.Session.Epoch > Epoch)
             return;
         if (Find(request.Session) is { } known)
@@ -74,20 +74,20 @@ internal sealed partial class TransactionParticipant
             _watch?.Saw(request.Transaction, TransactionEventKind.Prepared);
         }
 
-        // Whoever comes next sees what is promised, and stands or falls with it.
+        // Early lock release: the next holder reads the prepared writes, and aborts if this transaction aborts.
         _locks.Release(session.Owner);
         AfterSync(request, () => WhenBinding(promise, isBinding => Reply(
             from, new VoteReply(request.Transaction, _name, request.Session, !isBinding ? Vote.No : commits ? Vote.Committed : Vote.Yes))));
     }
 
-    /// <summary>The vote that was given before, or null.</summary>
+    /// <summary>Returns the session's earlier vote, or null.</summary>
     private Vote? Find(SessionId session) =>
         _record.Prepared.ContainsKey(session) ? Vote.Yes
         : !_record.Committed.TryGetValue(session, out var committed) ? null
         : committed.Writers.Count == 1 ? Vote.Committed
         : Vote.Yes;
 
-    /// <summary>The session, if it is alive and has seen all operations; one that has not is ended.</summary>
+    /// <summary>Returns the session if it is active and has completed all operations. Aborts an incomplete session.</summary>
     private Session? Whole(TransactionId transaction, SessionId id, int operations)
     {
         if (!_sessions.TryGetValue(transaction, out var session) || session.Id != id)
@@ -103,12 +103,12 @@ internal sealed partial class TransactionParticipant
 
     private void Commit(object from, CommitRequest request)
     {
-        // A coordinator that waits for nothing will not ask again.
+        // A coordinator that expects no reply will not ask about this commit again.
         if (_promises.TryGetValue(request.Session, out var promise))
             Apply(promise, isKnown: !request.IsAwaited);
         else if (!request.IsAwaited)
             LearnThatKnown(request.Session);
-        // Applied now or before, in a record that may not be written yet. A newer activation answers for sessions of its own.
+        // The commit is applied but may not be durable yet. A newer activation replies for its own sessions.
         if (request.IsAwaited && request.Session.Epoch <= Epoch)
             AfterSync(request, () => Reply(from, new AppliedReply(request.Transaction, _name, request.Session)), isUrgent: false);
     }
@@ -121,12 +121,12 @@ internal sealed partial class TransactionParticipant
 
     private void Apply(Promise promise, bool isKnown = false)
     {
-        // That it is committed shows that what it stands after is, which an activation before may have known.
+        // This commit implies that its dependencies committed, which perhaps only an earlier activation knew.
         while (promise.After.Count > 0)
             Apply(_promises[promise.After.First()]);
         if (promise.IsCommitted is not null)
         {
-            // All others had promised, too: with the last that it stood after it was committed itself.
+            // All other writers had prepared, so applying the last dependency has already committed this promise.
             if (isKnown)
                 LearnThatKnown(promise.Prepared.Session);
             return;
@@ -148,7 +148,7 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>
-    /// Presumed abort: that the promise is gone need not be durable. If a crash brings it back, the answer will be the same.
+    /// Aborts a promise. The removal need not be durable (presumed abort): if a crash restores the promise, recovery aborts it again.
     /// </summary>
     private void Drop(Promise promise)
     {
@@ -163,7 +163,7 @@ internal sealed partial class TransactionParticipant
             _locks.Review();
     }
 
-    /// <summary>Makes the promises of a record stand again, each behind those that it stands after.</summary>
+    /// <summary>Restores a record's promises, each after its dependencies.</summary>
     private void Restore(ParticipantRecord record)
     {
         var left = record.Prepared.Values.ToList();
@@ -174,7 +174,7 @@ internal sealed partial class TransactionParticipant
             left.Remove(next);
             _watch?.Saw(next.Transaction, TransactionEventKind.Prepared);
 
-            // Whoever was to tell may have died with the activation before: the outcome is asked for at the first occasion.
+            // The coordinator may have crashed with the previous activation, so start resolving the outcome at the first tick.
             AddPromise(new Promise(next, _now - _settings.InDoubtPatience - TimeSpan.FromTicks(1)) { IsRestored = true });
         }
     }
@@ -205,7 +205,7 @@ internal sealed partial class TransactionParticipant
         }
     }
 
-    /// <summary>A promise is decided: what was waiting for that goes on, or is over with it.</summary>
+    /// <summary>Propagates a decision: the promise's dependents proceed if it committed, and abort if it aborted.</summary>
     private void Settle(Promise decided, bool isCommitted)
     {
         var session = decided.Prepared.Session;
@@ -249,15 +249,15 @@ internal sealed partial class TransactionParticipant
     {
         promise.Tell(isBinding: true);
 
-        // If its coordinator lives, it is told only now; if not, others wait for this promise in turn.
+        // A live coordinator gets the vote only now and needs time. Keep that short: if it has crashed, dependents are waiting.
         if (promise.IsOverdue)
             promise.AskedAt = _now - _settings.InDoubtPatience + (_settings.InDoubtPatience / 4);
         promise.IsOverdue = false;
     }
 
     /// <summary>
-    /// Says something of a promise as soon as it binds, since what it stands after has committed, or is over. What is no promise any more
-    /// has committed.
+    /// Invokes the callback with true once the promise is binding (all its dependencies have committed), or with false if it aborts. A null
+    /// promise has already committed.
     /// </summary>
     private static void WhenBinding(Promise? promise, Action<bool> say)
     {
@@ -273,13 +273,13 @@ internal sealed partial class TransactionParticipant
     {
         public PreparedTransaction Prepared => prepared;
 
-        /// <summary>What it stands after, and is not decided.</summary>
+        /// <summary>The dependencies that are still undecided.</summary>
         public HashSet<SessionId> After { get; } = [];
 
-        /// <summary>What became of it; null while it is not decided here.</summary>
+        /// <summary>The outcome, or null while it is undecided here.</summary>
         public bool? IsCommitted { get; set; }
 
-        /// <summary>What is said when it binds, or is over.</summary>
+        /// <summary>The callbacks to invoke when the promise becomes binding or is decided.</summary>
         public List<Action<bool>> Waiting { get; } = [];
 
         public void Tell(bool isBinding)
@@ -289,22 +289,22 @@ internal sealed partial class TransactionParticipant
             Waiting.Clear();
         }
 
-        /// <summary>An activation before this one has given it.</summary>
+        /// <summary>Whether an earlier activation made the promise.</summary>
         public bool IsRestored { get; init; }
 
-        /// <summary>It was time to ask for the outcome before it bound.</summary>
+        /// <summary>Whether the in-doubt timeout expired before the promise became binding.</summary>
         public bool IsOverdue { get; set; }
 
-        /// <summary>Who has asked about it and is answered again when it is decided.</summary>
+        /// <summary>The inquiries to answer again after the decision.</summary>
         public List<(object From, InquiryRequest Request)> Asking { get; } = [];
 
-        /// <summary>Nothing was heard of it for so long that the others were asked.</summary>
+        /// <summary>Whether the participant has stopped waiting for the coordinator and started resolving the outcome.</summary>
         public bool IsDoubted { get; set; }
 
-        /// <summary>When somebody last said something of it, or was asked.</summary>
+        /// <summary>The start of the in-doubt timeout: the prepare or the last inquiry. Backdated to inquire sooner.</summary>
         public TimeSpan AskedAt { get; set; } = askedAt;
 
-        /// <summary>The others that have said that they are prepared, too.</summary>
+        /// <summary>The other writers that have reported that they are prepared.</summary>
         public HashSet<string> AlsoPrepared { get; } = new(StringComparer.Ordinal);
     }
 }

@@ -4,13 +4,13 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// One activation of a participant: named items with one committed value each, sessions of transactions under way, and the promises made.
-/// Takes requests, answers and time in and gives effects out; it knows no network and no disk. Not safe for concurrent calls.
+/// The state machine of one participant activation: named items with committed values, active sessions, and promises (prepared
+/// transactions). It consumes requests, replies and ticks, and emits effects. It performs no I/O. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Two activations may be alive at once. Nothing that the older one says after the newer has taken over can do harm: it can't write, every
-/// vote waits for a write or a read of the register, and a session that it refuses is one that the newer one doesn't have. When it learns
-/// that it was replaced it falls silent.
+/// Two activations may run concurrently. After the newer one takes over, the older one is harmless: it cannot write, each yes vote waits
+/// for a write or read of the register, and it refuses only sessions that the newer one does not have. It stops responding when it learns
+/// that it was replaced.
 /// </remarks>
 internal sealed partial class TransactionParticipant
 {
@@ -24,7 +24,7 @@ internal sealed partial class TransactionParticipant
     private ArrayMap<TransactionId, Session> _sessions;
     private ArrayMap<SessionId, Promise> _promises;
 
-    /// <summary>The promises that write an item, each but the first over what the one before is going to write.</summary>
+    /// <summary>The promises that write each item, in order. Each overwrites the prepared value of the previous one.</summary>
     private ArrayMap<string, List<Promise>> _promised;
     private List<ParticipantEffect>? _effects;
     private ParticipantRecord _record;
@@ -32,11 +32,11 @@ internal sealed partial class TransactionParticipant
     private TimeSpan _now;
 
     /// <param name="name">The participant's name.</param>
-    /// <param name="record">What this activation has written to take over (<see cref="ParticipantRecord.TakeOver"/>).</param>
-    /// <param name="settings">Its patience.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="rules">The rules, as they are or broken.</param>
-    /// <param name="watch">Told of what happens, for people to see.</param>
+    /// <param name="record">The record that this activation wrote to take over (<see cref="ParticipantRecord.TakeOver"/>).</param>
+    /// <param name="settings">The timeouts.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="rules">The protocol rules, which the simulation overrides to plant faults.</param>
+    /// <param name="watch">Observes events for diagnostics.</param>
     public TransactionParticipant(
         string name, ParticipantRecord record, ParticipantSettings settings, TimeSpan now, ParticipantRules? rules = null,
         IParticipantWatch? watch = null)
@@ -52,10 +52,10 @@ internal sealed partial class TransactionParticipant
 
     public long Epoch => _record.Stamp.Epoch;
 
-    /// <summary>Another activation has taken over: this one says nothing any more.</summary>
+    /// <summary>Whether another activation has taken over. A stopped participant emits no effects.</summary>
     public bool IsStopped { get; private set; }
 
-    /// <summary>The state as it is in memory; it may not be durable yet.</summary>
+    /// <summary>The in-memory state, which may not be durable yet.</summary>
     public ParticipantRecord Record => _record;
 
     public int ActiveSessions => _sessions.Count;
@@ -63,20 +63,20 @@ internal sealed partial class TransactionParticipant
     /// <summary>Promises that are not decided here yet.</summary>
     public int OpenPromises => _promises.Count;
 
-    /// <summary>The transactions that they were given to.</summary>
+    /// <summary>The transactions that are prepared here and still undecided.</summary>
     public IEnumerable<TransactionId> Promises => _promises.Values.Select(promise => promise.Prepared.Transaction);
 
     /// <summary>Sessions that wait for a lock.</summary>
     public int WaitingSessions => _sessions.Values.Count(session => session.Waiting.Count > 0);
 
-    /// <summary>Promises of which nothing was heard for so long that the others were asked.</summary>
+    /// <summary>The number of promises that the participant has started to resolve without the coordinator.</summary>
     public int PromisesInDoubt => _promises.Values.Count(promise => promise.IsDoubted);
 
     /// <summary>Whether a transaction has a session here that is not prepared.</summary>
     public bool IsActive(TransactionId transaction) => _sessions.ContainsKey(transaction);
 
     /// <summary>
-    /// When <see cref="Tick"/> is to be called next; null if there is nothing to wait for. Right after a tick it is later than that.
+    /// When to call <see cref="Tick"/> next, or null if nothing is pending. Immediately after a tick, this time is in the future.
     /// </summary>
     public TimeSpan? TickAt
     {
@@ -87,7 +87,7 @@ internal sealed partial class TransactionParticipant
             var at = _syncing is not null ? _retryAt : _dueAt ?? TimeSpan.MaxValue;
             foreach (var (_, promise) in _promises)
             {
-                // One that is not durable yet waits for the write, however long that takes, and nobody is asked about it.
+                // No inquiries are sent for a promise until it is durable, however long the write takes.
                 var asks = promise.AskedAt + _settings.InDoubtPatience + TimeSpan.FromTicks(1);
                 if (asks < at && _held.Prepared.ContainsKey(promise.Prepared.Session))
                     at = asks;
@@ -147,7 +147,7 @@ internal sealed partial class TransactionParticipant
         StartSyncIfDue();
     }
 
-    /// <summary>To be called from time to time.</summary>
+    /// <summary>Handles timeouts, retries and deferred writes.</summary>
     public void Tick(TimeSpan now)
     {
         _now = now;
@@ -167,7 +167,7 @@ internal sealed partial class TransactionParticipant
         TickSync();
     }
 
-    /// <summary>What is to be done, each once and in this order.</summary>
+    /// <summary>Removes and returns the pending effects. The host must perform them in order.</summary>
     public ParticipantEffect[] TakeEffects()
     {
         var effects = _effects?.ToArray() ?? [];
@@ -175,7 +175,7 @@ internal sealed partial class TransactionParticipant
         return effects;
     }
 
-    /// <summary>Ends all sessions that are not prepared and writes what is not durable: this activation is about to go, in order.</summary>
+    /// <summary>Ends all unprepared sessions and flushes pending changes, for a graceful deactivation.</summary>
     public void Retire(TimeSpan now)
     {
         _now = now;
@@ -200,7 +200,7 @@ internal sealed partial class TransactionParticipant
 
     private void Reply(object to, ParticipantReply reply) => Emit(new ReplyEffect(to, reply));
 
-    /// <summary>Ends a session that is not prepared. It never will be: a late request finds no session of that name.</summary>
+    /// <summary>Ends an unprepared session. It can never prepare afterward, because a late request finds no session with its ID.</summary>
     private void End(Session session, AbortCause? told, bool isValidated = false)
     {
         if (!_sessions.ContainsKey(session.Transaction))

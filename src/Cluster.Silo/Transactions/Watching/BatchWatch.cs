@@ -5,9 +5,7 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <summary>
-/// Writes what a sequencer tells of its batches into the silo's journal; their transactions are counted by their callers.
-/// </summary>
+/// <summary>Records a sequencer's batches in the silo's journal. The callers count the individual transactions.</summary>
 internal sealed class BatchWatch(TransactionJournal journal, TimeProvider time) : IBatchWatch
 {
     public void Ended(

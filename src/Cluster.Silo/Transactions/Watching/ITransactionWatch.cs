@@ -7,7 +7,7 @@ using Orleans.Services;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <summary>One on each silo: tells what the silo has seen of transactions.</summary>
+/// <summary>A per-silo service that reports the silo's view of transactions.</summary>
 [Alias("Cluster.Silo.Transactions.ITransactionWatch")]
 internal interface ITransactionWatch : IGrainService
 {
@@ -23,22 +23,22 @@ internal interface ITransactionWatch : IGrainService
     [Alias("Count")]
     Task<TransactionStatistics> CountAsync();
 
-    /// <summary>Which transactions have waited for items here, for at least so long, and for whom.</summary>
+    /// <summary>Lists this silo's lock waits of at least the given duration.</summary>
     [Alias("Waits"), ResponseTimeout("00:00:01")]
     Task<ParticipantWaits[]> WaitsAsync(TimeSpan least);
 
     [Alias("Hasten")]
     Task HastenAsync(string name);
 
-    /// <summary>Promises of this silo's participants that are older and not decided there.</summary>
+    /// <summary>Lists the undecided transactions of at least the given age at this silo's participants.</summary>
     [Alias("Promises"), ResponseTimeout("00:00:02")]
     Task<UndecidedTransaction[]> PromisesAsync(TimeSpan age);
 
-    /// <summary>Promises that stand for so long in records that were written last by none of these silos.</summary>
+    /// <summary>Lists the undecided transactions of at least the given age in records not last written by the given silos.</summary>
     [Alias("LeftPromises"), ResponseTimeout("00:00:02")]
     Task<UndecidedTransaction[]> LeftPromisesAsync(TimeSpan age, int[] silos);
 
-    /// <summary>What participants of another silo tell those here. May get lost.</summary>
+    /// <summary>Delivers notices from another silo's participants. Delivery is best effort.</summary>
     [Alias("Tell"), OneWay]
     Task TellAsync(ParticipantCall[] calls);
 }

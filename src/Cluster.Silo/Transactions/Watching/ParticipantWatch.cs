@@ -5,7 +5,7 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <summary>Writes what one participant sees into the silo's journal.</summary>
+/// <summary>Records one participant's events in the silo's journal.</summary>
 internal sealed class ParticipantWatch(string participant, TransactionJournal journal) : IParticipantWatch
 {
     public void Saw(

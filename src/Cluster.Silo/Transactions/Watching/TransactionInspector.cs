@@ -6,14 +6,14 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <summary>Asks all silos what they have seen, and puts together what they have seen of the same attempt.</summary>
+/// <summary>Queries the journals of all silos and merges their entries for each attempt.</summary>
 [StatelessWorker(1), Reentrant]
 [GrainType("transactioninspector")]
 internal sealed class TransactionInspector(
     IClusterMembershipService membership, ITransactionWatchClient silos, TransactionJournal journal, TimeProvider time,
     ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
 {
-    /// <summary>As many as a silo remembers unless it is told otherwise.</summary>
+    /// <summary>The default capacity of a silo's journal.</summary>
     private const int MostOfFirstRelease = 1000;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
@@ -23,8 +23,8 @@ internal sealed class TransactionInspector(
 
     public async Task<TransactionList> FindAsync(TransactionFilter filter, int limit)
     {
-        // Each silo has seen a part: what stands as prepared on one may be committed by what another has heard, and a participant that is
-        // looked for may be known to a third.
+        // Merge before filtering, because each silo has a partial view. One may show an attempt as prepared while another knows that it
+        // committed, and only a third may know the participant in the filter.
         var (marks, silent) = await AskAllAsync(silo => FindAsync(silo, filter));
         var found = marks.SelectMany(part => part)
             .GroupBy(mark => mark.Name, StringComparer.Ordinal)
@@ -35,7 +35,7 @@ internal sealed class TransactionInspector(
             .GroupBy(status => status.Name, StringComparer.Ordinal)
             .ToDictionary(parts => parts.Key, TransactionStatus.Merge, StringComparer.Ordinal);
 
-        // Some may have moved on, or been forgotten, since the first question.
+        // Some attempts may have changed state or been evicted since the first query.
         TransactionStatus[] left =
         [
             .. listed.Select(name => statuses.GetValueOrDefault(name)).OfType<TransactionStatus>()
@@ -76,8 +76,7 @@ internal sealed class TransactionInspector(
         }
         catch (TypeLoadException)
         {
-            // A silo of the first release, while one after the other is replaced, does not know the question. It lists what it remembers,
-            // and that is looked through here.
+            // During a rolling upgrade, a silo of the first release lacks this method. List its journal and filter the entries here.
             return
             [
                 .. (await silo.ListAsync(null, MostOfFirstRelease))
@@ -105,7 +104,7 @@ internal sealed class TransactionInspector(
         }
         catch (Exception failure)
         {
-            // Not hidden: whoever lists is told which silos are missing. One of an earlier version does not know every question.
+            // Search results name the silos that did not respond. An older silo may not support every method.
             logger.NotAsked(failure, member.Name);
             return (false, default);
         }

@@ -5,7 +5,7 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <summary>The silo's part of the meter <c>Cluster.Transactions</c>. Participants are asked when somebody collects.</summary>
+/// <summary>The silo's instruments of the <c>Cluster.Transactions</c> meter. They query the participants on each collection.</summary>
 internal sealed class TransactionMetrics : IDisposable
 {
     private readonly Meter _meter;

@@ -10,7 +10,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Transactions.Watching;
 
-/// <remarks>It starts with its silo, and the silo's measurements with it.</remarks>
+/// <remarks>This service starts with the silo, which also creates the silo's transaction metrics.</remarks>
 [Reentrant]
 internal sealed class TransactionWatch(
     GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, TransactionJournal journal, ParticipantHosts hosts,
@@ -18,7 +18,7 @@ internal sealed class TransactionWatch(
     IServiceProvider services)
     : GrainService(id, silo, loggers), ITransactionWatch
 {
-    // Not before they are needed: they call other silos' services themselves.
+    // Resolved lazily, because these services themselves call this service on other silos.
     private readonly Lazy<UndecidedTransactions> _undecided = new(services.GetRequiredService<UndecidedTransactions>);
     private readonly Lazy<ParticipantNotices> _tells = new(services.GetRequiredService<ParticipantNotices>);
 
@@ -28,7 +28,7 @@ internal sealed class TransactionWatch(
         return base.Stop();
     }
 
-    // Off the grain's scheduler: it may look through a thousand attempts.
+    // Runs off the grain scheduler, because it may scan a thousand attempts.
     public Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
         Task.Run(() => journal.List(status => state is null || status.State == state, limit));
 

@@ -7,13 +7,13 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>A user's declared transaction as the sequencer runs it.</summary>
+/// <summary>Adapts a user's declared transaction for the sequencer.</summary>
 internal sealed class DeclaredProcedure : DeclaredTransaction
 {
     private readonly DeclaredCode _code;
     private readonly Serializer _serializer;
 
-    /// <exception cref="InvalidOperationException">It names no state, or too many.</exception>
+    /// <exception cref="InvalidOperationException">The transaction declares no states, or too many.</exception>
     public DeclaredProcedure(DeclaredCode code, Serializer serializer)
     {
         (_code, _serializer) = (code, serializer);
@@ -27,7 +27,7 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
 
     public override byte[]? Run(DeclaredItems state) => _code.Run(new DeclaredStates(new Access(state, _serializer)), _serializer);
 
-    /// <summary>The exception as it is, if it can be sent and is not too large; otherwise what it says.</summary>
+    /// <summary>Serializes the exception, or only its type name and message if it is too large or not serializable.</summary>
     public override byte[]? Describe(Exception failure)
     {
         try
@@ -36,7 +36,7 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
             if (bytes.Length <= ClusterTransactions.MaxDeclaredResultBytes)
                 return bytes;
         }
-#pragma warning disable CA1031 // Whatever is wrong with the exception, the caller is to know of it.
+#pragma warning disable CA1031 // The caller must get an error even if the exception cannot be serialized.
         catch (Exception)
 #pragma warning restore CA1031
         {
@@ -46,7 +46,7 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         return _serializer.SerializeToArray<Exception>(new InvalidOperationException(told[..Math.Min(told.Length, 1000)]));
     }
 
-    /// <summary>What the caller is told of a transaction that can't be carried out.</summary>
+    /// <summary>Encodes the error message for a transaction that cannot run.</summary>
     public static byte[] Text(string why) => Encoding.UTF8.GetBytes(why[..Math.Min(why.Length, 4000)]);
 
     private static DeclaredItem ItemOf(Cluster.Transactions.DeclaredState state) => new(state.Grain.ToString(), state.Name);

@@ -4,7 +4,7 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Transactions.Hosting;
 
 /// <summary>
-/// Orders declared transactions, and is the participant that keeps their results: so the two are in one silo, and die together.
+/// Orders declared transactions. The grain is also the participant that stores their results, so both roles share a silo and fail together.
 /// </summary>
 [Reentrant]
 [GrainType("declaredsequencer")]
@@ -22,7 +22,7 @@ internal sealed class DeclaredSequencer : Grain, IDeclaredSequencer, IStateBorro
         services.Add(_host);
     }
 
-    // Off the grain's scheduler: the host is safe for many threads, and runs users' code.
+    // Runs off the grain scheduler, because the host is thread-safe and runs user code.
     public Task SubmitAsync(string route, DeclaredSubmission submission) => Task.Run(() => _host.Submit(route, submission));
 
     public Task RecallAsync(long startedAt) => Task.Run(() => _host.Recall(startedAt));

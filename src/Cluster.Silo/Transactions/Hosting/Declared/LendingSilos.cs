@@ -3,7 +3,7 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>Tells whether states may be borrowed. A silo of version 0.1.0 could not activate a grain whose state is lent.</summary>
+/// <summary>Decides whether states may be borrowed. A version 0.1.0 silo cannot activate a grain whose state is lent.</summary>
 internal sealed class LendingSilos(
     IClusterMembershipService membership,
     IClusterManifestProvider manifests,

@@ -9,9 +9,7 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>
-/// A sequencer with what surrounds it: brings it requests, answers and the passing of time. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Drives a sequencer with requests, responses and timer ticks, and sends its messages. Thread-safe.</summary>
 internal sealed class SequencerHost : IDisposable
 {
     private const int MostKept = 100_000;
@@ -39,10 +37,10 @@ internal sealed class SequencerHost : IDisposable
         _gathering = services.Time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The coordinator of its transactions.</summary>
+    /// <summary>The coordinator ID in this sequencer's transaction IDs.</summary>
     public long Id { get; } = Random.Shared.NextInt64(1, long.MaxValue);
 
-    /// <summary>Takes a process's transactions; the answers go to <paramref name="route"/>.</summary>
+    /// <summary>Accepts a process's transactions. The results are sent to <paramref name="route"/>.</summary>
     public void Submit(string route, DeclaredSubmission submission)
     {
         if (submission.Session == 0)
@@ -64,7 +62,7 @@ internal sealed class SequencerHost : IDisposable
                 requests.Add(new DeclaredRequest(submission.Session, call.Number, new DeclaredProcedure(
                     _services.Serializer.Deserialize<DeclaredCode>(call.Code)!, _services.Serializer)));
             }
-#pragma warning disable CA1031 // Its caller is told; the others are not to suffer.
+#pragma warning disable CA1031 // The caller gets the error, and the other transactions must still run.
             catch (Exception failure)
 #pragma warning restore CA1031
             {
@@ -88,7 +86,7 @@ internal sealed class SequencerHost : IDisposable
     /// <inheritdoc cref="BatchSequencer.Recall"/>
     public void Recall(long startedAt) => Do(() => _sequencer.Recall(startedAt, _services.Now));
 
-    /// <summary>Takes participants' answers.</summary>
+    /// <summary>Receives responses from participants.</summary>
     public void Hear(IReadOnlyList<ParticipantAnswer> answers) => Do(() =>
     {
         var replies = new List<ParticipantReply>(answers.Count);
@@ -97,7 +95,7 @@ internal sealed class SequencerHost : IDisposable
         _sequencer.Receive(replies, _services.Now);
     });
 
-    /// <summary>Lets go of what is not being committed; callers ask again.</summary>
+    /// <summary>Aborts the batches that have not started to commit. Their callers retry.</summary>
     public void Dispose()
     {
         Do(() => _sequencer.Retire(_services.Now));
@@ -135,7 +133,7 @@ internal sealed class SequencerHost : IDisposable
         _sequencer.Tick(_services.Now);
     });
 
-    /// <summary>What was lost is not to fill the memory. Who is forgotten asks again.</summary>
+    /// <summary>Bounds a table, since lost messages leave entries in it. A caller whose entry is dropped retries.</summary>
     private static void Limit<TKey, TValue>(Dictionary<TKey, TValue> table) where TKey : notnull
     {
         if (table.Count > MostKept)
@@ -194,7 +192,7 @@ internal sealed class SequencerHost : IDisposable
             _services.Answer(group.Key, [.. group.Select(answer => answer.Answer)]);
     }
 
-    /// <summary>Where a participant was last; not known once it has not answered.</summary>
+    /// <summary>Returns the participant's last known route, if any. A retry discards it: the participant may have moved.</summary>
     private string? RouteOf(SendEffect send)
     {
         if (send.Request is OperationRequest operation)

@@ -8,7 +8,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Transactions.Hosting;
 
-/// <summary>What sequencers of a silo need, and the way of answers to them.</summary>
+/// <summary>Holds the services that a silo's sequencers share, and routes responses to the sequencers.</summary>
 internal sealed class SequencerServices
 {
     private readonly Lock _gate = new();
@@ -16,7 +16,7 @@ internal sealed class SequencerServices
     private readonly DateTimeOffset _startedAt;
     private readonly long _began;
 
-    // Coordinators' identities are random numbers; a silo has few sequencers.
+    // Coordinator IDs are random, and a silo has few sequencers, so a linear search is enough.
     private volatile SequencerHost[] _sequencers = [];
 
     public SequencerServices(
@@ -43,12 +43,10 @@ internal sealed class SequencerServices
 
     public TimeSpan RememberFor { get; }
 
-    /// <summary>Told of batches, for people to see; null when nobody is to.</summary>
+    /// <summary>Records batches for diagnostics. Null if the journal is disabled.</summary>
     public IBatchWatch? Watch { get; }
 
-    /// <summary>
-    /// The time of day as the silo knew it when it started, and what has passed since: it never goes back while the silo lives.
-    /// </summary>
+    /// <summary>A monotonic clock: the wall-clock time when this service was created, plus the time elapsed since.</summary>
     public TimeSpan Now => TimeSpan.FromTicks(_startedAt.UtcTicks) + Time.GetElapsedTime(_began);
 
     public void Add(SequencerHost sequencer)
@@ -64,7 +62,7 @@ internal sealed class SequencerServices
             _sequencers = [.. _sequencers.Where(other => other != sequencer)];
     }
 
-    /// <summary>Tells a process what became of its transactions.</summary>
+    /// <summary>Sends a process the results of its transactions.</summary>
     public void Answer(string route, DeclaredAnswer[] answers)
     {
         if (route == _runner.Value.Messenger.Route)
@@ -74,8 +72,8 @@ internal sealed class SequencerServices
     }
 
     /// <returns>
-    /// The answers that are to none of the sequencers. What a participant of this silo has asked about a sequencer's transaction is the
-    /// participant's to hear.
+    /// The responses that are not addressed to a sequencer. These include responses to a local participant's inquiries about a sequencer's
+    /// transaction.
     /// </returns>
     private IReadOnlyList<ParticipantAnswer> Hear(IReadOnlyList<ParticipantAnswer> answers)
     {

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// </summary>
 /// <param name="policy">Chooses what to borrow.</param>
 /// <param name="skipped">The items that the attempt does not lock, because it expects them at the home.</param>
-/// <param name="rules">The rules, as they are or broken.</param>
+/// <param name="rules">The protocol rules, which the simulation overrides to plant faults.</param>
 internal sealed class BatchLoans(BorrowingPolicy policy, IReadOnlySet<DeclaredItem> skipped, DeclaredRules rules)
 {
     /// <summary>The home's item that holds the borrowed values.</summary>
@@ -23,7 +23,7 @@ internal sealed class BatchLoans(BorrowingPolicy policy, IReadOnlySet<DeclaredIt
     /// <summary>Whether the attempt has to read <see cref="Item"/>.</summary>
     public bool IsNeeded => skipped.Count + _lent.Count + _wanted.Count > 0;
 
-    /// <summary>An item was read under its participant's lock.</summary>
+    /// <summary>Records that an item was read under its participant's lock.</summary>
     public void Read(DeclaredItem item, byte[]? value, bool canLend, TimeSpan now)
     {
         if (Loan.IsMark(value))
@@ -32,8 +32,8 @@ internal sealed class BatchLoans(BorrowingPolicy policy, IReadOnlySet<DeclaredIt
             _wanted.Add(item);
     }
 
-    /// <summary>Completes <paramref name="values"/> with the borrowed ones.</summary>
-    /// <returns>False when the home lacks one.</returns>
+    /// <summary>Adds the borrowed values to <paramref name="values"/>.</summary>
+    /// <returns>False if the home lacks an expected item.</returns>
     public bool TryFill(byte[]? stored, Dictionary<DeclaredItem, byte[]?> values)
     {
         _borrowed = BorrowedItemsCodec.Decode(stored);

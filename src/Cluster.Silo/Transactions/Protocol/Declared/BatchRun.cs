@@ -3,12 +3,12 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// One batch until it is committed: attempt after attempt with the same age. An attempt locks and reads all items of the batch, then the
-/// callers' results, runs the transactions in memory, and asks for the commit of what is left in the end.
+/// Retries one batch until it commits, keeping its wound-wait age. An attempt locks and reads the batch's items, then the callers' stored
+/// results. It runs the transactions in memory and commits the final values.
 /// </summary>
 /// <param name="batch">The batch.</param>
 /// <param name="id">The transaction, before its first attempt.</param>
-/// <param name="borrowing">Tells which items need no lock at their participants.</param>
+/// <param name="borrowing">Determines which items need no lock at their participants.</param>
 internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingPolicy borrowing)
 {
     private readonly Dictionary<int, DeclaredItem> _reading = [];
@@ -21,32 +21,32 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
 
     public TransactionId Id { get; private set; } = id;
 
-    /// <summary>The attempt under way; null between two.</summary>
+    /// <summary>The coordinator of the current attempt, or null between attempts.</summary>
     public TransactionCoordinator? Coordinator { get; private set; }
 
-    /// <summary>Participants that it waits for before it asks for anything else; empty but for a run that others have gone past.</summary>
+    /// <summary>The participants whose items are locked first. Empty unless the run was set aside.</summary>
     public IReadOnlyCollection<string> Blocked { get; private set; } = [];
 
-    /// <summary>Whether others have gone past it, since it waited for long.</summary>
+    /// <summary>Whether the run was set aside after a long wait, so that later batches can overtake it.</summary>
     public bool IsAside { get; set; }
 
-    /// <summary>What the callers are told when it has committed.</summary>
+    /// <summary>The results to send to the callers after the commit.</summary>
     public IReadOnlyList<DeclaredResult> Results { get; private set; } = [];
 
     public TimeSpan BeganAt { get; private set; }
 
     public TimeSpan RetryAt { get; private set; }
 
-    /// <summary>Whether it still waits for locks of its transactions' items.</summary>
+    /// <summary>Whether the attempt is still waiting to lock its transactions' items.</summary>
     public bool IsReading => Coordinator is not null && _reading.Count > 0 && !_isAtHome;
 
-    /// <summary>The participants that it waits for now.</summary>
+    /// <summary>The participants with outstanding reads.</summary>
     public IReadOnlyCollection<string> Awaited => _reading.Values.Select(item => item.Participant).ToHashSet(StringComparer.Ordinal);
 
-    /// <summary>Makes it ask for what others hold before it locks what others may want.</summary>
+    /// <summary>Sets the run aside. It then locks items at the blocked participants first, so it holds no others while waiting.</summary>
     public void WaitFirstFor(IReadOnlyCollection<string> blocked) => (Blocked, IsAside) = (blocked, true);
 
-    /// <summary>Goes on with fewer transactions. Only between two attempts.</summary>
+    /// <summary>Replaces the batch with a smaller one. Call only between attempts.</summary>
     public void Reduce(DeclaredBatch fewer) => Batch = fewer;
 
     public void Begin(CoordinatorSettings settings, CoordinatorRules? rules, TimeSpan now)
@@ -65,8 +65,8 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         ReadNext();
     }
 
-    /// <summary>An item was read under its lock.</summary>
-    /// <returns>Whether all was, and the callers' results.</returns>
+    /// <summary>Records that an item was read under its lock.</summary>
+    /// <returns>True when all items and the callers' stored results have been read.</returns>
     public bool Read(OperationDoneEffect done, TimeSpan now)
     {
         if (!_reading.Remove(done.Operation, out var item))
@@ -80,7 +80,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         return false;
     }
 
-    /// <summary>Runs the transactions and asks for the commit.</summary>
+    /// <summary>Runs the transactions and starts the commit.</summary>
     public void Execute(IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
     {
         if (Run(acknowledged, now) is not { } writes)
@@ -95,7 +95,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         Coordinator!.Commit();
     }
 
-    /// <summary>The attempt is over.</summary>
+    /// <summary>Ends the current attempt and returns its coordinator.</summary>
     public TransactionCoordinator End(TimeSpan retryAt)
     {
         var ended = Coordinator!;
@@ -103,7 +103,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         return ended;
     }
 
-    /// <summary>What to write; null when the attempt has skipped an item that it should have locked.</summary>
+    /// <summary>Returns the writes, or null if the attempt skipped an item that it should have locked.</summary>
     private Dictionary<DeclaredItem, byte[]?>? Run(IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
     {
         var hasLoans = _values.TryGetValue(Batch.Borrowed, out var borrowed);
@@ -113,7 +113,7 @@ internal sealed class BatchRun(DeclaredBatch batch, TransactionId id, BorrowingP
         return !hasLoans || _loans!.TrySettle(Batch.Borrowed, _values, writes) ? writes : null;
     }
 
-    /// <summary>The results are locked last: all other batches wait for them, and would wait with this one for what it waits for.</summary>
+    /// <summary>Locks the stored results last. Every batch needs them, so holding them while waiting would block all batches.</summary>
     private void ReadNext()
     {
         var missing = Batch.Items.Where(item => !_loans!.Skipped.Contains(item) && !_values.ContainsKey(item)).ToList();

@@ -3,23 +3,23 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// Puts declared transactions into an order and commits them in batches, each batch as one transaction: it locks and reads all items at
-/// once, runs the transactions one after the other in memory, and writes what is left in the end. What came while a batch was under way
-/// makes the next. Transactions that wait for what others hold for long make batches of their own, which the rest goes past. It keeps
-/// nothing: when it dies its callers ask again, here or elsewhere, and what was committed is known by the results that were written with
-/// it. It borrows the items that most batches use (<see cref="BatchLoans"/>). Not safe for concurrent calls.
+/// Orders declared transactions and commits each batch as one transaction. It locks and reads the items concurrently, runs the transactions
+/// sequentially in memory, and writes the final values. Requests that arrive meanwhile form the next batch. Transactions that are blocked
+/// for long move to separate batches, which others overtake. The sequencer has no durable state: after a crash, callers retry at any
+/// sequencer, and the results stored with each commit identify duplicates. It borrows the items that most batches use
+/// (<see cref="BatchLoans"/>). Not thread-safe.
 /// </summary>
-/// <param name="id">Belongs to this object, for ever.</param>
-/// <param name="home">The participant that keeps the callers' results; the same for every sequencer that a caller may turn to.</param>
-/// <param name="settings">How batches are made.</param>
-/// <param name="rules">The rules, as they are or broken.</param>
-/// <param name="coordinatorRules">The rules of its coordinators, as they are or broken.</param>
-/// <param name="watch">Told of batches, for people to see.</param>
+/// <param name="id">The coordinator ID, which is never reused.</param>
+/// <param name="home">The participant that stores the callers' results. All sequencers that a caller may use must share it.</param>
+/// <param name="settings">The batching settings.</param>
+/// <param name="rules">The protocol rules, which the simulation overrides to plant faults.</param>
+/// <param name="coordinatorRules">The corresponding rules for the batches' coordinators.</param>
+/// <param name="watch">Observes batches for diagnostics.</param>
 internal sealed class BatchSequencer(
     long id, string home, BatchSequencerSettings settings, DeclaredRules? rules = null, CoordinatorRules? coordinatorRules = null,
     IBatchWatch? watch = null)
 {
-    /// <summary>What is forgotten here is told again, or known by the results.</summary>
+    /// <summary>Dropping cached acknowledgments is safe: callers resend them, or they are already stored with the results.</summary>
     private const int MostAcknowledged = 10_000;
 
     private readonly DeclaredRules _rules = rules ?? DeclaredRules.Standard;
@@ -34,10 +34,10 @@ internal sealed class BatchSequencer(
     private long _batches;
     private int _expected;
 
-    /// <summary>Requests that are neither answered nor in a batch under way.</summary>
+    /// <summary>The number of requests that are queued for a batch.</summary>
     public int Waiting => _waiting.Count;
 
-    /// <summary>Whether nothing is under way, for callers or for participants.</summary>
+    /// <summary>Whether no work is pending for callers or participants.</summary>
     public bool IsIdle => _waiting.Count == 0 && _runs.Count == 0 && _finishing.Count == 0 && _borrowing.IsSettled;
 
     /// <summary>While it is false, the sequencer borrows nothing and returns what it has.</summary>
@@ -47,10 +47,10 @@ internal sealed class BatchSequencer(
         set => _borrowing.IsAllowed = value;
     }
 
-    /// <summary>Until when it waits for more before it begins the next batch; to be ticked then.</summary>
+    /// <summary>When the sequencer stops waiting for more requests for the next batch. The host must tick it at this time.</summary>
     public TimeSpan GathersUntil { get; private set; } = TimeSpan.MinValue;
 
-    /// <summary>Takes requests of a caller, and what it does not ask for any more.</summary>
+    /// <summary>Accepts a caller's requests and its acknowledgment of earlier results.</summary>
     public void Submit(IEnumerable<DeclaredRequest> requests, long session, DeclaredAcknowledgement acknowledgement, TimeSpan now)
     {
         if (_acknowledged.Count > MostAcknowledged)
@@ -63,21 +63,21 @@ internal sealed class BatchSequencer(
 
     public void Receive(ParticipantReply reply, TimeSpan now) => Receive([reply], now);
 
-    /// <summary>Takes answers that came together.</summary>
+    /// <summary>Handles replies that arrived together.</summary>
     public void Receive(IReadOnlyList<ParticipantReply> replies, TimeSpan now)
     {
         foreach (var reply in replies)
         {
             Receive(reply);
 
-            // Each before the next: one may end what another would go on with.
+            // Process each reply's effects before the next reply, since one may end the attempt that another would continue.
             Follow(now);
         }
 
         Continue(now);
     }
 
-    /// <summary>What a batch reads can't be read, now or ever: the transactions that name it are told so, and the others go on.</summary>
+    /// <summary>Fails the transactions that declare a permanently unreadable item, and restarts the batch without them.</summary>
     public void Refuse(TransactionId transaction, DeclaredItem item, byte[] why, TimeSpan now)
     {
         if (_runs.Find(run => run.Coordinator?.Id == transaction) is not { IsReading: true } run)
@@ -94,7 +94,7 @@ internal sealed class BatchSequencer(
     }
 
     /// <summary>
-    /// Returns all borrowed items, whichever sequencer borrowed them: a transaction that started at that time waits for one.
+    /// Returns all borrowed items, whichever sequencer borrowed them, because a transaction with the given start time waits for one.
     /// </summary>
     public void Recall(long startedAt, TimeSpan now)
     {
@@ -107,7 +107,7 @@ internal sealed class BatchSequencer(
         Continue(now);
     }
 
-    /// <summary>To be called from time to time.</summary>
+    /// <summary>Handles timeouts and retries. Call periodically.</summary>
     public void Tick(TimeSpan now)
     {
         foreach (var finishing in _finishing)
@@ -122,7 +122,7 @@ internal sealed class BatchSequencer(
         Continue(now);
     }
 
-    /// <summary>Gives up what has not been asked to commit, so that its locks go: this sequencer is about to.</summary>
+    /// <summary>Prepares for shutdown: aborts the batches that have not started to commit, which releases their locks.</summary>
     public void Retire(TimeSpan now)
     {
         _waiting.Clear();
@@ -138,10 +138,10 @@ internal sealed class BatchSequencer(
         Continue(now);
     }
 
-    /// <summary>Messages to send, each once.</summary>
+    /// <summary>Removes and returns the messages to send.</summary>
     public IReadOnlyList<CoordinatorEffect> TakeEffects() => Take(_effects);
 
-    /// <summary>Results of committed transactions, to be told to their callers.</summary>
+    /// <summary>Removes and returns the results to send to callers.</summary>
     public IReadOnlyList<DeclaredResult> TakeAnswers() => Take(_answers);
 
     private static T[] Take<T>(List<T> list)
@@ -176,7 +176,7 @@ internal sealed class BatchSequencer(
 
     private void StartNext(TimeSpan now)
     {
-        // What needs what somebody ahead of it waits for would only wait, too.
+        // Defer requests that need a participant at which an earlier batch is blocked, since they would block too.
         var blocked = _runs.SelectMany(run => run.Blocked).ToHashSet(StringComparer.Ordinal);
         List<DeclaredRequest> next = [], later = [];
         foreach (var request in _waiting)
@@ -210,12 +210,12 @@ internal sealed class BatchSequencer(
     private BatchRun RunOf(IReadOnlyList<DeclaredRequest> requests, TimeSpan now) =>
         new(BatchOf(requests), new TransactionId(now.Ticks, id, ++_batches, 0), _borrowing);
 
-    /// <summary>The same transactions in the same order, as often as it takes: the batch grows older, and so gets its locks.</summary>
+    /// <summary>Starts an attempt with the transactions in the same order. The batch keeps its age, so it eventually wins.</summary>
     private void Try(BatchRun run, TimeSpan now)
     {
         if (run.Batch.Requests.Any(request => !IsOpen(request)))
         {
-            // Nobody waits for these any more. If one was carried out, nothing is left to be done for it either.
+            // The callers no longer wait for these requests, so drop them whether or not they have already run.
             var open = run.Batch.Requests.Where(IsOpen).ToList();
             _known.ExceptWith(run.Batch.Requests.Where(request => !IsOpen(request)).Select(request => request.Key));
             if (open.Count == 0)
@@ -234,7 +234,7 @@ internal sealed class BatchSequencer(
         request.Transaction is null || !_acknowledged.TryGetValue(request.Session, out var acknowledged)
             || acknowledged.IsOpen(request.Number);
 
-    /// <summary>A batch waits for long: what does not need the same participants goes on without what does.</summary>
+    /// <summary>Splits a blocked batch, so that the transactions that do not need the slow participants can proceed.</summary>
     private void LetOthersPass(BatchRun run, TimeSpan now)
     {
         if (run.IsAside && !run.Batch.IsReturn)
@@ -243,7 +243,7 @@ internal sealed class BatchSequencer(
         var slow = run.Batch.Requests.Where(request => request.Transaction?.Items.Any(item => awaited.Contains(item.Participant)) == true)
             .ToList();
 
-        // No caller gives a return up. So it is split again and again, and a participant that never answers keeps only its own items lent.
+        // A return has no caller to abandon it. Keep splitting it, so that only an unresponsive participant's items stay lent.
         if (run.IsAside && slow.Count == run.Batch.Requests.Count)
             return;
         Without(run, slow, now);
@@ -252,7 +252,7 @@ internal sealed class BatchSequencer(
         _runs.Add(aside);
     }
 
-    /// <summary>Begins a batch again with fewer transactions.</summary>
+    /// <summary>Restarts a batch without the given requests.</summary>
     private void Without(BatchRun run, IReadOnlyCollection<DeclaredRequest> gone, TimeSpan now)
     {
         run.Coordinator!.Abort();
@@ -312,7 +312,7 @@ internal sealed class BatchSequencer(
 
     private void End(BatchRun run, TransactionOutcome outcome, TimeSpan now)
     {
-        // Aborted or unknown: run again it finds by the callers' results what it has done already.
+        // An aborted or unknown attempt is safe to retry: the stored results show which requests have already committed.
         _finishing.Add(run.End(now + (settings.RetryAfter * Math.Min(10, run.Id.Attempt))));
         if (outcome != TransactionOutcome.Committed)
             return;

@@ -2,29 +2,30 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>How a sequencer makes its batches.</summary>
+/// <summary>A sequencer's batching limits and timeouts.</summary>
 internal sealed record BatchSequencerSettings
 {
-    /// <summary>How many transactions share a batch, at most.</summary>
+    /// <summary>The maximum number of transactions in a batch.</summary>
     public int MaxBatch { get; init; } = 1000;
 
     /// <summary>
-    /// How long the next batch waits for those to come again that were answered with the one before, at most: two that alternate cost
-    /// nearly twice as much as one with all. As soon as as many are there it begins.
+    /// The longest that a batch waits for the previous batch's callers to submit again. It starts as soon as that many requests have
+    /// arrived. Two alternating batches would cost nearly twice as much as a combined one.
     /// </summary>
     public TimeSpan GatherFor { get; init; } = TimeSpan.FromMilliseconds(3);
 
-    /// <summary>How long after a batch that did not commit it is tried again, times the number of tries up to ten.</summary>
+    /// <summary>The delay before a failed batch is retried. It is multiplied by the attempt number, up to ten.</summary>
     public TimeSpan RetryAfter { get; init; } = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>How long a batch waits for a participant before the transactions that don't need it go on without those that do.</summary>
+    /// <summary>How long a batch waits for a participant before the transactions that need that participant are split off.</summary>
     public TimeSpan SplitAfter { get; init; } = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How long the results of a caller that is silent are kept. Longer than any deadline.</summary>
+    /// <summary>How long an inactive caller's results are retained. Must exceed every transaction timeout.</summary>
     public TimeSpan RememberFor { get; init; } = TimeSpan.FromHours(2);
 
     /// <summary>
-    /// How many bytes of results of one caller are kept at most, but for the last: what comes after waits until some are acknowledged.
+    /// The limit on one caller's stored results, which the last result may exceed. Further requests wait until the caller acknowledges some
+    /// results.
     /// </summary>
     public int MaxResultBytes { get; init; } = 256 << 10;
 

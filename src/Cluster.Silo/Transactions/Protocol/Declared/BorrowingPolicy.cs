@@ -3,25 +3,25 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <summary>When a sequencer borrows items, and how many.</summary>
 internal sealed record BorrowingSettings
 {
-    /// <summary>Uses are counted for so long. An item that had none is returned.</summary>
+    /// <summary>The period over which uses are counted. An item that is unused for a period is returned.</summary>
     public TimeSpan Period { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>An item is borrowed when so many batches of one period have used it.</summary>
+    /// <summary>The number of batches that must use an item within one period before it is borrowed.</summary>
     public int Uses { get; init; } = 10;
 
-    /// <summary>How long nothing is borrowed after an ordinary transaction needed a lent item.</summary>
+    /// <summary>How long borrowing is suspended after an ordinary transaction needs a lent item.</summary>
     public TimeSpan Pause { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Every batch writes all borrowed items, so they are few.</summary>
+    /// <summary>Kept small, because every batch writes all borrowed items.</summary>
     public int MaxItems { get; init; } = 256;
 
-    /// <summary>The largest item that is borrowed: its value and its names.</summary>
+    /// <summary>The maximum size of a borrowed item, including its name and its participant's name.</summary>
     public int MaxItemBytes { get; init; } = 512;
 }
 
 /// <summary>
-/// Chooses the items that a sequencer borrows and returns. No outcome rests on it: the home's record says what is borrowed. Not safe for
-/// concurrent calls.
+/// Chooses the items that a sequencer borrows and returns. Correctness does not depend on it, because the home's record is authoritative.
+/// Not thread-safe.
 /// </summary>
 internal sealed class BorrowingPolicy(BorrowingSettings settings)
 {
@@ -37,7 +37,7 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
     public bool IsAllowed { get; set; }
 
     /// <summary>
-    /// What the latest batch left borrowed. That batch may have been aborted, and another sequencer may have written since.
+    /// The borrowed items as of the latest batch. Only a hint: that batch may have aborted, or another sequencer may have written since.
     /// </summary>
     public ICollection<DeclaredItem> Borrowed { get; set; } = [];
 
@@ -56,7 +56,7 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
 
     public bool Wants(DeclaredItem item, TimeSpan now) => MayBorrow(now) && _uses.GetValueOrDefault(item) >= settings.Uses;
 
-    /// <summary>An ordinary transaction that started at that time waits for a lent item.</summary>
+    /// <summary>Suspends borrowing, because an ordinary transaction with the given start time waits for a lent item.</summary>
     public void Recall(long startedAt, TimeSpan now)
     {
         _oldestWaiter = Math.Min(startedAt, OldestWaiter(now) ?? long.MaxValue);
@@ -64,10 +64,10 @@ internal sealed class BorrowingPolicy(BorrowingSettings settings)
         _refused.Clear();
     }
 
-    /// <summary>When the oldest transaction started that has lately waited for a lent item.</summary>
+    /// <summary>The start time of the oldest transaction that recently waited for a lent item.</summary>
     public long? OldestWaiter(TimeSpan now) => now < _pausedUntil ? _oldestWaiter : null;
 
-    /// <summary>The item's grain has no such state any more. The value stays in the home's record until the next recall.</summary>
+    /// <summary>Notes that the grain no longer has this state. The value stays in the home's record until the next recall.</summary>
     public void Refuse(DeclaredItem item) => _refused.Add(item);
 
     /// <summary>The items that are to be returned now.</summary>

@@ -3,11 +3,11 @@ using System.Collections.Immutable;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// Which answers a caller does not wait for: those of its requests up to <paramref name="Through"/>, but for <paramref name="Open"/>. It
-/// stays true.
+/// The requests whose results a caller no longer needs: all up to <paramref name="Through"/>, except <paramref name="Open"/>. An
+/// acknowledgment is never revoked.
 /// </summary>
-/// <param name="Through">The last request that it has numbered.</param>
-/// <param name="Open">Those whose answers it still waits for.</param>
+/// <param name="Through">The highest request number that the caller has assigned.</param>
+/// <param name="Open">The requests whose results the caller still waits for.</param>
 internal sealed record DeclaredAcknowledgement(long Through, ImmutableSortedSet<long> Open)
 {
     public static DeclaredAcknowledgement None { get; } = new(0, []);
@@ -15,7 +15,7 @@ internal sealed record DeclaredAcknowledgement(long Through, ImmutableSortedSet<
     /// <summary>Whether the caller waits for the answer to a request.</summary>
     public bool IsOpen(long number) => number > Through || Open.Contains(number);
 
-    /// <summary>What both tell together, whichever is the older.</summary>
+    /// <summary>Merges two acknowledgments, in either order.</summary>
     public DeclaredAcknowledgement With(DeclaredAcknowledgement other)
     {
         var (older, newer) = Through < other.Through ? (this, other) : (other, this);

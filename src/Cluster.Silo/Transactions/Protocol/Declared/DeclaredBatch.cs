@@ -3,13 +3,11 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>
-/// Declared transactions in the order in which they are carried out: as one function from what the items hold to what they are to hold.
-/// </summary>
+/// <summary>An ordered list of declared transactions, run as one function from the items' current values to their new values.</summary>
 /// <param name="home">The participant that keeps the callers' results.</param>
-/// <param name="requests">The order.</param>
-/// <param name="settings">What is kept, and how long.</param>
-/// <param name="rules">The rules, as they are or broken.</param>
+/// <param name="requests">The requests, in execution order.</param>
+/// <param name="settings">The size and retention limits for results.</param>
+/// <param name="rules">The protocol rules, which the simulation overrides to plant faults.</param>
 internal sealed class DeclaredBatch(
     string home, IReadOnlyList<DeclaredRequest> requests, BatchSequencerSettings settings, DeclaredRules? rules = null)
 {
@@ -17,27 +15,27 @@ internal sealed class DeclaredBatch(
 
     public IReadOnlyList<DeclaredRequest> Requests => requests;
 
-    /// <summary>Where the callers' results are.</summary>
+    /// <summary>The item that stores the callers' results.</summary>
     public DeclaredItem Home { get; } = new(home, DeclaredResults.Item);
 
-    /// <summary>Where the borrowed values are.</summary>
+    /// <summary>The item that stores the borrowed values.</summary>
     public DeclaredItem Borrowed { get; } = new(home, BatchLoans.Item);
 
-    /// <summary>Whether it only returns borrowed items. One without requests finds out what is borrowed.</summary>
+    /// <summary>Whether the batch only returns borrowed items. An empty batch counts too: it discovers which are borrowed.</summary>
     public bool IsReturn { get; } = requests.All(request => request.IsReturn);
 
     public DeclaredRules Rules => _rules;
 
-    /// <summary>All that its transactions read.</summary>
+    /// <summary>All items that the transactions declare.</summary>
     public IReadOnlyCollection<DeclaredItem> Items { get; } = requests.SelectMany(request => request.Transaction?.Items ?? []).ToHashSet();
 
-    /// <summary>Runs what was not run before, one transaction after the other.</summary>
-    /// <param name="values">What the items and the home hold.</param>
-    /// <param name="acknowledged">What the callers do not ask for any more.</param>
-    /// <param name="now">The time, by which silent sessions are dropped.</param>
+    /// <summary>Runs, in order, the transactions that have not already run.</summary>
+    /// <param name="values">The current values of the items, including those of the home.</param>
+    /// <param name="acknowledged">The callers' acknowledgments, by session.</param>
+    /// <param name="now">The current time, used to expire inactive sessions.</param>
     /// <returns>
-    /// What to write, and the results of all requests that somebody still waits for, but for those whose callers have too many
-    /// unacknowledged.
+    /// The writes, and the results that callers still wait for. A request is skipped if its caller's unacknowledged results exceed the size
+    /// limit.
     /// </returns>
     public (Dictionary<DeclaredItem, byte[]?> Writes, IReadOnlyList<DeclaredResult> Results) Run(
         IReadOnlyDictionary<DeclaredItem, byte[]?> values, IReadOnlyDictionary<long, DeclaredAcknowledgement> acknowledged, TimeSpan now)
@@ -84,7 +82,7 @@ internal sealed class DeclaredBatch(
                 continue;
             if (!_rules.RemembersResults || !results.TryGetValue(request.Number, out var result))
             {
-                // What it has not acknowledged yet has to go first: it asks again, and acknowledges with that.
+                // The caller must acknowledge earlier results first. Its retry carries that acknowledgment.
                 if (sizes[request.Session] > settings.MaxResultBytes)
                     continue;
                 result = Run(request, state, writes);
@@ -113,7 +111,7 @@ internal sealed class DeclaredBatch(
         }
         catch (Exception failure)
         {
-            // It is the user's code, and its failure is a result like another: the caller gets it, and those behind it go on.
+            // An exception from user code is an ordinary result: the caller receives it, and later transactions still run.
             result = new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Threw, request.Transaction.Describe(failure));
             if (_rules.UndoesFailures)
                 return result;

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>The items that one declared transaction may touch, over what those before it in the batch have left.</summary>
+/// <summary>One transaction's view of its declared items, including the writes of earlier transactions in the batch.</summary>
 internal sealed class DeclaredItems(IReadOnlyDictionary<DeclaredItem, byte[]?> before, IReadOnlyCollection<DeclaredItem> declared)
 {
     public Dictionary<DeclaredItem, byte[]?> Writes { get; } = [];

@@ -2,9 +2,9 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>The answer to a declared transaction.</summary>
-/// <param name="Session">Whose it was.</param>
-/// <param name="Number">Which.</param>
-/// <param name="Kind">What became of it.</param>
-/// <param name="Value">What it returned or threw, or why it is impossible.</param>
+/// <summary>The result of a declared transaction.</summary>
+/// <param name="Session">The caller's session.</param>
+/// <param name="Number">The request's number in the session.</param>
+/// <param name="Kind">The outcome.</param>
+/// <param name="Value">The return value, the exception, or the reason why the transaction cannot run.</param>
 internal sealed record DeclaredResult(long Session, long Number, DeclaredResultKind Kind, byte[]? Value);

@@ -4,11 +4,11 @@ using System.Text;
 namespace Cluster.Silo.Transactions.Protocol;
 
 /// <summary>
-/// The callers' sessions with the results that they still may ask for, kept in an item that is written together with what the transactions
-/// wrote: so each is carried out once. A session that was silent for long is dropped, and never known again: its number is not given twice.
+/// The callers' sessions and their unacknowledged results. This item commits atomically with the transactions' writes, so each request
+/// takes effect once. An inactive session expires permanently, and its number is never reused.
 /// </summary>
-/// <param name="LastSession">The newest session.</param>
-/// <param name="Sessions">Those that are known.</param>
+/// <param name="LastSession">The highest session number assigned.</param>
+/// <param name="Sessions">The sessions that have not expired.</param>
 internal sealed record DeclaredResults(long LastSession, ImmutableSortedDictionary<long, DeclaredSession> Sessions)
 {
     /// <summary>The name of the item.</summary>

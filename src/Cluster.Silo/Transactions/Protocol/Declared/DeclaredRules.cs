@@ -1,29 +1,27 @@
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>
-/// The rules of declared transactions, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.
-/// </summary>
+/// <summary>The rules of declared transactions. The simulation overrides each in turn to verify that the fault is detected.</summary>
 internal abstract class DeclaredRules
 {
-    /// <summary>The rules as they are.</summary>
+    /// <summary>The production rules.</summary>
     public static DeclaredRules Standard { get; } = new StandardRules();
 
-    /// <summary>Whether a request that was carried out is answered from what was kept of it.</summary>
+    /// <summary>Whether a request that has already run is answered from its stored result.</summary>
     public virtual bool RemembersResults => true;
 
-    /// <summary>Whether a request that its caller does not ask for any more is known by its number.</summary>
+    /// <summary>Whether a late duplicate of an acknowledged request is recognized by its number and ignored.</summary>
     public virtual bool KnowsLateCopies => true;
 
-    /// <summary>Whether a session that is not known is refused.</summary>
+    /// <summary>Whether requests from an unknown session are rejected.</summary>
     public virtual bool RefusesUnknownSessions => true;
 
-    /// <summary>Whether what a transaction wrote before it threw is undone.</summary>
+    /// <summary>Whether the writes of a transaction that throws are discarded.</summary>
     public virtual bool UndoesFailures => true;
 
     /// <summary>Whether answers wait until the batch has committed.</summary>
     public virtual bool AnswersWhenCommitted => true;
 
-    /// <summary>Whether a batch begins again when the home lacks an item that it took for borrowed.</summary>
+    /// <summary>Whether a batch restarts when the home lacks an item that the batch assumed was borrowed.</summary>
     public virtual bool ChecksLoans => true;
 
     /// <summary>Whether the batch that returns an item also removes it from the home.</summary>

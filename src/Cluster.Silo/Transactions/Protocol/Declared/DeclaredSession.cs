@@ -3,20 +3,20 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>What is kept of a caller.</summary>
-/// <param name="Acknowledged">What it does not ask for any more. A late copy of such a request is known by its number alone.</param>
-/// <param name="Results">What was carried out and it may still ask for.</param>
-/// <param name="HeardAt">When it last had something carried out, by the sequencer's clock.</param>
+/// <summary>The stored state of one caller.</summary>
+/// <param name="Acknowledged">The acknowledged requests. Late duplicates of these are recognized by number alone.</param>
+/// <param name="Results">The results that the caller has not acknowledged.</param>
+/// <param name="HeardAt">When a batch last included a request from the caller, by the sequencer's clock.</param>
 internal sealed record DeclaredSession(
     DeclaredAcknowledgement Acknowledged, ImmutableSortedDictionary<long, DeclaredResult> Results, TimeSpan HeardAt)
 {
     public static DeclaredSession Open(TimeSpan now) =>
         new(DeclaredAcknowledgement.None, ImmutableSortedDictionary<long, DeclaredResult>.Empty, now);
 
-    /// <summary>How many bytes the results have.</summary>
+    /// <summary>The total size of the results in bytes.</summary>
     public int Size => Results.Values.Sum(result => result.Value?.Length ?? 0);
 
-    /// <summary>Forgets what the caller does not ask for any more.</summary>
+    /// <summary>Removes the results that the caller has acknowledged.</summary>
     public DeclaredSession Acknowledge(DeclaredAcknowledgement acknowledgement)
     {
         var known = Acknowledged.With(acknowledgement);

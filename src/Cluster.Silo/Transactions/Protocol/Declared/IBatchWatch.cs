@@ -2,14 +2,14 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Silo.Transactions.Protocol;
 
-/// <summary>Told of batches of declared transactions, for people to see; nothing rests on it.</summary>
+/// <summary>Observes batches of declared transactions, for diagnostics only.</summary>
 internal interface IBatchWatch
 {
-    /// <summary>An attempt at a batch is over.</summary>
-    /// <param name="batch">The attempt.</param>
-    /// <param name="transactions">How many transactions it was.</param>
-    /// <param name="participants">Who took part.</param>
-    /// <param name="beganAt">When it began, by the sequencer's clock.</param>
-    /// <param name="outcome">What became of it.</param>
+    /// <summary>Called when an attempt at a batch ends.</summary>
+    /// <param name="batch">The attempt's ID.</param>
+    /// <param name="transactions">The number of transactions in the batch.</param>
+    /// <param name="participants">The participants' names.</param>
+    /// <param name="beganAt">The attempt's start time, by the sequencer's clock.</param>
+    /// <param name="outcome">The attempt's outcome.</param>
     void Ended(TransactionId batch, int transactions, IReadOnlyCollection<string> participants, TimeSpan beganAt, OutcomeEffect outcome);
 }
