@@ -19,7 +19,7 @@ internal static partial class RegisterLog
     [LoggerMessage(5, LogLevel.Information, "{Count} register shards are active with their new members.")]
     public static partial void Activated(this ILogger logger, int count);
 
-    [LoggerMessage(6, LogLevel.Warning, "The configurations of registers could not be looked after; trying again.")]
+    [LoggerMessage(6, LogLevel.Warning, "Register configurations could not be maintained; trying again.")]
     private static partial void LogMasterFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(EventId = 7, Message = "Registers are not served. {Reason}")]
@@ -29,19 +29,19 @@ internal static partial class RegisterLog
     private static partial void LogMapUnreadable(ILogger logger, Exception exception);
 
     [LoggerMessage(9, LogLevel.Warning,
-        "{Silo} stops with {Shards} register shards that nobody has taken over in time; they may lack a majority until it is back.")]
+        "{Silo} is stopping before {Shards} register shards were handed off; they may lack a majority until it is back.")]
     public static partial void LeavesBehind(this ILogger logger, string silo, int shards);
 
     [LoggerMessage(10, LogLevel.Debug, "A page of register shard {Shard} could not be fetched from {Silo}.")]
     public static partial void FetchFailed(this ILogger logger, Exception exception, int shard, string silo);
 
-    [LoggerMessage(11, LogLevel.Warning, "The replica of register shard {Shard} could not catch up; trying again when told.")]
+    [LoggerMessage(11, LogLevel.Warning, "The replica of register shard {Shard} could not catch up; retrying when the master asks again.")]
     private static partial void LogJoinFailed(ILogger logger, Exception exception, int shard);
 
-    [LoggerMessage(12, LogLevel.Debug, "{Silo} could not be told of register configurations.")]
+    [LoggerMessage(12, LogLevel.Debug, "{Silo} could not be notified of register configurations.")]
     public static partial void NotTold(this ILogger logger, Exception exception, string silo);
 
-    [LoggerMessage(13, LogLevel.Debug, "{Silo} could not be asked what its replicas hold.")]
+    [LoggerMessage(13, LogLevel.Debug, "{Silo} did not report the contents of its replicas.")]
     public static partial void NotInspected(this ILogger logger, Exception exception, string silo);
 
     [LoggerMessage(14, LogLevel.Warning, "For a drill, messages about registers to {Silos} are dropped for up to {Duration}.")]
@@ -50,22 +50,22 @@ internal static partial class RegisterLog
     [LoggerMessage(15, LogLevel.Information, "Messages about registers reach all silos again.")]
     public static partial void LinksHealed(this ILogger logger);
 
-    [LoggerMessage(16, LogLevel.Warning, "The partition drill ended before its time.")]
+    [LoggerMessage(16, LogLevel.Warning, "The partition drill ended early.")]
     public static partial void DrillFailed(this ILogger logger, Exception exception);
 
     [LoggerMessage(17, LogLevel.Warning,
         "A client of an earlier version tried to change register {Name}, which belongs to the platform. Nothing was changed; "
-        + "the client is told that no majority answered.")]
+        + "the client receives a no-quorum error.")]
     public static partial void NotForClients(this ILogger logger, string name);
 
-    [LoggerMessage(18, LogLevel.Warning, "It is settled which silos hold registers, after their record was lost or disputed: {Silos}.")]
+    [LoggerMessage(18, LogLevel.Warning, "The lost or disputed register map was resolved. These silos hold registers: {Silos}.")]
     public static partial void MapSettled(this ILogger logger, string silos);
 
     [LoggerMessage(19, LogLevel.Warning,
-        "{Silos} came with registers of another map than the cluster's. Registers are not served until it is settled which map holds.")]
+        "{Silos} joined with a register map that is not the cluster's. Registers are not served until the conflict is resolved.")]
     public static partial void MapDisputed(this ILogger logger, string silos);
 
-    [LoggerMessage(30, LogLevel.Warning, "The log's position cannot be compared with grain storage or noted there; trying again.")]
+    [LoggerMessage(30, LogLevel.Warning, "The log's position cannot be compared with grain storage or saved there; trying again.")]
     private static partial void LogMarkNotKept(ILogger logger, Exception exception);
 
     [LoggerMessage(31, LogLevel.Error, "The disk has no room for the map of registers; trying again.")]
