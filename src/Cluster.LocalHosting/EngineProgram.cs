@@ -7,15 +7,13 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.LocalHosting;
 
-/// <summary>The program that <c>cluster up</c> starts where there is no project: a whole cluster on this machine.</summary>
+/// <summary>Runs a whole local cluster. <c>cluster up</c> starts this program when there is no AppHost project.</summary>
 internal static class EngineProgram
 {
     public static Task<int> Main(string[] args) => RunAsync(args, ClusterPrograms.In(AppContext.BaseDirectory));
 
-    /// <summary>
-    /// Runs the cluster until Ctrl+C, a signal to end, or a request over the control API. When it completes, none of its processes lives.
-    /// </summary>
-    /// <returns>The exit code: 0 stopped as asked, 1 could not start, 2 wrong command line.</returns>
+    /// <summary>Runs the cluster until Ctrl+C, a termination signal or a shutdown request. Completes after all processes exit.</summary>
+    /// <returns>The exit code: 0 stopped on request, 1 could not start, 2 usage error.</returns>
     public static async Task<int> RunAsync(string[] args, ClusterPrograms programs)
     {
         if (args is [Guardian.Argument, var record, var run])

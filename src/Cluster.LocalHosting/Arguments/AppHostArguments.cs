@@ -4,19 +4,19 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.LocalHosting.Arguments;
 
-/// <summary>The command line is wrong; the message says what is and what would be right.</summary>
+/// <summary>Thrown when the command line is invalid. The message names the problem and the remedy.</summary>
 internal sealed class AppHostArgumentException(string message) : Exception(message);
 
-/// <summary>What the command line asks of the AppHost itself; the rest of it is configuration.</summary>
+/// <summary>The options for the AppHost itself. The rest of the command line is configuration.</summary>
 internal sealed record AppHostOptions
 {
-    /// <summary>SQLite, whatever else is there.</summary>
+    /// <summary>Whether to use SQLite, even if servers are installed.</summary>
     public bool Embedded { get; init; }
 
-    /// <summary>Redis and PostgreSQL of this machine.</summary>
+    /// <summary>Whether to use the locally installed Redis and PostgreSQL.</summary>
     public bool Servers { get; init; }
 
-    /// <summary>Redis and PostgreSQL in containers.</summary>
+    /// <summary>Whether to run Redis and PostgreSQL in containers.</summary>
     public bool Containers { get; init; }
 
     public bool Garnet { get; init; }
@@ -31,16 +31,14 @@ internal sealed record AppHostOptions
 }
 
 /// <summary>The AppHost's command line, parsed.</summary>
-/// <param name="Options">What the AppHost itself does with it.</param>
+/// <param name="Options">The options for the AppHost itself.</param>
 /// <param name="Configuration">All options, and keys given as <c>--Section:Key VALUE</c>.</param>
-/// <param name="IsHelp">True when the help is asked for.</param>
+/// <param name="IsHelp">Whether help was requested.</param>
 internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDictionary<string, string?> Configuration, bool IsHelp)
 {
     private const string Silos = "silos";
 
-    /// <summary>
-    /// The configuration key of the range in which the load decides how many silos run; it has no value when the load does not.
-    /// </summary>
+    /// <summary>The configuration key of the autoscaling range. It is unset when the number of silos is fixed.</summary>
     private const string Scaling = "scaling";
 
     /// <summary>Parses <paramref name="args"/>. A switch may be given a value too (<c>--no-tour=true</c>).</summary>
@@ -95,7 +93,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         }
     }
 
-    /// <summary>The settings of the command line over those of the environment.</summary>
+    /// <summary>Layers the command line's settings over the environment's.</summary>
     public IConfiguration Over(IConfiguration environment) => new ConfigurationBuilder()
         .AddConfiguration(environment)
         .AddInMemoryCollection(OfAnotherCluster(environment))
@@ -103,15 +101,15 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         .Build();
 
     /// <summary>
-    /// Empties the connection strings of a shell that has the variables of <c>cluster env</c>: they name the servers of that cluster, which
-    /// are started anew or are gone.
+    /// Returns overrides that blank the connection strings in a shell with the variables of <c>cluster env</c>. They refer to that
+    /// cluster's servers, which are gone or will be restarted.
     /// </summary>
     public static IEnumerable<KeyValuePair<string, string?>> OfAnotherCluster(IConfiguration environment) =>
         string.IsNullOrEmpty(environment["CLUSTER_DATA"])
             ? []
             : [.. environment.GetSection("ConnectionStrings").GetChildren().Select(given => KeyValuePair.Create(given.Path, (string?)""))];
 
-    /// <summary>The silos to start with, and the whole range where one is given.</summary>
+    /// <summary>Returns the initial number of silos, and the range if the value is one.</summary>
     private static (string? First, string? Range) Range(AppHostOption option, string? value) =>
         value?.Split("..") is not [var fewest, var most] ? (value, null)
         : int.Parse(Checked(option, option.Name, fewest), CultureInfo.InvariantCulture) <= int.Parse(

@@ -5,9 +5,9 @@ namespace Cluster.LocalHosting.Arguments;
 
 /// <summary>One option of the AppHost's command line.</summary>
 /// <param name="Name">Without the hyphens.</param>
-/// <param name="Value">What stands for its value in the help, or null for a switch.</param>
-/// <param name="Greatest">The greatest number allowed, when the value is a number; the least is 1.</param>
-/// <param name="Help">What it does, in lines that fit a terminal.</param>
+/// <param name="Value">The value's placeholder in the help, or null for a switch.</param>
+/// <param name="Greatest">The maximum of a numeric value. The minimum is 1.</param>
+/// <param name="Help">The description, in lines that fit a terminal.</param>
 internal sealed record AppHostOption(string Name, string? Value, int? Greatest, params string[] Help)
 {
     public static IReadOnlyList<AppHostOption> All { get; } =

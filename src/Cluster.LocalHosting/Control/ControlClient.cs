@@ -8,7 +8,7 @@ using Cluster.Shared;
 namespace Cluster.LocalHosting.Control;
 
 /// <summary>
-/// Calls the control API of a running AppHost. The API, in JSON with a bearer token:
+/// Calls the control API of a running AppHost. The API uses JSON and a bearer token:
 /// <code>
 /// GET    /api/resources                              all resources
 /// GET    /api/resources/watch                        the same at each change, one JSON array a line
@@ -17,11 +17,11 @@ namespace Cluster.LocalHosting.Control;
 /// PUT    /api/resources/{group}/replicas             {"count": 5}
 /// POST   /api/shutdown
 /// </code>
-/// Errors are problem details (RFC 9457) whose <c>detail</c> says what was wrong and what would be right.
+/// Errors are problem details (RFC 9457) whose <c>detail</c> names the problem and the remedy.
 /// </summary>
 public sealed class ControlClient : IDisposable
 {
-    /// <summary>The file in the data folder that says how to reach its AppHost.</summary>
+    /// <summary>The file in the data folder that contains the AppHost's address and token.</summary>
     public const string FileName = "apphost.json";
 
     private readonly HttpClient _http;
@@ -42,8 +42,8 @@ public sealed class ControlClient : IDisposable
     public ControlInfo Info { get; }
 
     /// <summary>
-    /// The AppHost that started this process, else the one whose <c>.cluster/apphost.json</c> is nearest above <paramref name="folder"/>
-    /// (by default the working directory), or null when there is none or its process has ended.
+    /// Finds the AppHost that started this process, or else the one with the nearest <c>.cluster/apphost.json</c> at or above
+    /// <paramref name="folder"/> (by default the working directory). Returns null if none is running.
     /// </summary>
     public static ControlInfo? Find(string? folder = null)
     {
@@ -57,19 +57,19 @@ public sealed class ControlClient : IDisposable
         return DefaultFolder.Candidates(folder ?? Environment.CurrentDirectory).Select(FindIn).FirstOrDefault(info => info is not null);
     }
 
-    /// <summary>The AppHost that runs over <paramref name="dataFolder"/> (a <c>.cluster</c> folder), or null when none does.</summary>
-    /// <exception cref="ControlException">The folder's file is there but cannot be read.</exception>
+    /// <summary>Finds the running AppHost that uses <paramref name="dataFolder"/> (a <c>.cluster</c> folder), or returns null.</summary>
+    /// <exception cref="ControlException">The control file exists but cannot be read.</exception>
     public static ControlInfo? FindIn(string dataFolder)
     {
         var file = Path.Combine(dataFolder, FileName);
         return File.Exists(file) && Read(file) is { } info && info.IsRunning() ? info : null;
     }
 
-    /// <summary>All resources, in the order of the AppHost, replicas by number.</summary>
+    /// <summary>Lists all resources in the AppHost's order, with replicas sorted by number.</summary>
     public Task<IReadOnlyList<ResourceStatus>> GetResourcesAsync(CancellationToken cancellationToken = default) =>
         SendAsync<IReadOnlyList<ResourceStatus>>(HttpMethod.Get, "api/resources", null, cancellationToken);
 
-    /// <summary>All resources now and at each change, until the AppHost ends or the caller cancels.</summary>
+    /// <summary>Streams all resources now and after each change, until the AppHost exits or the caller cancels.</summary>
     public async IAsyncEnumerable<IReadOnlyList<ResourceStatus>> WatchAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -79,7 +79,7 @@ public sealed class ControlClient : IDisposable
         }
     }
 
-    /// <summary>The last lines of a resource's or a group's log and, with <paramref name="follow"/>, those that come.</summary>
+    /// <summary>Streams the last lines of a resource's or group's log, and then new lines if <paramref name="follow"/> is set.</summary>
     public IAsyncEnumerable<LogLine> GetLogsAsync(
         string name, int tail = 200, bool follow = false, CancellationToken cancellationToken = default) =>
             StreamAsync<LogLine>(
@@ -88,14 +88,14 @@ public sealed class ControlClient : IDisposable
     /// <summary>Starts a stopped resource.</summary>
     public Task StartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "start", cancellationToken);
 
-    /// <summary>Stops a resource; a silo drains. Returns when it has ended.</summary>
+    /// <summary>Stops a resource and waits for it to exit. A silo drains first.</summary>
     public Task StopAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "stop", cancellationToken);
 
     /// <summary>Stops a resource and starts it again.</summary>
     public Task RestartAsync(string name, CancellationToken cancellationToken = default) => PostAsync(name, "restart", cancellationToken);
 
     /// <summary>
-    /// Scales a group of replicas; those taken away drain first. Returns once the change is accepted; watch the resources to see it done.
+    /// Scales a group. Removed replicas drain first. Returns once the change is accepted; watch the resources to see it complete.
     /// </summary>
     public Task<IReadOnlyList<ResourceStatus>> ScaleAsync(string group, int count, CancellationToken cancellationToken = default) =>
         SendAsync<IReadOnlyList<ResourceStatus>>(
@@ -162,7 +162,7 @@ public sealed class ControlClient : IDisposable
         }
     }
 
-    /// <summary>An AppHost that ends while it is being watched ends the stream; it is not a failure.</summary>
+    /// <summary>Treats a broken connection as the end of the stream, because the AppHost may exit during a watch.</summary>
     private static async Task<string?> ReadLineAsync(StreamReader reader, CancellationToken cancellationToken)
     {
         try
@@ -194,10 +194,10 @@ public sealed class ControlClient : IDisposable
     private sealed record Problem(string Detail);
 }
 
-/// <summary>The AppHost refused a request, or none could be reached; the message says what was wrong and what would be right.</summary>
+/// <summary>Thrown when the AppHost rejects a request or is unreachable. The message names the problem and the remedy.</summary>
 public sealed class ControlException(string message, Exception? innerException = null, HttpStatusCode? status = null)
     : Exception(message, innerException)
 {
-    /// <summary>What the AppHost answered, or null when none could be reached.</summary>
+    /// <summary>The response's status code, or null if the AppHost was unreachable.</summary>
     public HttpStatusCode? Status { get; } = status;
 }

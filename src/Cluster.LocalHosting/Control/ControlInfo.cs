@@ -14,8 +14,8 @@ namespace Cluster.LocalHosting.Control;
 public sealed record ControlInfo(string Url, string Token, int ProcessId, string DataFolder, DateTimeOffset StartedAt)
 {
     /// <summary>
-    /// False once the AppHost's process has ended. One that has ended but whose parent never asked for its exit code (usual in a container
-    /// without an init process) has ended too: it has no command line any more.
+    /// Returns whether the AppHost's process is running. A zombie, which is common in a container without an init process, counts as
+    /// exited. It is recognized by its empty command line.
     /// </summary>
     public bool IsRunning()
     {

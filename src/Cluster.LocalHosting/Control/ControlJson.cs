@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.LocalHosting.Control;
 
-/// <summary>What every command reads first. Reflection would cost it a tenth of a second.</summary>
+/// <summary>Generated metadata for the types that every CLI command reads first. Reflection would add 0.1 s.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ControlInfo))]
 [JsonSerializable(typeof(IReadOnlyList<ResourceStatus>))]

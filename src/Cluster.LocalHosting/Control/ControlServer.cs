@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.LocalHosting.Control;
 
-/// <summary>Serves the control API that <see cref="ControlClient"/> documents, on loopback, to those who know the token.</summary>
+/// <summary>Serves the control API that <see cref="ControlClient"/> documents. It listens on loopback and requires a token.</summary>
 internal sealed class ControlServer : IAsyncDisposable
 {
     private const int MostLines = 2_000;
@@ -30,7 +30,7 @@ internal sealed class ControlServer : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
         builder.Services.AddRoutingCore();
 
-        // The AppHost decides when the server ends: after the resources, not at the first Ctrl+C.
+        // The AppHost stops this server after the resources, not at the first Ctrl+C.
         builder.Services.AddSingleton<IHostLifetime, SilentLifetime>();
         _server = builder.Build();
         _server.Use(AnswerAsync);
@@ -49,7 +49,7 @@ internal sealed class ControlServer : IAsyncDisposable
         });
     }
 
-    /// <summary>Starts to listen. Returns how to reach it.</summary>
+    /// <summary>Starts listening, and returns the address and token.</summary>
     public async Task<ControlInfo> StartAsync(CancellationToken cancellationToken)
     {
         await _server.StartAsync(cancellationToken);
@@ -63,7 +63,7 @@ internal sealed class ControlServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    /// <summary>Lets those in who know the token, and tells what was wrong as problem details.</summary>
+    /// <summary>Middleware that checks the token and reports errors as problem details.</summary>
     private async Task AnswerAsync(HttpContext context, RequestDelegate next)
     {
         (int Status, string Detail)? problem = null;
@@ -91,7 +91,7 @@ internal sealed class ControlServer : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The caller left, or the AppHost stops: the stream ends.
+            // The client disconnected or the AppHost is stopping, which ends the stream.
         }
 
         if (problem is var (status, detail) && !context.Response.HasStarted)
@@ -142,7 +142,7 @@ internal sealed class ControlServer : IAsyncDisposable
             ended => follow ? _application.Logs.FollowAsync(names, tail, ended) : _application.Logs.Tail(names, tail).ToAsyncEnumerable());
     }
 
-    /// <summary>Sends each item at once, as a line of JSON, until the caller leaves or the AppHost stops.</summary>
+    /// <summary>Flushes each item as a line of JSON, until the client disconnects or the AppHost stops.</summary>
     private async Task SendAsync<T>(HttpContext context, Func<CancellationToken, IAsyncEnumerable<T>> items)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping.Token);
@@ -158,7 +158,7 @@ internal sealed class ControlServer : IAsyncDisposable
     }
 }
 
-/// <summary>A host that leaves signals to others, and says nothing of its start.</summary>
+/// <summary>A host lifetime that handles no signals and logs no startup messages.</summary>
 internal sealed class SilentLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

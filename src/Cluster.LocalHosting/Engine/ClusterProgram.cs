@@ -5,11 +5,11 @@ using Cluster.LocalHosting.Supervision;
 
 namespace Cluster.LocalHosting.Engine;
 
-/// <summary>A .NET program of the cluster. One with a port serves and reports its health; one without does its work and ends.</summary>
-/// <param name="assembly">What is run.</param>
-/// <param name="port">Where it serves.</param>
-/// <param name="variables">Its environment, asked for at each start.</param>
-/// <param name="http">Asks for its health.</param>
+/// <summary>A .NET program of the cluster: either a service with a health endpoint, or a program that runs to completion.</summary>
+/// <param name="assembly">The path of the assembly to run.</param>
+/// <param name="port">The HTTP port, or null for a program that runs to completion.</param>
+/// <param name="variables">Returns the environment. Called at each start.</param>
+/// <param name="http">The client for health checks.</param>
 internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary<string, string>> variables, HttpClient http)
     : ResourceDriver
 {
@@ -51,7 +51,7 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
     }
 
     /// <summary>
-    /// What the entries of a health report that are not healthy say, or null when all are, or when the answer is no report.
+    /// Describes the entries that are not healthy. Returns null if all are healthy or the response is not a health report.
     /// </summary>
     private static async Task<string?> ReasonAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {

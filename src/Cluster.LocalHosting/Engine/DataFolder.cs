@@ -33,7 +33,7 @@ internal sealed class DataFolder : IDisposable
 
     private string SiloFile => Path.Combine(FolderPath, "silo.json");
 
-    /// <summary>Takes the folder, makes it when it is not there, and clears away what an AppHost left that was killed.</summary>
+    /// <summary>Creates the folder if necessary, locks it, and cleans up after a killed AppHost.</summary>
     /// <exception cref="CannotStartException">Another AppHost holds it, or it cannot be written.</exception>
     public static DataFolder Open(string path)
     {
@@ -50,11 +50,10 @@ internal sealed class DataFolder : IDisposable
         return new DataFolder(path, Lock(path));
     }
 
-    /// <summary>Tells others how to reach the AppHost, how to be a client of its cluster, and how to be a silo of it.</summary>
-    /// <param name="control">Known first.</param>
-    /// <param name="client">Configuration; null while it is not known yet.</param>
-    /// <param name="silo">Likewise.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>
+    /// Writes the files that other processes read to reach the AppHost, or to join its cluster as a client or a silo. The client and silo
+    /// configurations are null until they are known.
+    /// </summary>
     public async Task PublishAsync(ControlInfo control, object? client, object? silo, CancellationToken cancellationToken)
     {
         foreach (var (file, keys) in ((string, object?)[])[(SiloFile, silo), (ClientFile, client)])
@@ -68,7 +67,7 @@ internal sealed class DataFolder : IDisposable
         await OwnerOnlyFile.WriteAsync(ControlFile, JsonSerializer.Serialize(control, JsonSerializerOptions.Web), cancellationToken);
     }
 
-    /// <summary>Ends what is left of the run, and gives the folder back.</summary>
+    /// <summary>Kills the run's remaining processes and unlocks the folder.</summary>
     public void Dispose()
     {
         RunRecord.EndProcesses(Run.FilePath, Run.Run);
@@ -77,7 +76,7 @@ internal sealed class DataFolder : IDisposable
         _lock.Dispose();
     }
 
-    /// <summary>The system gives the lock back when its holder dies, however it dies; the file itself stays.</summary>
+    /// <summary>The OS releases the lock however its holder exits. The file itself remains.</summary>
     private static FileStream Lock(string path)
     {
         var file = Path.Combine(path, "lock");

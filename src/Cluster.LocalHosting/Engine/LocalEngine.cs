@@ -8,7 +8,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.LocalHosting.Engine;
 
-/// <summary>Runs a cluster as processes of this machine: storage, silos over it, a dashboard and a tour.</summary>
+/// <summary>Runs a cluster as local processes: storage, silos, a dashboard and a tour.</summary>
 internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
 {
     private const string Silo = "silo";
@@ -35,12 +35,8 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     private volatile int _silos;
     private volatile bool _isStopping;
 
-    /// <summary>Takes the data folder, ends what an engine left there that was killed, and starts the guardian.</summary>
-    /// <param name="programs">What is run.</param>
-    /// <param name="options">What the command line asks of the engine.</param>
-    /// <param name="configuration">The rest of it: the number of silos, connection strings.</param>
-    /// <param name="time">Stamps and delays.</param>
-    /// <exception cref="CannotStartException">Another engine runs over the same data folder, or it cannot be written.</exception>
+    /// <summary>Locks the data folder, kills the processes that a killed engine left, and starts the guardian.</summary>
+    /// <exception cref="CannotStartException">The data folder is in use by another engine, or is not writable.</exception>
     public LocalEngine(ClusterPrograms programs, AppHostOptions options, IConfiguration configuration, TimeProvider time)
     {
         _programs = programs;
@@ -59,7 +55,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         remove => _board.StatusChanged -= value;
     }
 
-    /// <summary>Resources of a stage start when all of the stages before it run, and are stopped before those are.</summary>
+    /// <summary>A stage starts when all earlier stages are running. Stages stop in reverse order.</summary>
     private enum Stage
     {
         Servers,
@@ -82,7 +78,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     public IReadOnlyList<(string Name, string Address)> ExternalEndpoints =>
         [("Dashboard", Supervisors.Single(s => s.Status.Name == Dashboard).Status.Endpoints[0])];
 
-    /// <summary>Completes when someone asked over the control API that the cluster stop.</summary>
+    /// <summary>Completes when a shutdown is requested through the control API.</summary>
     public Task ShutdownRequested => _shutdown.Task;
 
     /// <summary>How to reach the control API; null until the engine is prepared.</summary>
@@ -100,9 +96,9 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     }
 
     /// <summary>Chooses the storage and opens the control API. Nothing is started yet.</summary>
-    /// <param name="announce">Told what serves as storage, a line each.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="CannotStartException">The storage cannot be had, or the dashboard's port.</exception>
+    /// <param name="announce">Receives one line for each selected store.</param>
+    /// <param name="cancellationToken">Cancels the operation.</param>
+    /// <exception cref="CannotStartException">The storage or a port of the dashboard is unavailable.</exception>
     public async Task PrepareAsync(Action<string> announce, CancellationToken cancellationToken)
     {
         var port = _configuration.GetValue<int?>("port") ?? _ports.Take();
@@ -185,7 +181,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         _scaling.Dispose();
     }
 
-    /// <summary>Kills what does not stop quickly enough for the one who asked twice.</summary>
+    /// <summary>Kills stopping processes instead of waiting for them. Called on a second Ctrl+C.</summary>
     public void Hurry() => _impatience.Cancel();
 
     public bool IsProgram(string name) => name == Tour;
@@ -225,7 +221,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         _ = ScaleAsync();
     }
 
-    /// <summary>New silos start at once; of those that are too many the highest numbers drain and are gone when they have ended.</summary>
+    /// <summary>Starts missing silos immediately. Surplus silos, those with the highest numbers, drain and are then removed.</summary>
     private async Task ScaleAsync()
     {
         await _scaling.WaitAsync();
@@ -274,7 +270,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
 
     private Supervisor Add(Stage stage, string name, ResourceDriver driver)
     {
-        // The dashboard starts beside the silos, and is healthy once it has reached one.
+        // The dashboard starts together with the silos, and is healthy once it has reached one.
         var turn = stage == Stage.Dashboard ? Stage.Silos : stage;
         var supervisor = new Supervisor(name, stage == Stage.Silos ? Silo : name, driver, () => AwaitedBy(turn), _context);
         lock (_lock)
@@ -285,7 +281,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         return supervisor;
     }
 
-    /// <summary>The first resource that those of a stage still wait for, or null.</summary>
+    /// <summary>Describes the first resource that a stage is still waiting for, or returns null.</summary>
     private string? AwaitedBy(Stage stage)
     {
         lock (_lock)

@@ -7,8 +7,8 @@ namespace Cluster.LocalHosting.Engine;
 internal static class SagaAssemblies
 {
     /// <summary>
-    /// The variables for those that the configuration names, and for <paramref name="own"/> at free indexes. Paths become absolute, since
-    /// silos run in another folder. An assembly that the configuration names replaces an own one of the same file name.
+    /// Returns variables for the configured assemblies, and for <paramref name="own"/> at free indexes. Paths become absolute, because
+    /// silos run in another folder. A configured assembly replaces a built-in one with the same file name.
     /// </summary>
     public static Dictionary<string, string> Variables(IConfiguration configuration, IEnumerable<string> own)
     {

@@ -8,39 +8,38 @@ namespace Cluster.LocalHosting.Engine;
 /// <summary>The programs of a cluster, as absolute paths of their assemblies.</summary>
 internal sealed record ClusterPrograms(string Silo, string Dashboard, string Tour)
 {
-    /// <summary>As they lie side by side in the package of the <c>cluster</c> command.</summary>
+    /// <summary>Returns the programs in one folder, as in the CLI's package.</summary>
     public static ClusterPrograms In(string folder) =>
         new(Path.Combine(folder, "Cluster.Node.dll"), Path.Combine(folder, "Cluster.Dashboard.dll"), Path.Combine(folder, "Tour.dll"));
 }
 
 /// <summary>
-/// What each program of the cluster is given: the variables that Aspire would give it, so that it cannot tell who started it, and besides
-/// them how to reach the engine.
+/// Builds each program's environment: the same variables that Aspire would set, so that the program behaves alike under both hosts, and the
+/// address of the engine.
 /// </summary>
-/// <param name="control">How to reach the engine.</param>
-/// <param name="membership">Serves the resource <c>redis</c>: membership and reminders.</param>
-/// <param name="grains">Serves the resource <c>grains</c>: the states of grains.</param>
-/// <param name="sagas">The variables that name the assemblies with sagas.</param>
-/// <param name="allowDrills">Whether silos may be cut off from each other on request.</param>
+/// <param name="control">The engine's address and token.</param>
+/// <param name="membership">The <c>redis</c> resource, which stores membership and reminders.</param>
+/// <param name="grains">The <c>grains</c> resource, which stores grain state.</param>
+/// <param name="sagas">The variables that name the saga assemblies.</param>
+/// <param name="allowDrills">Whether partition drills are allowed.</param>
 internal sealed class Topology(
     ControlInfo control, StorageDriver membership, StorageDriver grains, Dictionary<string, string> sagas, bool allowDrills)
 {
     private const string ServiceId = "cluster-platform";
 
     /// <summary>
-    /// In each run a cluster of its own, whose silos need not wait for dead ones of an earlier run; what grains keep belongs to the
-    /// service.
+    /// Unique per run, so that silos do not wait for the dead silos of an earlier run. Grain state belongs to the service ID, and survives.
     /// </summary>
     private readonly string _clusterId = $"cluster-{Guid.NewGuid():N}";
 
-    /// <summary>What a client outside needs, as configuration.</summary>
+    /// <summary>The configuration for an external client.</summary>
     public object ClientConfiguration => new
     {
         Orleans = new { ClusterId = _clusterId, ServiceId, Clustering = new { membership.ProviderType, ServiceKey = "redis" } },
         ConnectionStrings = new { redis = membership.ConnectionString },
     };
 
-    /// <summary>What a silo outside needs, likewise. Clients do not read it: it has the password of the storage.</summary>
+    /// <summary>The configuration for an external silo. It contains the storage password, so clients do not read it.</summary>
     public IReadOnlyDictionary<string, string> SiloConfiguration =>
         MemberVariables().ToDictionary(variable => variable.Key.Replace("__", ":", StringComparison.Ordinal), variable => variable.Value);
 
@@ -58,8 +57,8 @@ internal sealed class Topology(
         return variables;
     }
 
-    /// <param name="port">Where the dashboard listens.</param>
-    /// <param name="scaling">The range in which the load decides how many silos run, such as 3..6; null when it does not.</param>
+    /// <param name="port">The dashboard's HTTP port.</param>
+    /// <param name="scaling">The autoscaling range, such as 3..6, or null for a fixed number of silos.</param>
     /// <param name="sqlPort">The port for PostgreSQL clients, or null.</param>
     public Dictionary<string, string> DashboardVariables(int port, string? scaling, string? sqlPort)
     {
@@ -109,7 +108,6 @@ internal sealed class Topology(
         return variables;
     }
 
-    /// <summary>What makes a program a client of the cluster.</summary>
     private Dictionary<string, string> ClientVariables() => new()
     {
         ["Orleans__ClusterId"] = _clusterId,
@@ -119,10 +117,7 @@ internal sealed class Topology(
         ["ConnectionStrings__redis"] = membership.ConnectionString,
     };
 
-    /// <summary>
-    /// What makes a program a silo of the cluster, whoever hosts it: also storage, and the code that each silo must have. Its name and
-    /// ports are its own.
-    /// </summary>
+    /// <summary>The variables that every silo needs, in any host, including storage and shared code. Excludes its name and ports.</summary>
     private Dictionary<string, string> MemberVariables() => new(ClientVariables().Concat(sagas))
     {
         ["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1",

@@ -6,12 +6,10 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.LocalHosting.Logs;
 
-/// <summary>
-/// The logs of all resources: a file for each, the last lines of each in memory, and those that come for whoever follows.
-/// </summary>
+/// <summary>Writes each resource's log to a file, keeps its last lines in memory, and streams new lines to followers.</summary>
 internal sealed partial class LogStore : IDisposable
 {
-    /// <summary>The name under which an AppHost writes what it does itself.</summary>
+    /// <summary>The resource name of the AppHost's own log.</summary>
     public const string AppHost = "apphost";
 
     /// <summary>Lines of each resource that are kept in memory.</summary>
@@ -34,15 +32,15 @@ internal sealed partial class LogStore : IDisposable
         Directory.CreateDirectory(folder);
     }
 
-    /// <summary>Each line as it comes, in order, from the thread that reads it; a handler must not block.</summary>
+    /// <summary>Raised for each line, in order, on the thread that reads it. Handlers must not block.</summary>
     public event Action<LogLine>? Appended;
 
-    /// <summary>Begins anew with each run and at 16 MiB; the file before is kept as <c>NAME.1.log</c>.</summary>
+    /// <summary>The file is rotated at each run and at 16 MiB. The previous file is kept as <c>NAME.1.log</c>.</summary>
     public string FileOf(string resource) => Path.Combine(_folder, resource + ".log");
 
     public void Append(string resource, bool isError, string text)
     {
-        // Viewers of the dashboard read these logs, and Aspire logs the link that signs in to its own.
+        // Dashboard viewers can read these logs, and Aspire logs the sign-in link of its own dashboard.
         text = SignInToken().Replace(text, "/login?t=(hidden)");
         lock (_lock)
         {
@@ -68,7 +66,7 @@ internal sealed partial class LogStore : IDisposable
             }
             catch (IOException e)
             {
-                // A full disk ends the file and not the AppHost.
+                // A full disk must not crash the AppHost, so only stop writing the file.
                 log.File = null;
                 Tell(log, line with { IsError = true, Text = $"{FileOf(resource)} cannot be written any more: {e.Message}" });
             }
@@ -87,8 +85,8 @@ internal sealed partial class LogStore : IDisposable
     }
 
     /// <summary>
-    /// The last lines and then those that come, without a gap and without repetition. One who reads too slowly loses the oldest lines
-    /// beyond ten thousand; the log files have them.
+    /// Streams the last lines and then new ones, without gaps or duplicates. A reader that lags by more than 10,000 lines loses the oldest.
+    /// The log files still have them.
     /// </summary>
     public async IAsyncEnumerable<LogLine> FollowAsync(
         Func<string, bool> resources, int tail, [EnumeratorCancellation] CancellationToken cancellationToken)

@@ -1,6 +1,4 @@
 namespace Cluster.LocalHosting.Processes;
 
-/// <summary>
-/// A resource, or the application, cannot be started, and trying again would not help; the message says why and what would.
-/// </summary>
+/// <summary>Thrown when a resource or the application cannot start, and a retry would not help. The message names the remedy.</summary>
 internal sealed class CannotStartException(string message, Exception? innerException = null) : Exception(message, innerException);

@@ -6,13 +6,13 @@ using Cluster.LocalHosting.Servers;
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// A running child in a session of its own: Ctrl+C at the terminal reaches the engine alone, which then stops its children in order, and
-/// what a child leaves in its group can be ended with it.
+/// A child process in its own session. Ctrl+C therefore reaches only the engine, which stops its children in order, and the child's whole
+/// process group can be killed with it.
 /// </summary>
 internal sealed class ChildProcess
 {
     /// <summary>
-    /// Becomes the leader of a session and then the program that follows, under the same process id. macOS has no setsid, but Perl.
+    /// A command prefix that starts a session and execs the program under the same process ID. macOS has Perl but no setsid.
     /// </summary>
     private static readonly string[] InNewSession = MachineServers.FindExecutable("setsid") is { } setsid
         ? [setsid]
@@ -32,15 +32,15 @@ internal sealed class ChildProcess
     public int Id { get; }
 
     /// <summary>
-    /// Completes with the exit code when the process has ended and its output was read; 128 and the signal when one ended it.
+    /// Completes with the exit code after the process has exited and its output has been read. A fatal signal gives 128 plus its number.
     /// </summary>
     public Task<int> Ended { get; }
 
-    /// <summary>Starts a process. Its output is handed over by line; true stands for standard error.</summary>
-    /// <param name="spec">What to start.</param>
-    /// <param name="onLine">Called from a thread of its own for each of the two streams.</param>
-    /// <param name="keepInput">Whether it can read until <see cref="CloseInput"/>; otherwise it finds nothing to read.</param>
-    /// <exception cref="CannotStartException">The system refused to start it, or is Windows.</exception>
+    /// <summary>Starts a process and reads its output line by line.</summary>
+    /// <param name="spec">The process to start.</param>
+    /// <param name="onLine">Receives each line, with true for standard error. Each stream has its own thread.</param>
+    /// <param name="keepInput">Whether standard input stays open until <see cref="CloseInput"/>.</param>
+    /// <exception cref="CannotStartException">The process could not be started, or the OS is Windows.</exception>
     public static ChildProcess Start(ProcessSpec spec, Action<bool, string> onLine, bool keepInput = false)
     {
         if (OperatingSystem.IsWindows())
@@ -86,7 +86,7 @@ internal sealed class ChildProcess
 
     public void CloseInput() => _process.StandardInput.Close();
 
-    /// <summary>Sends a signal to the process alone. Does nothing once it has ended.</summary>
+    /// <summary>Sends a signal to the process but not to its group. Does nothing after it has exited.</summary>
     public void Signal(int signal)
     {
         if (!_process.HasExited)
@@ -95,7 +95,7 @@ internal sealed class ChildProcess
         }
     }
 
-    /// <summary>Ends the process and its descendants at once. Does nothing once it has ended.</summary>
+    /// <summary>Kills the process and its descendants. Does nothing after it has exited.</summary>
     public void KillTree()
     {
         if (!_process.HasExited)
@@ -109,7 +109,7 @@ internal sealed class ChildProcess
         var output = Task.WhenAll(ReadAsync(_process.StandardOutput, false, onLine), ReadAsync(_process.StandardError, true, onLine));
         await _process.WaitForExitAsync();
 
-        // For as long as anything of its group lives, the system gives the group's number to no other.
+        // The OS does not reuse a process group ID while the group has members.
         Signals.Send(-Id, Signals.Kill);
 
         // A grandchild that left the group may hold the pipes open; its output is not waited for.
@@ -117,7 +117,7 @@ internal sealed class ChildProcess
         return _process.ExitCode;
     }
 
-    /// <summary>On a thread of its own, since reading a pipe blocks one.</summary>
+    /// <summary>Uses a dedicated thread, because reading a pipe blocks.</summary>
     private static Task ReadAsync(StreamReader stream, bool isError, Action<bool, string> onLine) => Task.Factory.StartNew(
         () =>
         {

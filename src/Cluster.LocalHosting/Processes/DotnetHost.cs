@@ -3,16 +3,16 @@ using Cluster.LocalHosting.Servers;
 
 namespace Cluster.LocalHosting.Processes;
 
-/// <summary>How .NET programs are started with the runtime that runs this one.</summary>
+/// <summary>Locates the host for starting .NET programs on the current runtime.</summary>
 internal static class DotnetHost
 {
     private static readonly string Name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
 
     /// <summary>
-    /// The <c>dotnet</c> executable of the running runtime, in the PATH or not; beside a runtime that has none, as in a self-contained
-    /// program, that of the machine.
+    /// Returns the current runtime's <c>dotnet</c> executable, even if it is not on the PATH. If the runtime has none, as in a
+    /// self-contained program, returns the installed one.
     /// </summary>
-    /// <exception cref="CannotStartException">There is neither.</exception>
+    /// <exception cref="CannotStartException">Neither exists.</exception>
     public static string Find()
     {
         // .../dotnet/shared/Microsoft.NETCore.App/10.0.x/

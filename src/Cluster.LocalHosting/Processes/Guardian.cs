@@ -1,12 +1,12 @@
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// A process that does nothing for as long as the engine lives. It reads from a pipe of the engine's, which the system closes when the
-/// engine dies, however it dies, and then ends all that the engine had started. A guardian that is killed itself is replaced.
+/// A watchdog process that kills everything the engine started when the engine exits. It blocks on a pipe from the engine, which the OS
+/// closes however the engine exits. The engine restarts a guardian that is killed.
 /// </summary>
 internal sealed class Guardian : IAsyncDisposable
 {
-    /// <summary>The hidden first argument of this program; the path of the record and the run's mark follow it.</summary>
+    /// <summary>The hidden first argument that selects guardian mode. The record's path and the run ID follow it.</summary>
     public const string Argument = "__guardian";
 
     private readonly ProcessSpec _program;
@@ -26,7 +26,7 @@ internal sealed class Guardian : IAsyncDisposable
         _watch = ReplaceWhenKilledAsync();
     }
 
-    /// <summary>What the guardian does, in its own process.</summary>
+    /// <summary>The entry point of the guardian process.</summary>
     public static void Run(string record, string run)
     {
         using var pipe = Console.OpenStandardInput();
@@ -37,7 +37,7 @@ internal sealed class Guardian : IAsyncDisposable
         RunRecord.EndProcesses(record, run);
     }
 
-    /// <summary>Lets the guardian do its work for a last time, and returns when it has ended.</summary>
+    /// <summary>Triggers the guardian's cleanup and waits for it to exit.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_lock)

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// Free ports on loopback, none given out twice. They lie below the range from which systems take the ports of outgoing connections, so
-/// that none is lost to a connection between its choice and its use.
+/// Allocates distinct free ports on loopback. They are below the ephemeral range, so that an outgoing connection cannot take one between
+/// its allocation and its use.
 /// </summary>
 internal sealed class PortAllocator
 {
@@ -33,7 +33,7 @@ internal sealed class PortAllocator
             $"No free port was found between {First} and {Last} on 127.0.0.1. Stop some of the programs that use these ports.");
     }
 
-    /// <exception cref="CannotStartException">Another program has the port that the command line names for the dashboard.</exception>
+    /// <exception cref="CannotStartException">The port is in use by another program.</exception>
     public static void ThrowIfTaken(int port, string option = "port")
     {
         if (!IsFree(port))

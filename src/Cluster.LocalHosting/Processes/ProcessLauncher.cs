@@ -1,7 +1,7 @@
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// Starts processes. With a record, each is on it and carries the run's mark; without one, nobody ends them when this process is killed.
+/// Starts processes, records them and tags them with the run ID. Without a record, they survive if this process is killed.
 /// </summary>
 internal sealed class ProcessLauncher(RunRecord? record = null)
 {
@@ -18,8 +18,8 @@ internal sealed class ProcessLauncher(RunRecord? record = null)
         return process;
     }
 
-    /// <summary>Runs a program to its end and gives its exit code and what it wrote, both streams in one.</summary>
-    /// <exception cref="CannotStartException">The system refused to start it.</exception>
+    /// <summary>Runs a program to completion, and returns its exit code and its combined standard output and error.</summary>
+    /// <exception cref="CannotStartException">The process could not be started.</exception>
     public async Task<(int ExitCode, string Output)> CaptureAsync(ProcessSpec spec, CancellationToken cancellationToken)
     {
         var lines = new List<string>();

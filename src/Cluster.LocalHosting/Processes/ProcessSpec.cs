@@ -5,7 +5,7 @@ namespace Cluster.LocalHosting.Processes;
 /// <summary>A process to start.</summary>
 /// <param name="Path">The executable, as an absolute path.</param>
 /// <param name="Arguments">Without the executable itself.</param>
-/// <param name="Environment">The whole environment; nothing is inherited beside it.</param>
+/// <param name="Environment">The complete environment. Nothing is inherited.</param>
 /// <param name="WorkingDirectory">An absolute path.</param>
 internal sealed record ProcessSpec(
     string Path, IReadOnlyList<string> Arguments, IReadOnlyDictionary<string, string> Environment, string WorkingDirectory);
@@ -16,7 +16,7 @@ internal static class ProcessEnvironment
         ["ASPNETCORE_URLS", "ASPNETCORE_HTTP_PORTS", "ASPNETCORE_HTTPS_PORTS", "DOTNET_LAUNCH_PROFILE", RunRecord.Variable];
 
     /// <summary>
-    /// The variables of this process, without those that speak of its own hosting; with the one by which .NET tools find their runtime.
+    /// Returns this process's variables without its hosting settings. Adds <c>DOTNET_ROOT</c>, so that .NET tools find their runtime.
     /// </summary>
     public static Dictionary<string, string> Inherited()
     {

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Cluster.LocalHosting.Processes;
 
-/// <summary>Finds and ends processes that are no direct children of this one.</summary>
+/// <summary>Finds and kills processes that need not be direct children of this one.</summary>
 internal static class ProcessTree
 {
-    /// <summary>Ends processes with all of their descendants. Those that have ended already are left out.</summary>
+    /// <summary>Kills processes and their descendants. Skips processes that have already exited.</summary>
     public static void Kill(IEnumerable<int> ids)
     {
         foreach (var id in ids)
@@ -18,14 +18,13 @@ internal static class ProcessTree
             }
             catch (Exception e) when (e is ArgumentException or InvalidOperationException or AggregateException)
             {
-                // It ended before its turn, perhaps as a descendant of the one before.
+                // The process has already exited, perhaps as a descendant of an earlier one.
             }
         }
     }
 
     /// <summary>
-    /// All processes whose environment, as it was when they started, holds <c>name=value</c>; this one is left out. None on macOS, which
-    /// does not show it.
+    /// Finds the other processes whose initial environment contains <c>name=value</c>. Finds none on macOS, which has no <c>/proc</c>.
     /// </summary>
     public static IReadOnlyList<int> FindByEnvironment(string name, string value)
     {
@@ -38,8 +37,7 @@ internal static class ProcessTree
     }
 
     /// <summary>
-    /// When a process started, as the system counts it, or null when there is none. On Linux that is since the start of the machine, which
-    /// no change of its clock moves.
+    /// Returns a process's start time, or null if it does not exist. On Linux, the time counts from boot and is immune to clock changes.
     /// </summary>
     public static string? StartOf(int id)
     {
@@ -62,8 +60,8 @@ internal static class ProcessTree
     }
 
     /// <summary>
-    /// A file of <c>/proc</c> after a zero byte, as between the entries of an environment; empty for a process that ended meanwhile or that
-    /// belongs to someone else.
+    /// Reads a file of <c>/proc</c> and prepends a zero byte, the separator of environment entries. Returns an empty array if the process
+    /// has exited or belongs to another user.
     /// </summary>
     private static byte[] Read(int id, string file)
     {

@@ -3,13 +3,12 @@ using System.Security.Cryptography;
 namespace Cluster.LocalHosting.Processes;
 
 /// <summary>
-/// The processes of a run, on disk for whoever finds the engine dead and ends them: its guardian, or the next engine over the folder. A
-/// process is known by its id and the moment it started, since ids are given out again; one that was started in the engine's last moment,
-/// before it was written down, by the run's mark in its environment.
+/// Records a run's processes on disk, so that the guardian or the next engine can kill them after a crash. Process IDs are reused, so each
+/// entry includes the start time. A process that the engine started but had not yet recorded is found by the run ID in its environment.
 /// </summary>
 internal sealed class RunRecord
 {
-    /// <summary>The variable by which the processes of a run are known.</summary>
+    /// <summary>The environment variable that holds the run ID.</summary>
     public const string Variable = "CLUSTER_RUN";
 
     private readonly Lock _lock = new();
@@ -18,10 +17,10 @@ internal sealed class RunRecord
 
     public string FilePath { get; }
 
-    /// <summary>The run's mark.</summary>
+    /// <summary>The run ID.</summary>
     public string Run { get; } = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8));
 
-    /// <summary>Ends what is left of the run before, and begins the record of a new one.</summary>
+    /// <summary>Kills the previous run's remaining processes, and starts a new record.</summary>
     public static RunRecord Begin(string path)
     {
         if (File.Exists(path))
@@ -34,7 +33,7 @@ internal sealed class RunRecord
         return record;
     }
 
-    /// <summary>Ends what still lives of a run.</summary>
+    /// <summary>Kills a run's remaining processes.</summary>
     public static void EndProcesses(string path, string run)
     {
         string[] lines = File.Exists(path) ? File.ReadAllLines(path) : [];
@@ -44,7 +43,7 @@ internal sealed class RunRecord
             .Select(fields => int.Parse(fields[0])));
         for (var pass = 0; pass < 3; pass++)
         {
-            // What is started while the others are being ended is found in a further pass.
+            // A later pass finds processes that start while the others are being killed.
             ProcessTree.Kill(ProcessTree.FindByEnvironment(Variable, run));
         }
     }
@@ -59,7 +58,7 @@ internal sealed class RunRecord
             }
             catch (IOException)
             {
-                // A full disk. Most processes are found by the mark all the same.
+                // The disk is full. Most processes can still be found by the run ID.
             }
         }
     }

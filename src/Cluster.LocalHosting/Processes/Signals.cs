@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.LocalHosting.Processes;
 
-/// <summary>Signals to other processes, on systems that have them.</summary>
+/// <summary>Sends POSIX signals to other processes.</summary>
 internal static partial class Signals
 {
     public const int Hangup = 1;
@@ -12,8 +12,7 @@ internal static partial class Signals
     public const int Terminate = 15;
 
     /// <summary>
-    /// Sends a signal to a process, or to a whole group when <paramref name="id"/> is negative. That it has just ended is no failure: then
-    /// there is nobody left to tell.
+    /// Signals a process, or a group if <paramref name="id"/> is negative. Ignores errors, because the target may just have exited.
     /// </summary>
     public static void Send(int id, int signal) => _ = SendSignal(id, signal);
 

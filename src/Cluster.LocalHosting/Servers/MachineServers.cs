@@ -4,9 +4,9 @@ using Cluster.LocalHosting.Processes;
 namespace Cluster.LocalHosting.Servers;
 
 /// <summary>A server's executable found on this machine.</summary>
-/// <param name="Name">As people call it: <c>redis-server</c>.</param>
+/// <param name="Name">The command name, such as <c>redis-server</c>.</param>
 /// <param name="Path">An absolute path.</param>
-/// <param name="Version">As it says itself.</param>
+/// <param name="Version">The version that it reports.</param>
 internal sealed record ServerProgram(string Name, string Path, string Version)
 {
     public const string Garnet = "garnet-server";
@@ -55,7 +55,7 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
         return null;
     }
 
-    /// <summary>All installations of PostgreSQL that run, the newest first.</summary>
+    /// <summary>Finds all working PostgreSQL installations, newest first.</summary>
     public async Task<IReadOnlyList<PostgresInstallation>> FindPostgresAsync(CancellationToken cancellationToken)
     {
         var found = new List<PostgresInstallation>();
@@ -75,7 +75,7 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
         (IEnumerable<string>)["/"],
         (folders, part) => folders.Where(Directory.Exists).SelectMany(folder => Directory.EnumerateDirectories(folder, part)));
 
-    /// <summary>The version that <c>--version</c> tells, or null when the program does not run.</summary>
+    /// <summary>Returns the version that <c>--version</c> prints, or null if the program does not run.</summary>
     private async Task<string?> VersionOfAsync(string path, CancellationToken cancellationToken)
     {
         try

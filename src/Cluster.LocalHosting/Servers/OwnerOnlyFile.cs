@@ -1,6 +1,6 @@
 namespace Cluster.LocalHosting.Servers;
 
-/// <summary>Files that hold secrets: readable by their owner only, and whole or absent, never half written.</summary>
+/// <summary>Atomically writes files that contain secrets. Only their owner can read them.</summary>
 internal static class OwnerOnlyFile
 {
     public static async Task WriteAsync(string path, string text, CancellationToken cancellationToken)

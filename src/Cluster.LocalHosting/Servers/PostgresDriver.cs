@@ -49,14 +49,14 @@ internal class PostgresDriver(string connectionString, string source)
 }
 
 /// <summary>
-/// PostgreSQL of this machine, run privately: on loopback without a Unix socket, with a password of its own, its data in the data folder.
+/// A private instance of the installed PostgreSQL. It listens only on loopback TCP, has its own password, and uses the data folder.
 /// </summary>
 internal sealed class LocalPostgresDriver(PostgresInstallation installation, string folder, string password, int port)
     : PostgresDriver(
         $"Host=127.0.0.1;Port={port};Username={PostgresInstallation.Superuser};Password={password};Database=postgres",
         $"{installation} on this machine")
 {
-    /// <summary>What transactions need of a server: their branches are prepared, and each may take a connection.</summary>
+    /// <summary>The settings for distributed transactions, whose branches are prepared and may each use a connection.</summary>
     public static IReadOnlyList<string> Settings { get; } = ["-c", "max_connections=300", "-c", "max_prepared_transactions=300"];
 
     // PostgreSQL's "fast" shutdown: it ends its clients' sessions and writes a checkpoint.
@@ -73,13 +73,13 @@ internal sealed class LocalPostgresDriver(PostgresInstallation installation, str
                 "-c", $"port={port}",
                 "-c", "unix_socket_directories=",
 
-                // As arguments they hold for data that was made without them, too.
+                // Passed as arguments, so that they also apply to a data directory that was created without them.
                 .. Settings,
             ],
             folder));
 }
 
-/// <summary>A database on a PostgreSQL server, made when it is not there.</summary>
+/// <summary>A database on a PostgreSQL server. It is created if it does not exist.</summary>
 internal sealed class DatabaseDriver(PostgresDriver server, string name, string serverName)
     : StorageDriver(
         "database",

@@ -3,19 +3,17 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.LocalHosting.Servers;
 
-/// <summary>PostgreSQL's programs found on this machine.</summary>
-/// <param name="Folder">Where they are.</param>
-/// <param name="Version">As they say themselves.</param>
-/// <param name="Account">
-/// The unprivileged user under whom they run when this process is root, which PostgreSQL refuses to run as; else null.
-/// </param>
+/// <summary>A PostgreSQL installation on this machine.</summary>
+/// <param name="Folder">The folder of its executables.</param>
+/// <param name="Version">The version that it reports.</param>
+/// <param name="Account">The user to run as if this process is root, otherwise null. PostgreSQL refuses to run as root.</param>
 internal sealed record PostgresInstallation(string Folder, string Version, PostgresAccount? Account)
 {
     public const string Superuser = "cluster";
 
     public string MajorVersion => Version.Split('.')[0];
 
-    /// <summary>The major version that made the data in a folder, or null when there is none.</summary>
+    /// <summary>Returns the major version that created a data directory, or null if there is no data.</summary>
     public static string? VersionOf(string folder)
     {
         var file = Path.Combine(folder, "PG_VERSION");
@@ -31,7 +29,7 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
             : new ProcessSpec(Account.Setpriv, [.. Account.Prefix, path, .. arguments], environment, workingDirectory);
     }
 
-    /// <summary>The password of the data in a folder, which is made with initdb when it is not there.</summary>
+    /// <summary>Creates the data directory with initdb if necessary, and returns its password.</summary>
     /// <exception cref="CannotStartException">The account cannot reach the folder, initdb failed, or the password is gone.</exception>
     public async Task<string> OpenAsync(string folder, ProcessLauncher launcher, CancellationToken cancellationToken)
     {
@@ -51,7 +49,7 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
                     $"{secret}, the password file for the data in {folder}, is missing. Restore it, or delete the data to start over.");
         }
 
-        // A folder appears under its final name only when it is complete, so that a start that was cut off is simply made again.
+        // The folder gets its final name only when it is complete, so that an interrupted initialization is simply repeated.
         var draft = folder + ".new";
         if (Directory.Exists(draft))
         {
@@ -90,17 +88,17 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
 }
 
 /// <summary>An unprivileged user of this machine.</summary>
-/// <param name="Name">As the system calls it.</param>
-/// <param name="User">Its number.</param>
-/// <param name="Group">That of its group.</param>
-/// <param name="Setpriv">The program by which one becomes it.</param>
+/// <param name="Name">The user name.</param>
+/// <param name="User">The user ID.</param>
+/// <param name="Group">The group ID.</param>
+/// <param name="Setpriv">The path of setpriv, which switches to the user.</param>
 internal sealed record PostgresAccount(string Name, string User, string Group, string Setpriv)
 {
-    /// <summary>What stands before a command so that it runs under the account; its process id stays the same.</summary>
+    /// <summary>The setpriv arguments that run a command as this user, under the same process ID.</summary>
     public IReadOnlyList<string> Prefix { get; } = [$"--reuid={User}", $"--regid={Group}", "--clear-groups", "--"];
 
     /// <summary>The account <c>postgres</c>, else <c>nobody</c>.</summary>
-    /// <exception cref="CannotStartException">There is none, or no way to become it.</exception>
+    /// <exception cref="CannotStartException">Neither account exists, or setpriv is missing.</exception>
     public static PostgresAccount Find()
     {
         var accounts = File.ReadLines("/etc/passwd").Select(line => line.Split(':')).Where(fields => fields.Length > 3).ToList();

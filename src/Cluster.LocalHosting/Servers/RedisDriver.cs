@@ -55,8 +55,8 @@ internal class RedisDriver(string connectionString, string source) : StorageDriv
 }
 
 /// <summary>
-/// redis-server, valkey-server or garnet-server of this machine, run privately: on loopback, with a password of this run, its data in the
-/// data folder.
+/// A private instance of the installed redis-server, valkey-server or garnet-server. It listens on loopback, has a new password for each
+/// run, and uses the data folder.
 /// </summary>
 internal sealed class LocalRedisDriver(ServerProgram program, string folder, int port, string password)
     : RedisDriver($"127.0.0.1:{port},password={password}", $"{program} on this machine")
@@ -77,7 +77,7 @@ internal sealed class LocalRedisDriver(ServerProgram program, string folder, int
         return new ProcessSpec(program.Path, isGarnet ? ["--config-import-path", file] : [file], ProcessEnvironment.Inherited(), folder);
     }
 
-    /// <summary>The append-only file keeps what was written across a crash of the server.</summary>
+    /// <summary>The append-only file preserves writes across a server crash.</summary>
     private string RedisSettings() =>
         $"""
         bind 127.0.0.1

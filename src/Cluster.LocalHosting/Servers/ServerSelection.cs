@@ -5,28 +5,28 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.LocalHosting.Servers;
 
 /// <summary>
-/// Picks what serves membership and grains: a server that a connection string names, else what the command line asks for, else SQLite. A
-/// data folder stays with the stores that it began with; an option that asks for another one is refused.
+/// Selects the stores for membership and grain state. A connection string takes precedence over options, and SQLite is the default. A data
+/// folder keeps the stores that it was created with, so an option that selects another store is rejected.
 /// </summary>
 internal sealed class ServerSelection(IConfiguration configuration, AppHostOptions options, ProcessLauncher launcher, PortAllocator ports)
 {
-    /// <summary>The resource that has membership and reminders.</summary>
+    /// <summary>The resource that stores membership and reminders.</summary>
     public const string Redis = "redis";
 
-    /// <summary>The server that has the database <see cref="Grains"/>.</summary>
+    /// <summary>The server that hosts the <see cref="Grains"/> database.</summary>
     public const string Postgres = "pg";
 
-    /// <summary>The resource that has the states of grains.</summary>
+    /// <summary>The resource that stores grain state.</summary>
     public const string Grains = "grains";
 
     private readonly StoreRecord _stores = new(options.DataFolder);
     private readonly MachineServers _machine = new(launcher);
 
     /// <summary>
-    /// Whether Redis and PostgreSQL run in containers, because that was asked for or because the folder began so. Who asks has to start
-    /// them; no other method selects anything then.
+    /// Returns whether Redis and PostgreSQL run in containers, on request or because the folder was created that way. If so, the caller
+    /// starts them and skips the other selection methods.
     /// </summary>
-    /// <exception cref="CannotStartException">Containers are asked for, and the folder began with something else.</exception>
+    /// <exception cref="CannotStartException">Containers were requested, but the folder uses other stores.</exception>
     public bool SelectContainers()
     {
         var asksForAnother = options.Embedded || options.Servers || options.Garnet || Given(Redis) is not null;
@@ -44,7 +44,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         return true;
     }
 
-    /// <exception cref="CannotStartException">It cannot be had; the message says why and what would help.</exception>
+    /// <exception cref="CannotStartException">The store is unavailable, or conflicts with the data folder.</exception>
     public async Task<StorageDriver> SelectRedisAsync(CancellationToken cancellationToken)
     {
         if (Given(Redis) is not null)
@@ -72,10 +72,10 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         return driver;
     }
 
-    /// <exception cref="CannotStartException">It cannot be had; the message says why and what would help.</exception>
+    /// <exception cref="CannotStartException">The store is unavailable, or conflicts with the data folder.</exception>
     public async Task<StorageDriver> SelectPostgresAsync(CancellationToken cancellationToken)
     {
-        // When only the database is given, its server is the one that is watched.
+        // If only the database has a connection string, monitor that database's server.
         if (Given(Postgres) is not null || Given(Grains) is not null)
         {
             var name = Given(Postgres) is not null ? Postgres : Grains;
@@ -90,13 +90,13 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         return driver;
     }
 
-    /// <summary>What serves the database, which <paramref name="server"/> has unless another one was given.</summary>
+    /// <summary>Selects the grain database. It is on <paramref name="server"/> unless it has its own connection string.</summary>
     public StorageDriver SelectGrains(StorageDriver server) =>
         Given(Grains) is not null ? GivenPostgres(Grains)
         : server is PostgresDriver postgres ? new DatabaseDriver(postgres, Grains, Postgres)
         : new EmbeddedDriver("database", _stores.EmbeddedFile, $"as {Postgres}");
 
-    /// <summary>Records what was selected. From here on the folder stays with it.</summary>
+    /// <summary>Saves the selection, which binds the data folder to it.</summary>
     public Task SaveAsync(CancellationToken cancellationToken) => _stores.SaveAsync(cancellationToken);
 
     private static string KeyOf(string resource) => $"ConnectionStrings:{resource}";
@@ -119,18 +119,18 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         }
         catch (Exception e) when (e is ArgumentException or FormatException)
         {
-            // The keyword that the library did not take is named, and not the value, which may be a password.
+            // Report only the rejected keyword, because the value may be a password.
             var keyword = e is ArgumentException { ParamName: { Length: > 0 } wrong } ? $" at '{wrong}'" : "";
             throw new CannotStartException(
                 $"{KeyOf(name)} cannot be read{keyword}: it must be a connection string for {library}, such as '{example}'.", e);
         }
     }
 
-    /// <summary>Records that a server serves a resource which the connection string <paramref name="name"/> gave.</summary>
+    /// <summary>Records that a resource uses the server of the connection string <paramref name="name"/>.</summary>
     private StorageDriver Keep(string resource, string name, StorageDriver given)
     {
-        // A folder without a record may have come to a given server from a private one that is still there; registers in SQLite, though,
-        // are nowhere else.
+        // A folder without a record may have moved to an external server while its private server's files remain, so allow that. Registers
+        // in SQLite, however, exist nowhere else.
         if (_stores.IsWritten || (resource == Postgres && _stores.Of(resource)?.Kind == StoreKind.Sqlite))
         {
             ThrowIfElsewhere(resource, StoreKind.Given, KeyOf(name));
@@ -140,9 +140,9 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         return given;
     }
 
-    /// <summary>The store of a resource for which no connection string is given, and why it is that one.</summary>
-    /// <param name="resource">Its name.</param>
-    /// <param name="server">What serves it when servers of this machine are asked for.</param>
+    /// <summary>Chooses the store for a resource without a connection string, and returns the reason.</summary>
+    /// <param name="resource">The resource's name.</param>
+    /// <param name="server">The store to use if local servers are requested.</param>
     private (StoreKind Kind, string Reason) Choose(string resource, StoreKind server)
     {
         var kept = _stores.Of(resource);
@@ -170,7 +170,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         return kept is null ? (StoreKind.Sqlite, "as --storage names no other") : (kept.Kind, "it has the data of this folder");
     }
 
-    /// <exception cref="CannotStartException">What is asked for is another store than the one that has the data.</exception>
+    /// <exception cref="CannotStartException">The data is not in the requested store.</exception>
     private void ThrowIfElsewhere(string resource, StoreKind asked, string option)
     {
         if (_stores.Of(resource) is not { } kept || kept.Kind == asked)
@@ -194,7 +194,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
 
     private async Task<LocalPostgresDriver> StartPostgresAsync(string reason, CancellationToken cancellationToken)
     {
-        // Going on with an empty embedded store would look like the loss of all data.
+        // Falling back to an empty embedded store would look like the loss of all data.
         var version = PostgresInstallation.VersionOf(FolderOf(Postgres));
         var installation = (await _machine.FindPostgresAsync(cancellationToken))
             .FirstOrDefault(i => version is null || i.MajorVersion == version)

@@ -2,11 +2,11 @@ using Cluster.LocalHosting.Supervision;
 
 namespace Cluster.LocalHosting.Servers;
 
-/// <summary>Storage of the silos, which they reach by a connection string.</summary>
+/// <summary>A store that the silos reach through a connection string.</summary>
 /// <param name="type">As in <see cref="Control.ResourceStatus.Type"/>.</param>
-/// <param name="source">What serves it, in one line.</param>
-/// <param name="connectionString">As silos are given it.</param>
-/// <param name="providerType">As Orleans' configuration names it: <c>Redis</c>, <c>PostgresDatabase</c> or <c>Sqlite</c>.</param>
+/// <param name="source">A one-line description of the implementation.</param>
+/// <param name="connectionString">The connection string for the silos.</param>
+/// <param name="providerType">The Orleans provider type: <c>Redis</c>, <c>PostgresDatabase</c> or <c>Sqlite</c>.</param>
 internal abstract class StorageDriver(string type, string source, string connectionString, string providerType) : ResourceDriver
 {
     public override string Type => type;
@@ -18,7 +18,7 @@ internal abstract class StorageDriver(string type, string source, string connect
     public string ProviderType => providerType;
 }
 
-/// <summary>Stands in for a server with one SQLite file, which the silos open themselves.</summary>
+/// <summary>Replaces a server with a SQLite file, which the silos open directly.</summary>
 internal sealed class EmbeddedDriver(string type, string file, string reason)
     : StorageDriver(type, $"embedded SQLite ({reason})", $"Data Source={file}", "Sqlite")
 {

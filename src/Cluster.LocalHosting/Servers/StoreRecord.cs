@@ -5,7 +5,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Cluster.LocalHosting.Servers;
 
-/// <summary>What holds the data of a resource.</summary>
+/// <summary>The kind of store that holds a resource's data.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<StoreKind>))]
 internal enum StoreKind
 {
@@ -21,22 +21,22 @@ internal enum StoreKind
     /// <summary>PostgreSQL, run by the AppHost.</summary>
     Postgres,
 
-    /// <summary>A server that a connection string named.</summary>
+    /// <summary>An external server, specified by a connection string.</summary>
     Given,
 
     /// <summary>Redis or PostgreSQL in a container, run by Aspire; its volume has the data.</summary>
     Container,
 }
 
-/// <summary>The store that a data folder began with for one of its resources.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="GivenBy">The key of the connection string that named it; null for the AppHost's own stores.</param>
-/// <param name="Address">Where that server was; null for the AppHost's own stores.</param>
+/// <summary>The store that a data folder uses for one resource.</summary>
+/// <param name="Kind">The kind of store.</param>
+/// <param name="GivenBy">The key of an external server's connection string, otherwise null.</param>
+/// <param name="Address">An external server's address, otherwise null.</param>
 internal sealed record KeptStore(StoreKind Kind, string? GivenBy = null, string? Address = null);
 
 /// <summary>
-/// Which store a data folder began with, for each resource: the file <c>stores.json</c>. Registers, sagas and jobs spread over the store
-/// and the folder, so another store, though it works, cannot be used with what the folder holds.
+/// The file <c>stores.json</c>, which records each resource's store. The state of registers, sagas and jobs is split between the store and
+/// the data folder, so the folder cannot be used with another store.
 /// </summary>
 internal sealed class StoreRecord
 {
@@ -68,12 +68,11 @@ internal sealed class StoreRecord
 
     public string EmbeddedFile { get; }
 
-    /// <summary>False for a folder that no AppHost has recorded yet: what it began with is then told from its files.</summary>
+    /// <summary>Whether the record exists. If not, the stores are inferred from the folder's files.</summary>
     public bool IsWritten { get; }
 
     /// <summary>
-    /// The store that has the data of a resource, or null when there is none yet. Who deletes a store's files has decided that nothing in
-    /// it is needed.
+    /// Returns the store that holds a resource's data, or null if there is none. A store whose files the user deleted counts as discarded.
     /// </summary>
     public KeptStore? Of(string resource)
     {
@@ -98,7 +97,7 @@ internal sealed class StoreRecord
         _ => true,
     };
 
-    /// <summary>A folder that has both stores began with the one that its registers belong to.</summary>
+    /// <summary>If a folder has both stores, the original one is the one that its registers belong to.</summary>
     private StoreKind? FoundPostgres() =>
         HasRegisters() ? StoreKind.Sqlite
             : IsThere(StoreKind.Postgres, Path.Combine(_folder, ServerSelection.Postgres)) ? StoreKind.Postgres
@@ -114,8 +113,8 @@ internal sealed class StoreRecord
     }
 
     /// <summary>
-    /// Whether the embedded database has the row that says which silos hold which registers. A cluster founds it once, and no second one
-    /// while silos have registers.
+    /// Whether the embedded database contains the register configurations. A cluster creates that row once, and never again while silos
+    /// hold registers.
     /// </summary>
     private bool HasRegisters() => EmbeddedHas("select 1 from sqlite_master where name = 'OrleansStorage'")
         && EmbeddedHas("select 1 from OrleansStorage where GrainTypeString = 'registers' and GrainIdExtensionString = 'configurations'");

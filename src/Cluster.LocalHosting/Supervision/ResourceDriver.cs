@@ -2,18 +2,18 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.LocalHosting.Supervision;
 
-/// <summary>What its supervisor must know of a resource: how to start it, whether it is healthy, how to stop it.</summary>
+/// <summary>Defines how a supervisor starts, checks and stops a resource.</summary>
 internal abstract class ResourceDriver : IAsyncDisposable
 {
     /// <summary>As in <see cref="Control.ResourceStatus.Type"/>.</summary>
     public abstract string Type { get; }
 
-    /// <summary>What serves the resource, in one line.</summary>
+    /// <summary>A one-line description of the implementation.</summary>
     public abstract string Source { get; }
 
     public virtual IReadOnlyList<string> Endpoints => [];
 
-    /// <summary>True for a program that does its work and ends, and is not started again when it fails.</summary>
+    /// <summary>True for a one-shot program, which is not restarted when it fails.</summary>
     public virtual bool RunsToCompletion => false;
 
     public virtual int StopSignal => Signals.Terminate;
@@ -21,8 +21,8 @@ internal abstract class ResourceDriver : IAsyncDisposable
     /// <summary>How long a graceful stop may take; silos drain within 30 s.</summary>
     public virtual TimeSpan StopTimeout => TimeSpan.FromSeconds(35);
 
-    /// <summary>Makes ready for a start, and gives the process to start; null for a resource without one.</summary>
-    /// <exception cref="CannotStartException">It cannot be started, and trying again would not help.</exception>
+    /// <summary>Prepares for a start. Returns the process to start, or null if the resource has none.</summary>
+    /// <exception cref="CannotStartException">The resource cannot start, and a retry would not help.</exception>
     public virtual Task<ProcessSpec?> PrepareAsync(CancellationToken cancellationToken) => Task.FromResult<ProcessSpec?>(null);
 
     /// <summary>Checks once; a resource that cannot be reached is unhealthy, not an error.</summary>
@@ -31,7 +31,7 @@ internal abstract class ResourceDriver : IAsyncDisposable
     public virtual ValueTask DisposeAsync() => ValueTask.CompletedTask;
 }
 
-/// <summary>What one health check found. A degraded resource serves, and the reason says what it lacks.</summary>
+/// <summary>The result of a health check. A degraded resource counts as healthy, and has a reason.</summary>
 internal sealed record HealthReport(bool IsHealthy, string? Reason)
 {
     public static HealthReport Healthy { get; } = new(true, null);

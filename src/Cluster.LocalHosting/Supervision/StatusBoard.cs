@@ -2,15 +2,15 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.LocalHosting.Supervision;
 
-/// <summary>Tells whoever waits that some resource's status has changed.</summary>
+/// <summary>Notifies waiters and subscribers when a resource's status changes.</summary>
 internal sealed class StatusBoard
 {
     private TaskCompletionSource _changed = NewSource();
 
-    /// <summary>Each status as it changes, from the thread that changes it.</summary>
+    /// <summary>Raised on the thread that changes a status.</summary>
     public event Action<ResourceStatus>? StatusChanged;
 
-    /// <summary>Completes at the next change. Take it before reading what may change, so that no change is missed.</summary>
+    /// <summary>Completes at the next change. Get this task before reading the state, so that no change is missed.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
     public void Publish(ResourceStatus status)

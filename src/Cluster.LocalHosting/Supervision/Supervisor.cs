@@ -4,28 +4,26 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.LocalHosting.Supervision;
 
-/// <summary>
-/// What all supervisors of a run share. Once <paramref name="Impatience"/> is cancelled, processes that are to stop are killed.
-/// </summary>
+/// <summary>State shared by all supervisors. Once <paramref name="Impatience"/> is canceled, stopping processes are killed.</summary>
 internal sealed record SupervisionContext(
     ProcessLauncher Launcher, LogStore Logs, StatusBoard Board, TimeProvider Time, CancellationToken Impatience);
 
-/// <summary>Starts one resource when nothing is left that it waits for, watches it, starts it again when it dies, and stops it.</summary>
+/// <summary>Starts a resource when its dependencies are running, monitors it, restarts it after a crash, and stops it.</summary>
 /// <param name="name">The process's name.</param>
 /// <param name="group">The name of the group that it is a replica of, or its own.</param>
-/// <param name="driver">How to start and check it; disposed with the supervisor.</param>
-/// <param name="awaited">What it still waits for, as a reason for people, or null when it may start.</param>
-/// <param name="context">What all supervisors share.</param>
+/// <param name="driver">The resource's driver, which is disposed with the supervisor.</param>
+/// <param name="awaited">Describes the pending dependency, or returns null when the resource can start.</param>
+/// <param name="context">The shared state.</param>
 internal sealed class Supervisor(string name, string group, ResourceDriver driver, Func<string?> awaited, SupervisionContext context)
     : IAsyncDisposable
 {
-    /// <summary>Deaths in a row, without once being healthy, after which a process is given up.</summary>
+    /// <summary>The number of consecutive crashes after which a process that was never healthy is no longer restarted.</summary>
     public const int GiveUpAfter = 6;
 
-    /// <summary>A process that was healthy and ran this long begins its row of deaths anew.</summary>
+    /// <summary>The crash count resets after a process has been healthy and has run this long.</summary>
     public static readonly TimeSpan StableAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>Failed checks in a row that make a running resource unhealthy: one may be a busy machine's hiccup.</summary>
+    /// <summary>The consecutive failed checks that make a resource unhealthy. A single failure may only mean a busy machine.</summary>
     private const int FailuresToBeUnhealthy = 2;
 
     private static readonly TimeSpan CheckWhileStarting = TimeSpan.FromMilliseconds(200);
@@ -42,10 +40,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
 
     public ResourceStatus Status => _status;
 
-    /// <summary>
-    /// How long to wait before a dead process is started again: half a second, doubled with each further death in a row, at most thirty
-    /// seconds.
-    /// </summary>
+    /// <summary>The restart backoff: 0.5 s, doubled after each consecutive crash, up to 30 s.</summary>
     public static TimeSpan PauseAfter(int deaths) => TimeSpan.FromSeconds(Math.Min(30, 0.25 * Math.Pow(2, deaths)));
 
     /// <summary>Starts the resource unless it is started already.</summary>
@@ -64,7 +59,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         _command.Release();
     }
 
-    /// <summary>Stops the resource gracefully. Completes when it has ended.</summary>
+    /// <summary>Stops the resource gracefully and waits for it to exit.</summary>
     public async Task StopAsync()
     {
         await _command.WaitAsync();
@@ -81,8 +76,8 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
     }
 
     /// <summary>
-    /// Never throws: nobody awaits it before the resource is stopped, so that a fault of the engine itself is shown as the resource's
-    /// state, too.
+    /// Never throws, because the task is not awaited until the resource is stopped. Even engine faults are reported as the resource's
+    /// state.
     /// </summary>
     private async Task LiveAsync(CancellationToken stop)
     {
@@ -154,15 +149,14 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
     }
 
     /// <summary>
-    /// Starts a process and watches it until it ends by itself, or is stopped because <paramref name="stop"/> asks for it. Gives its exit
-    /// code, and why it ended.
+    /// Runs and monitors a process until it exits or <paramref name="stop"/> is canceled. Returns the exit code and the reason.
     /// </summary>
     private async Task<(int ExitCode, string Reason)> RunAsync(ProcessSpec program, CancellationToken stop)
     {
         string? lastError = null;
         var process = context.Launcher.Start(program, (isError, line) =>
         {
-            // What follows an unhandled exception is its stack.
+            // Keep the first line of an unhandled exception. The rest is its stack trace.
             if (isError && !string.IsNullOrWhiteSpace(line)
                 && lastError?.StartsWith("Unhandled exception", StringComparison.Ordinal) != true)
             {
@@ -185,7 +179,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var watch = WatchAsync(ended.Token);
 
-        // A check that fails by a fault of its own ends the watch, and with it the process.
+        // A health check that throws ends the watch, and the process is then stopped.
         await Task.WhenAny(process.Ended, watch);
         await ended.CancelAsync();
         await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -204,7 +198,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         return (exitCode, lastError is null || exitCode == 128 + Signals.Kill ? reason : $"{reason}: {lastError}");
     }
 
-    /// <summary>Checks the resource, and says how it stands, until <paramref name="ended"/> is cancelled.</summary>
+    /// <summary>Runs health checks and updates the status until <paramref name="ended"/> is canceled.</summary>
     private async Task WatchAsync(CancellationToken ended)
     {
         _wasHealthy = false;
@@ -233,7 +227,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         }
     }
 
-    /// <summary>Asks a process to end, and kills it when it takes too long.</summary>
+    /// <summary>Signals a process to stop, and kills it after the timeout.</summary>
     private async Task EndAsync(ChildProcess process)
     {
         Log($"is asked to stop (process {process.Id})");

@@ -6,9 +6,8 @@ using Spectre.Console;
 namespace Cluster.LocalHosting.Terminal;
 
 /// <summary>
-/// What an AppHost shows of itself, in the order in which it happened: lines, and each change of a resource, as a line too, or in a table
-/// that is kept up to date at the foot of the terminal. A console that is slow never holds up the AppHost: past ten thousand waiting lines
-/// the oldest are dropped. One that is gone (a closed pipe, a closed terminal) is no failure.
+/// Writes the AppHost's messages and status changes in order. Statuses appear as lines, or in a live table at the bottom of the terminal. A
+/// slow console never blocks the AppHost: beyond 10,000 queued lines, the oldest are dropped. A closed pipe or terminal is not an error.
 /// </summary>
 internal sealed class AppHostConsole : IAsyncDisposable
 {
@@ -22,8 +21,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     private readonly Func<string>? _table;
     private readonly Task _writing;
 
-    /// <param name="output">Where it is shown.</param>
-    /// <param name="table">The table as it is now, in lines that fit the terminal; null for a line for each change.</param>
+    /// <param name="output">The destination.</param>
+    /// <param name="table">Renders the current table to fit the terminal. If null, each change is written as a line.</param>
     public AppHostConsole(TextWriter output, Func<string>? table)
     {
         _output = output;
@@ -31,7 +30,7 @@ internal sealed class AppHostConsole : IAsyncDisposable
         _writing = Task.Run(WriteAsync);
     }
 
-    /// <summary>The table where the output is a terminal, unless plain lines are asked for.</summary>
+    /// <summary>Uses the live table if the output is a terminal, unless plain output is requested.</summary>
     public static AppHostConsole Create(bool plain, Func<IReadOnlyList<ResourceStatus>> statuses)
     {
         var terminal = AnsiConsole.Profile;
@@ -46,7 +45,7 @@ internal sealed class AppHostConsole : IAsyncDisposable
     /// <summary>Shows that a resource's status has changed.</summary>
     public void Show(ResourceStatus status) => _events.Writer.TryWrite((null, status));
 
-    /// <summary>Writes what is still waiting.</summary>
+    /// <summary>Flushes the queued output.</summary>
     public async ValueTask DisposeAsync()
     {
         _events.Writer.TryComplete();
@@ -54,8 +53,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     }
 
     /// <summary>
-    /// The table with colours, no line wider than given, and all together not higher than the terminal: what scrolled off the top could not
-    /// be painted over. A terminal that is being resized, or tells no size, gives zero.
+    /// Renders the table in color within the given size, because lines that scroll off the top cannot be redrawn. The size can be zero
+    /// while the terminal is being resized, or if it reports none.
     /// </summary>
     internal static string Render(IReadOnlyList<ResourceStatus> statuses, int width, int height, ColorSystem colours)
     {
@@ -98,8 +97,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
     };
 
     /// <summary>
-    /// In a process that was started with its standard output closed, the number 1 is soon that of some file of the runtime's own, which
-    /// must not be written to. Such a file is closed when another program is executed; a standard output that was handed over cannot be.
+    /// If the process starts with standard output closed, the runtime soon reuses descriptor 1 for a file that must not be written to. Such
+    /// a descriptor has the close-on-exec flag, which an inherited one cannot have.
     /// </summary>
     private static bool IsOutputOpen()
     {
@@ -118,7 +117,7 @@ internal sealed class AppHostConsole : IAsyncDisposable
             var height = 0;
             while (await _events.Reader.WaitToReadAsync())
             {
-                // All in one write, so that nothing flickers.
+                // A single write avoids flicker.
                 var text = new StringBuilder(Erase(height));
                 while (_events.Reader.TryRead(out var next))
                 {
@@ -138,18 +137,18 @@ internal sealed class AppHostConsole : IAsyncDisposable
         }
         catch (IOException)
         {
-            // Nobody looks any more; the AppHost goes on.
+            // The output is closed. The AppHost continues without it.
             _events.Writer.TryComplete();
         }
     }
 
     private static string Erase(int lines) => lines == 0 ? "" : $"\u001b[{lines}A\r\u001b[J";
 
-    /// <summary>Null when it would say what the last line about the resource has said.</summary>
+    /// <summary>Returns null if the line would repeat the resource's previous one.</summary>
     private string? LineFor(ResourceStatus status)
     {
-        // The reasons of a first start change often and say little; those of a start after a death matter, and those of a server that was
-        // given: it is not starting, it cannot be reached.
+        // During a first start, reasons change often and are of little use. Show them after a crash, and for an external server, for which
+        // "starting" means unreachable.
         var isFirstStart = status is { State: ResourceState.Waiting, Restarts: 0, ExitCode: null }
             or { State: ResourceState.Starting, Restarts: 0, ExitCode: null, ProcessId: not null };
         var reason = status.Reason is null || isFirstStart ? "" : $" ({status.Reason})";

@@ -3,14 +3,14 @@ using Cluster.Shared;
 
 namespace Cluster.LocalHosting.Terminal;
 
-/// <summary>The <c>cluster</c> command as it is typed here, so that a command that is printed works when it is pasted.</summary>
+/// <summary>Determines how the user invokes the CLI, so that printed commands work when pasted.</summary>
 internal static partial class CommandText
 {
-    /// <summary>The variable that tells an AppHost, and then its processes, how the command is typed.</summary>
+    /// <summary>The variable that passes the CLI invocation to the AppHost and its processes.</summary>
     public const string Variable = "CLUSTER_COMMAND";
 
     /// <summary>
-    /// For the AppHost: as <c>cluster up</c> was typed, else from the sources that it was built from, else the installed command.
+    /// For the AppHost: the invocation that ran <c>cluster up</c>, or else the CLI project in its checkout, or else the installed CLI.
     /// </summary>
     public static string OfAppHost(string dataFolder) => WithData(
         Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given ? given
@@ -18,16 +18,14 @@ internal static partial class CommandText
         dataFolder,
         Environment.CurrentDirectory);
 
-    /// <summary>For the command itself: as this process was started.</summary>
+    /// <summary>For the CLI: the invocation that started this process.</summary>
     public static string OfThisProcess(string workingDirectory) =>
         OfCheckout(AppContext.BaseDirectory, workingDirectory)
         ?? (Environment.ProcessPath is not { } program || Path.GetFileNameWithoutExtension(program) == "dotnet"
             ? $"dotnet {Quote(Environment.GetCommandLineArgs()[0])}"
             : IsOnPath(program) ? Path.GetFileNameWithoutExtension(program) : Quote(program));
 
-    /// <summary>
-    /// Adds <c>--data</c> where the command would not find the folder by itself, which it looks for in the working directory and above.
-    /// </summary>
+    /// <summary>Adds <c>--data</c> unless the CLI would find the folder in or above the working directory.</summary>
     public static string WithData(string command, string dataFolder, string workingDirectory)
     {
         var isFound = Path.GetFileName(dataFolder) == DefaultFolder.Name && IsIn(Path.GetDirectoryName(dataFolder)!, workingDirectory);
@@ -35,7 +33,7 @@ internal static partial class CommandText
     }
 
     /// <summary>
-    /// The command run from its project, when <paramref name="programFolder"/> is a part of the checkout that has it; else null.
+    /// Returns the command that runs the CLI project if <paramref name="programFolder"/> is in a checkout, otherwise null.
     /// </summary>
     public static string? OfCheckout(string programFolder, string workingDirectory)
     {
@@ -52,7 +50,7 @@ internal static partial class CommandText
         return null;
     }
 
-    /// <summary>A word for the shell, in quotes where it needs them.</summary>
+    /// <summary>Quotes a shell argument if necessary.</summary>
     public static string Quote(string word) =>
         Plain().IsMatch(OperatingSystem.IsWindows() ? word.Replace('\\', '/') : word) ? word
         : OperatingSystem.IsWindows() ? $"\"{word}\""

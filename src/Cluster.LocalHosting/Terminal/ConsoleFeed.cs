@@ -3,8 +3,7 @@ using Cluster.LocalHosting.Control;
 namespace Cluster.LocalHosting.Terminal;
 
 /// <summary>
-/// Carries to the console what a person should see: each change of a resource, the output of programs (the tour), the logs that were asked
-/// for, and, once everything stands, what can be done next.
+/// Sends status changes, program output (the tour) and the requested logs to the console. Suggests next steps after startup.
 /// </summary>
 internal sealed class ConsoleFeed : IAsyncDisposable
 {
@@ -15,10 +14,10 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _ready;
 
-    /// <param name="application">What is shown.</param>
-    /// <param name="console">Where.</param>
+    /// <param name="application">The application to show.</param>
+    /// <param name="console">The destination.</param>
     /// <param name="logs">The resource or group whose log is shown too, <c>all</c>, or null.</param>
-    /// <param name="time">Tells how long the start took.</param>
+    /// <param name="time">Measures the startup time.</param>
     /// <exception cref="RequestRefusedException">There is no resource of that name.</exception>
     public ConsoleFeed(IControlledApplication application, AppHostConsole console, string? logs, TimeProvider time)
     {
@@ -37,7 +36,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     }
 
     /// <summary>
-    /// From here on nothing is said to stand any more, however settled all of it comes to be by stopping. Changes and logs are still shown.
+    /// Cancels the startup announcement, which a shutdown would trigger by settling all resources. Changes and logs are still shown.
     /// </summary>
     public async Task ExpectNothingAsync()
     {
@@ -86,7 +85,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
 
         if (!statuses.Any(s => _application.IsProgram(s.Name)))
         {
-            // With a tour, the tour has said it.
+            // The tour prints its own suggestions.
             var cluster = CommandText.OfAppHost(_application.DataFolderPath);
             _console.WriteLine("Try next:");
             _console.WriteLine($"  what runs      {cluster} status");
@@ -98,7 +97,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     }
 
     /// <summary>
-    /// Completes when every service runs and every program has ended; what failed, and what waits for it, is not waited for.
+    /// Completes when all services are running and all programs have exited. Ignores failed resources and their dependents.
     /// </summary>
     private async Task<IReadOnlyList<ResourceStatus>> SettledAsync()
     {

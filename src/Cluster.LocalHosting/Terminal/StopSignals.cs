@@ -2,12 +2,12 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.LocalHosting.Terminal;
 
-/// <summary>Ctrl+C and the other signals to end. The first one asks to stop, a later one to stop at once.</summary>
+/// <summary>Handles Ctrl+C and other termination signals. The first requests a graceful stop, and a later one forces it.</summary>
 internal sealed class StopSignals : IDisposable
 {
     private static readonly PosixSignal[] All = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, PosixSignal.SIGQUIT];
 
-    /// <summary>One Ctrl+C may arrive as several signals, from the terminal and from whoever passes it on.</summary>
+    /// <summary>One Ctrl+C may arrive as several signals: from the terminal, and from parent processes that forward it.</summary>
     private static readonly TimeSpan SameWish = TimeSpan.FromSeconds(1);
 
     private readonly List<PosixSignalRegistration> _registrations;
