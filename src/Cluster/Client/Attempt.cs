@@ -4,8 +4,8 @@ using Orleans.Serialization.Invocation;
 namespace Cluster.Client;
 
 /// <summary>
-/// One sending of a call that may be sent several times. A filter may invoke its own context only once at a time, so each attempt goes
-/// through the filters as a call of its own, is recognised there, and hands its answer back to the call that it belongs to.
+/// One attempt at a retryable call. A filter cannot invoke its context concurrently, so each attempt passes through the filters as a
+/// separate call. The filter recognizes it, and the attempt returns its response to the original call.
 /// </summary>
 internal sealed class Attempt
 {
@@ -13,7 +13,7 @@ internal sealed class Attempt
 
     private Response? _answer;
 
-    /// <summary>The attempt that the caller is being invoked for, or null.</summary>
+    /// <summary>The attempt that is passing through the filters, or null.</summary>
     public static Attempt? Current => Running.Value;
 
     public static async Task<Response> StartAsync(IGrainReferenceRuntime runtime, IOutgoingGrainCallContext call, RequestBase request)
@@ -26,7 +26,7 @@ internal sealed class Attempt
 
     public async Task SendAsync(IOutgoingGrainCallContext context)
     {
-        // What answers, or a later filter that makes calls of its own, is no part of the attempt.
+        // Calls made by the callee or by a later filter are not part of the attempt.
         Running.Value = null;
         await context.Invoke().ConfigureAwait(false);
         _answer = context.Response;

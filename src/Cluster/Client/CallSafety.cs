@@ -4,7 +4,7 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Client;
 
-/// <summary>Which calls may be repeated. Each grain method has a request type of its own, so the answer is found once per type.</summary>
+/// <summary>Determines which calls can be retried. Each grain method has its own request type, so results are cached by type.</summary>
 internal static class CallSafety
 {
     private static readonly ConcurrentDictionary<Type, bool> Known = new();

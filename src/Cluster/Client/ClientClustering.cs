@@ -7,8 +7,8 @@ using Orleans.Messaging;
 namespace Cluster.Client;
 
 /// <summary>
-/// Decides how a client finds its cluster: by the program's code, or else its configuration, or else a local cluster's file. The code may
-/// follow <c>AddCluster</c>, so the answers are final only when the host is built.
+/// Decides how a client finds its cluster: from code, else from configuration, else from a local cluster's file. Code can set clustering
+/// after <c>AddCluster</c>, so the result is final only when the host is built.
 /// </summary>
 internal sealed class ClientClustering : IConfigurationValidator
 {
@@ -34,7 +34,7 @@ internal sealed class ClientClustering : IConfigurationValidator
     /// <summary>Whether the program sets clustering in code.</summary>
     public bool IsInCode => !_isConfigured && Gateways != _gatewaysOfFile;
 
-    /// <summary>For messages: what names the cluster.</summary>
+    /// <summary>The source of the cluster settings, for logs and error messages.</summary>
     public string Source => IsInCode ? "the program" : _named?.Source ?? "the configuration";
 
     private bool HasFile => _named is not null && !_isConfigured;
@@ -52,7 +52,7 @@ internal sealed class ClientClustering : IConfigurationValidator
             return;
         }
 
-        // The file's identities are defaults, and not even that for a program that turns out to name another cluster.
+        // The file's cluster and service IDs are only defaults. They are ignored if the program later sets clustering in code.
         _services.AddOrleansClient(ClusterConfiguration.Without(Settings, ["Orleans:ClusterId", "Orleans:ServiceId"]), configure);
         _gatewaysOfFile = Gateways;
         _services.AddDefaults<ClusterOptions, ClientClustering>(
@@ -68,7 +68,7 @@ internal sealed class ClientClustering : IConfigurationValidator
                 + "names. Call AddCluster first, or set clustering in UseOrleansClient.");
         }
 
-        // Certificates and the connection to Redis cannot be taken back.
+        // The file's certificates and Redis connection cannot be unregistered.
         if (IsInCode && _gatewaysOfFile is not null
             && (gateways.ImplementationType == _gatewaysOfFile.ImplementationType
                 || (Settings.GetSection("Cluster:Tls").Exists() && !_configuration.GetSection("Cluster:Tls").Exists())))

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Client;
 
-/// <summary>A host for a client alone: it writes no log, and leaves Ctrl+C to the program.</summary>
+/// <summary>A host for a standalone client. It writes no logs and leaves Ctrl+C to the program.</summary>
 internal static class ClientHost
 {
     public static IHost Build(Action<ClusterClientOptions>? configure)
@@ -17,7 +17,7 @@ internal static class ClientHost
         return builder.Build();
     }
 
-    /// <summary>Lives as long as its owner says.</summary>
+    /// <summary>Ignores process signals, so only the host's owner stops it.</summary>
     private sealed class OwnersLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

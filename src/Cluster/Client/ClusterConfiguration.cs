@@ -51,7 +51,7 @@ internal sealed class ClusterConfiguration
 
         try
         {
-            // The file's values stand below the host's own, so that a single key can be overridden.
+            // The host's settings take precedence over the file's, so that a single key can be overridden.
             var settings = new ConfigurationBuilder().AddJsonFile(file, optional: false).AddConfiguration(configuration).Build();
             return new ClusterConfiguration(settings, file);
         }
@@ -65,8 +65,8 @@ internal sealed class ClusterConfiguration
     }
 
     /// <summary>
-    /// A silo's settings do for a client: what is for silos alone is left out, since Orleans would look for providers of them that a client
-    /// does not have.
+    /// Removes the silo-only sections, so that a client can use a silo's settings. Orleans would otherwise look for providers that the
+    /// client does not have.
     /// </summary>
     public static IConfiguration WithoutSiloSections(IConfiguration settings) => Without(settings, SiloSections);
 

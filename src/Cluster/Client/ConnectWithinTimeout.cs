@@ -5,7 +5,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Client;
 
-/// <summary>Lets the client go on trying to connect while it starts, since the cluster may be starting too.</summary>
+/// <summary>Retries the client's initial connection, because the cluster may still be starting.</summary>
 internal sealed partial class ConnectWithinTimeout(
     IOptions<ClusterClientOptions> options,
     IOptions<ClusterOptions> cluster,
@@ -30,7 +30,7 @@ internal sealed partial class ConnectWithinTimeout(
         {
             if ((tls?.Refusal ?? tls?.Stall) is { } refusal)
             {
-                // Orleans' own exception knows no more than that no gateway was left.
+                // Orleans' exception says only that no gateway was available.
                 throw new ClusterUnreachableException(
                     $"No silo of cluster '{_clusterId}' accepted an encrypted connection within {options.Value.ConnectTimeout}. {refusal}");
             }

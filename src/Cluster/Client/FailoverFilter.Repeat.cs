@@ -7,19 +7,19 @@ namespace Cluster.Client;
 internal sealed partial class FailoverFilter
 {
     /// <summary>
-    /// How many attempts follow each other at <see cref="ClusterClientOptions.AttemptTimeout"/>; the waits double after that.
+    /// The number of attempts spaced <see cref="ClusterClientOptions.AttemptTimeout"/> apart. The interval then doubles each time.
     /// </summary>
     private const int SteadyAttempts = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(400);
 
-    // Not a constructor's parameter: the runtime itself is made from the filters.
+    // Resolved lazily, because the runtime itself depends on the filters.
     private readonly Lazy<IGrainReferenceRuntime> _runtime = new(services.GetRequiredService<IGrainReferenceRuntime>);
 
     /// <summary>
-    /// Attempts run beside each other: an attempt that is merely slow may still win, so a call that rightly takes longer than
-    /// <see cref="ClusterClientOptions.AttemptTimeout"/> ends well, while one whose silo died is answered by a later attempt.
+    /// Retries a call with overlapping attempts. A slow attempt can still win, so a call that needs longer than
+    /// <see cref="ClusterClientOptions.AttemptTimeout"/> succeeds. If its silo has died, a later attempt gets the response.
     /// </summary>
     private async Task RepeatAsync(Call call)
     {
@@ -69,7 +69,7 @@ internal sealed partial class FailoverFilter
         }
     }
 
-    /// <summary>How long the attempt of this number (from 1) is given before the next one is made.</summary>
+    /// <summary>How long to wait for an attempt, numbered from 1, before starting the next.</summary>
     private TimeSpan Patience(int attempt) => _options.AttemptTimeout * Math.Pow(2, Math.Clamp(attempt - SteadyAttempts, 0, 16));
 
     private async Task<Task<Response>?> FirstEndedAsync(List<Task<Response>> running, TimeSpan patience)

@@ -9,12 +9,11 @@ using Orleans.Runtime.Messaging;
 namespace Cluster.Client;
 
 /// <summary>
-/// Stands between a client's grain references and Orleans: every call ends by its deadline, and a call marked
-/// <see cref="IdempotentAttribute"/> is repeated while time is left.
+/// Enforces the deadline of a client's grain calls, and retries calls marked <see cref="IdempotentAttribute"/> until that deadline.
 /// </summary>
 /// <remarks>
-/// Orleans fails nothing in a client when the silo that was to answer dies: the call waits for its response timeout, whichever gateway it
-/// went through, because the client does not watch membership.
+/// An Orleans client does not watch membership. When the target silo dies, a call therefore waits for its full response timeout, whichever
+/// gateway it used.
 /// </remarks>
 internal sealed partial class FailoverFilter(
     IServiceProvider services,
@@ -41,7 +40,7 @@ internal sealed partial class FailoverFilter(
             return context.Invoke();
         }
 
-        // An application with an Orleans client of its own catches Orleans' exceptions around its calls.
+        // An application that configures its own Orleans client expects Orleans' exceptions from its calls.
         var isIdempotent = CallSafety.IsIdempotent(request);
         if (context.TargetId.IsSystemTarget() || (_isGuest && !isIdempotent && !OwnCalls.Includes(request)))
         {
@@ -63,7 +62,7 @@ internal sealed partial class FailoverFilter(
         {
             if (answer.IsCompletedSuccessfully)
             {
-                return; // it came in the last moment
+                return; // the response arrived just at the deadline
             }
 
             OwnCalls.Forget(answer);
@@ -93,7 +92,7 @@ internal sealed partial class FailoverFilter(
     /// </summary>
     private bool IsOver(Call call) => time.GetElapsedTime(call.Start) >= call.Deadline;
 
-    /// <summary>Failures of the way to the grain and back, as opposed to what the grain itself answered.</summary>
+    /// <summary>Whether the failure came from the transport rather than from the grain.</summary>
     private static bool IsTransport(Exception? failure) =>
         failure is OrleansMessageRejectionException or ConnectionFailedException or GatewayTooBusyException;
 

@@ -1,14 +1,14 @@
 namespace Cluster.Client;
 
-/// <summary>Counts the client's connections, to tell a call that could not be sent from one whose outcome is unknown.</summary>
+/// <summary>Counts the client's connections, to distinguish an unsent call from one whose outcome is unknown.</summary>
 internal sealed class GatewayConnections : IClusterConnectionStatusObserver
 {
     private int _open;
     private int _opened;
 
     /// <summary>
-    /// A mark of this moment when no connection is open, or null when one is. Nothing can have left the process as long as the mark stays
-    /// what it was.
+    /// Identifies the current period without connections; null while a connection is open. No message can have been sent while the value
+    /// stays the same.
     /// </summary>
     public int? DisconnectedMark
     {

@@ -6,7 +6,7 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Client;
 
-/// <summary>Gives calls to Cluster's own grains their <c>CallTimeout</c>. Orleans' <c>ResponseTimeout</c> is the application's.</summary>
+/// <summary>Applies <c>CallTimeout</c> to Cluster's own calls, leaving Orleans' <c>ResponseTimeout</c> to the application.</summary>
 internal sealed class OwnCalls(TimeSpan callTimeout, TimeSpan responseTimeout) : IOutgoingGrainCallFilter
 {
     private static readonly ConcurrentDictionary<Type, bool> Known = new();
@@ -14,15 +14,15 @@ internal sealed class OwnCalls(TimeSpan callTimeout, TimeSpan responseTimeout) :
     public static bool Includes(IInvokable request) => Known.GetOrAdd(
         request.GetType(), static (_, call) => call.GetInterfaceType()?.Assembly.GetName().Name is "Cluster" or "Cluster.Silo", request);
 
-    /// <summary>Observes the failure of a call that nobody waits for any more.</summary>
+    /// <summary>Observes the exception of a call that is no longer awaited.</summary>
     public static void Forget(Task call) => _ = call.ContinueWith(
         static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
 
-    /// <summary>How long a call may take. Orleans ends any call at its own time-out, so no deadline can be later than that.</summary>
+    /// <summary>The time limit of a call. It cannot exceed Orleans' response timeout, which applies to every call.</summary>
     public TimeSpan DeadlineOf(IInvokable request) =>
         request.GetDefaultResponseTimeout() ?? (callTimeout < responseTimeout && Includes(request) ? callTimeout : responseTimeout);
 
-    /// <summary>Ends a call at its deadline as Orleans would: with <see cref="TimeoutException"/>, and not under a debugger.</summary>
+    /// <summary>Throws <see cref="TimeoutException"/> at the deadline unless a debugger is attached, as Orleans does.</summary>
     public Task Invoke(IOutgoingGrainCallContext context)
     {
         var call = context.Invoke();

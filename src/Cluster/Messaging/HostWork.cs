@@ -1,8 +1,8 @@
 namespace Cluster.Messaging;
 
 /// <summary>
-/// Runs the callback of a timer or of the thread pool that may send messages. Orleans resolves services for each grain reference, and
-/// throws once the host is disposed. On such a thread that would end the process, which may have other hosts, as a test run has.
+/// Runs a timer or thread pool callback that may send messages. Orleans resolves services for each grain reference, and throws once the
+/// host is disposed. Unhandled, that exception would crash the process, which may contain other hosts, as in tests.
 /// </summary>
 internal static class HostWork
 {
@@ -19,7 +19,7 @@ internal static class HostWork
         }
         catch (ObjectDisposedException end) when (end.ObjectName == nameof(IServiceProvider))
         {
-            // The host has ended, so its messages are lost. Every protocol allows for that.
+            // The host is disposed, so its messages are lost. Every protocol tolerates message loss.
         }
     }
 }

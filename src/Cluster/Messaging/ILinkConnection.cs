@@ -1,23 +1,21 @@
 namespace Cluster.Messaging;
 
-/// <summary>
-/// The bytes of a <see cref="Link"/> on their way to another process and back, in order and complete as long as it lasts.
-/// </summary>
+/// <summary>The reliable, ordered, bidirectional byte stream under a <see cref="Link"/>.</summary>
 internal interface ILinkConnection
 {
-    /// <summary>Waits for bytes.</summary>
-    /// <returns>How many came; 0 at the end.</returns>
+    /// <summary>Blocks until bytes are available.</summary>
+    /// <returns>The number of bytes read, or 0 at the end of the stream.</returns>
     /// <exception cref="IOException">The connection was lost.</exception>
     int Receive(Span<byte> buffer);
 
-    /// <summary>Sends what can be sent without waiting.</summary>
-    /// <returns>How many bytes it took; 0 when it takes none now.</returns>
+    /// <summary>Sends bytes without blocking.</summary>
+    /// <returns>The number of bytes accepted, or 0 if the send buffer is full.</returns>
     /// <exception cref="IOException">The connection was lost.</exception>
     int Send(ReadOnlySpan<byte> bytes);
 
-    /// <summary>Calls back once, later, when <see cref="Send"/> may take more or the connection has ended.</summary>
+    /// <summary>Calls back once, asynchronously, when <see cref="Send"/> may accept more or the connection has closed.</summary>
     void WhenWritable(Action send);
 
-    /// <summary>Ends it, and a <see cref="Receive"/> that waits.</summary>
+    /// <summary>Closes the connection and unblocks a pending <see cref="Receive"/>.</summary>
     void Close();
 }

@@ -3,40 +3,39 @@ using System.Buffers.Binary;
 namespace Cluster.Messaging;
 
 /// <summary>
-/// Handles a question of the process at the other end, on the thread that read it: it never blocks, never runs users' code, and answers by
-/// <see cref="Link.Answer"/>, at once or later.
+/// Handles a request from the peer on the link's reader thread. A handler must not block or run user code. It responds with
+/// <see cref="Link.Answer"/>, immediately or later.
 /// </summary>
 internal delegate void LinkHandler(Link link, int number, byte[] question);
 
 /// <summary>
-/// A connection of our own between two processes that speak often. Questions and answers are frames: their length, a kind, a number and
-/// bytes. One thread reads, and handles what it reads; whoever has something to say adds it to what waits to leave, and one of them sends
-/// it. Safe for use by many threads at once.
+/// A dedicated connection between two processes that exchange frequent messages. Each request or response is a frame with a length, a kind,
+/// a number and a body. One thread reads and handles frames. Senders append to a shared buffer, and one of them flushes it. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Questions of one process arrive in their order while the connection lasts. When it ends nobody knows which of those without an answer
-/// were heard. Nobody ever waits for the other end to read: what it does not take waits here, up to a limit.
+/// Requests arrive in order while the connection is open. When it closes, unanswered requests may or may not have been received. Senders
+/// never block on a slow peer: unsent bytes are buffered, up to a limit.
 /// </remarks>
-/// <param name="connection">Carries the bytes.</param>
-/// <param name="handlers">Who handles questions, by their kind; the kinds below 16 are taken.</param>
-/// <param name="time">Tells how long things take.</param>
+/// <param name="connection">The byte stream.</param>
+/// <param name="handlers">The handlers by message kind. Kinds below 16 are reserved.</param>
+/// <param name="time">The clock.</param>
 internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte, LinkHandler> handlers, TimeProvider time)
 {
     private const byte AnswerKind = 0;
     private const byte RefusalKind = 1;
     private const byte FailureKind = 2;
 
-    /// <summary>The largest frame. Whoever announces a larger one speaks another language.</summary>
+    /// <summary>A larger frame length is a protocol error.</summary>
     public const int MaxFrameBytes = 64 << 20;
 
-    /// <summary>How much may wait for the other end to read. A larger frame leaves alone.</summary>
+    /// <summary>The limit of the send buffer. A larger frame is accepted only if the buffer is empty.</summary>
     public const int MaxWaitingBytes = 16 << 20;
 
     private const int LengthBytes = sizeof(int);
     private const int HeaderBytes = sizeof(byte) + sizeof(int);
     private const int UsualBytes = 64 << 10;
 
-    /// <summary>A buffer that one large frame made larger is given up.</summary>
+    /// <summary>A buffer that has grown beyond this size is released after use.</summary>
     private const int KeptBytes = 1 << 20;
 
     private readonly Lock _gate = new();
@@ -56,16 +55,15 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     private long _heardAt = time.GetTimestamp();
     private long _unansweredAt = long.MinValue;
 
-    /// <summary>Whether the other end has shown a certificate that is no silo's.</summary>
+    /// <summary>Whether the peer presented a certificate that is not a silo's.</summary>
     public bool IsFromProgram { get; init; }
 
-    /// <summary>Whether anything can still be said.</summary>
     public bool IsOpen => !Volatile.Read(ref _isClosed);
 
-    /// <summary>Whether the link is open, and the other end has not been silent for as long as a question waited.</summary>
+    /// <summary>Whether the link is open and has received data since the last timed-out request was sent.</summary>
     public bool IsUsable => IsOpen && Volatile.Read(ref _heardAt) > Volatile.Read(ref _unansweredAt);
 
-    /// <summary>Whether a question waits for its answer.</summary>
+    /// <summary>Whether any request is pending.</summary>
     public bool HasQuestions
     {
         get
@@ -75,7 +73,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>Where <see cref="Receive(int)"/> expects the next bytes.</summary>
+    /// <summary>The buffer to fill before calling <see cref="Receive(int)"/>.</summary>
     public Span<byte> Room
     {
         get
@@ -87,23 +85,22 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     }
 
     /// <summary>
-    /// Asks the other end. The answer completes the task on the thread that reads it, within its pass: what follows is bound by the rules
-    /// for handlers.
+    /// Sends a request. The task completes on the reader thread, within its pass, so continuations must follow the rules for handlers.
     /// </summary>
     /// <returns>
-    /// The answer; null when the question surely had no effect, because it was refused, the link had ended or too much waits.
+    /// The response, or null if the request definitely had no effect: it was refused, the link was closed or the send buffer was full.
     /// </returns>
     /// <exception cref="IOException">
-    /// In the task: the connection has ended, or the handler failed. The question may have had an effect.
+    /// From the task: the connection closed, or the handler failed. The request may have had an effect.
     /// </exception>
-    /// <exception cref="TimeoutException">In the task: there was no answer in time. The question may have had an effect.</exception>
+    /// <exception cref="TimeoutException">From the task: the request timed out. It may have had an effect.</exception>
     public Task<byte[]?> AskAsync(byte kind, ReadOnlySpan<byte> question, TimeSpan patience)
     {
         var asked = new Question(time.GetTimestamp(), patience);
         int number;
         lock (_gate)
         {
-            // Odd, since messages without an answer have the number 0.
+            // Always odd, because 0 is reserved for one-way messages.
             number = _asked += 2;
             _questions.Add(number, asked);
         }
@@ -114,19 +111,19 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         return Task.FromResult<byte[]?>(null);
     }
 
-    /// <summary>Answers a question. An answer that cannot be sent is dropped: whoever asked counts on nothing.</summary>
+    /// <summary>Sends a response. If it cannot be sent, it is dropped; requesters tolerate lost responses.</summary>
     public void Answer(int number, ReadOnlySpan<byte> answer) => TrySay(AnswerKind, number, answer);
 
-    /// <summary>Says that a question was not handled and will not be.</summary>
+    /// <summary>Reports that a request was not handled and will not be.</summary>
     public void Refuse(int number) => TrySay(RefusalKind, number, []);
 
-    /// <summary>Says that a question failed, perhaps after it had an effect.</summary>
+    /// <summary>Reports that a request failed, possibly after it had an effect.</summary>
     public void Fail(int number) => TrySay(FailureKind, number, []);
 
-    /// <summary>Sends a message that gets no answer; false when it was not sent.</summary>
+    /// <summary>Sends a one-way message. Returns false if it was not sent.</summary>
     public bool TryTell(byte kind, ReadOnlySpan<byte> message) => TrySay(kind, 0, message);
 
-    /// <summary>Reads until the connection ends. Takes a thread of its own.</summary>
+    /// <summary>Reads until the connection closes. Needs a dedicated thread.</summary>
     public void Read()
     {
         try
@@ -136,7 +133,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
         catch (Exception end) when (end is IOException or InvalidDataException)
         {
-            // Whoever has asked something learns it, and nobody else has to.
+            // Close fails the pending requests, so no further report is needed.
         }
         finally
         {
@@ -144,8 +141,8 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>Handles what has come into <see cref="Room"/>, as one pass.</summary>
-    /// <exception cref="InvalidDataException">These are no frames.</exception>
+    /// <summary>Handles the bytes read into <see cref="Room"/>, as one pass.</summary>
+    /// <exception cref="InvalidDataException">The bytes are not valid frames.</exception>
     public void Receive(int count)
     {
         _readBytes += count;
@@ -161,7 +158,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>Sends what waits, as far as the connection takes it, unless another thread does.</summary>
+    /// <summary>Flushes as much of the send buffer as the connection accepts, unless another thread is flushing.</summary>
     public void Send()
     {
         lock (_gate)
@@ -195,8 +192,8 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    /// <summary>To be called from time to time: gives up questions without an answer.</summary>
-    /// <param name="idle">The link ends when nothing has come for so long and no question waits.</param>
+    /// <summary>Times out pending requests. Must be called periodically.</summary>
+    /// <param name="idle">The link closes if it has received nothing for this long and no request is pending.</param>
     public void Tick(TimeSpan idle)
     {
         List<Question>? late = null;
@@ -209,7 +206,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
                 (late ??= []).Add(question);
                 _questions.Remove(number);
 
-                // The link stays open: a silo that has only stalled will still carry the question out.
+                // The link stays open, because a silo that has only stalled will still execute the request.
                 Volatile.Write(ref _unansweredAt, Math.Max(_unansweredAt, question.At));
             }
 
@@ -222,8 +219,8 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     }
 
     /// <summary>
-    /// How long the reading thread has been at one pass, if that is longer than it may be; told once for each pass. A handler that blocks
-    /// keeps everything waiting that comes from this process.
+    /// Returns the duration of the reader thread's current pass if it exceeds the limit, at most once per pass. A blocking handler delays
+    /// all messages from the peer.
     /// </summary>
     public TimeSpan? TakeBlockedFor(TimeSpan limit)
     {
@@ -273,7 +270,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         return true;
     }
 
-    /// <summary>Whether there is something to send. If not, others may send from now on.</summary>
+    /// <summary>Returns whether bytes remain to be sent. If none do, another thread may become the sender.</summary>
     private bool TakeNext()
     {
         if (_left < _leavingBytes)
@@ -341,7 +338,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             return _questions.Remove(number, out var question) ? question : null;
     }
 
-    /// <summary>Whoever waits goes on at once, where the answer is read.</summary>
+    /// <summary>A pending request. Its continuations run inline on the reader thread.</summary>
     private sealed class Question(long at, TimeSpan patience) : TaskCompletionSource<byte[]?>
     {
         public long At => at;

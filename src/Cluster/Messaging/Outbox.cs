@@ -1,22 +1,22 @@
 namespace Cluster.Messaging;
 
-/// <summary>How much an <see cref="Outbox{T}"/> puts into one message, and how much it keeps.</summary>
-/// <param name="UnderWay">How many messages may be under way at once.</param>
-/// <param name="ItemsPerMessage">The most items of a message.</param>
-/// <param name="BytesPerMessage">A message is full with so many; a larger item closes it.</param>
-/// <param name="Kept">How many items may wait. Further ones are dropped, and their owner sends them again.</param>
+/// <summary>The batch and queue limits of an <see cref="Outbox{T}"/>.</summary>
+/// <param name="UnderWay">The maximum number of messages in flight.</param>
+/// <param name="ItemsPerMessage">The maximum number of items in a message.</param>
+/// <param name="BytesPerMessage">The size at which a message is full. Its last item may exceed the limit.</param>
+/// <param name="Kept">The maximum number of queued items. Further items are dropped, and their sender must retry.</param>
 internal readonly record struct OutboxLimits(
     int UnderWay, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
 
-/// <summary>When, and on which thread, an outbox makes a message that may leave.</summary>
+/// <summary>Specifies when, and on which thread, an outbox sends a message that is ready.</summary>
 internal enum Departure
 {
-    /// <summary>On the thread that adds. The caller holds no lock.</summary>
+    /// <summary>Immediately, on the calling thread. The caller must not hold a lock.</summary>
     AtOnce,
 
     /// <summary>
-    /// At once if no work waits for the pool, else behind that work: callers that were answered together call again together. The caller
-    /// holds no lock.
+    /// Immediately if the thread pool's queue is empty, otherwise after the queued work. Callers that got their responses in one batch then
+    /// share the next batch. The caller must not hold a lock.
     /// </summary>
     BehindCallers,
 
@@ -28,13 +28,12 @@ internal enum Departure
 }
 
 /// <summary>
-/// The batcher: gathers items into messages. Items that come while messages are under way go together in the next one. A further message
-/// leaves only when it carries no less than all that are under way, because few large messages cost far less than many small ones. Safe for
-/// use by many threads at once.
+/// Batches items into messages. Items added while messages are in flight share the next message. An additional message is sent only if it
+/// is full or has at least as many items as are in flight, because a few large messages cost far less than many small ones. Thread-safe.
 /// </summary>
-/// <param name="limits">The sizes.</param>
-/// <param name="departure">When messages leave.</param>
-/// <param name="carry">Sends a message and handles its answer. The message is under way until the task ends.</param>
+/// <param name="limits">The batch and queue limits.</param>
+/// <param name="departure">When messages are sent.</param>
+/// <param name="carry">Sends a message and handles its response. The message is in flight until the task completes.</param>
 /// <param name="lost">Called when <paramref name="carry"/> fails. The message may have arrived.</param>
 internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T[], Task> carry, Action<T[], Exception> lost)
     : IThreadPoolWorkItem
@@ -46,7 +45,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
     private int _underWay;
     private bool _isDue;
 
-    /// <summary>An outbox for messages that get no answer.</summary>
+    /// <summary>Creates an outbox for one-way messages.</summary>
     public Outbox(Departure departure, Action<T[]> deliver, Action<T[], Exception> lost)
         : this(new OutboxLimits(UnderWay: 1), departure, items =>
         {
@@ -56,13 +55,13 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
     {
     }
 
-    /// <summary>About how many bytes an item takes; null where all are small.</summary>
+    /// <summary>Estimates an item's size in bytes. Null if all items are small.</summary>
     public Func<T, int>? SizeOf { get; init; }
 
-    /// <summary>Whether an item may wait for others to go with, until <see cref="Flush"/>; null when none may.</summary>
+    /// <summary>Whether an item may be delayed until the next message or <see cref="Flush"/>. Null if no item may.</summary>
     public Predicate<T>? CanWait { get; init; }
 
-    /// <summary>Sends items, in their order.</summary>
+    /// <summary>Queues items to be sent in order.</summary>
     public void Add(params ReadOnlySpan<T> items)
     {
         lock (_gate)
@@ -81,7 +80,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
         Depart();
     }
 
-    /// <summary>Sends the items that could wait.</summary>
+    /// <summary>Sends the delayed items.</summary>
     public void Flush()
     {
         lock (_gate)
@@ -95,7 +94,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
         Depart();
     }
 
-    /// <summary>Sends the next message. One thread at a time does, so a message that ends at once does not deepen the stack.</summary>
+    /// <summary>Sends the next message. Only one thread sends at a time, so synchronous completions do not recurse.</summary>
     public void Execute() =>
         Pass.Together(this, static outbox => outbox.SendDue(), isFree: departure is Departure.AfterPass or Departure.OnPool);
 
@@ -128,7 +127,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
         }
         while (departure == Departure.AtOnce);
 
-        // Threads that keep adding must not keep this pass from ending.
+        // Yield the thread, or continuous producers would keep this pass from ending.
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 

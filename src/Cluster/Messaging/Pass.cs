@@ -1,8 +1,8 @@
 namespace Cluster.Messaging;
 
 /// <summary>
-/// The work that one thread does in one go, such as handling all frames of one read. Messages of a pass leave when it ends, in one piece
-/// for each process. A pass begins and ends outside of all locks.
+/// A unit of work on one thread, such as handling all frames of one read. Outgoing messages are buffered until the pass ends, and then
+/// flushed together for each link. No lock may be held when a pass begins or ends.
 /// </summary>
 internal sealed class Pass
 {
@@ -17,11 +17,11 @@ internal sealed class Pass
     private bool _isOpen;
 
     /// <summary>
-    /// Whether the thread belongs to no grain and no user interface, which could be blocked or gone when an answer comes.
+    /// Whether the thread is outside any grain or UI context. Such a context could be blocked or gone when a response arrives.
     /// </summary>
     public static bool IsThreadPlain => SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default;
 
-    /// <summary>Runs work on the thread pool, after the current pass. The work may run users' code.</summary>
+    /// <summary>Runs work on the thread pool, after the current pass. The work may run user code.</summary>
     public static void Begin(IThreadPoolWorkItem work)
     {
         if (_ofThread is { _isOpen: true } pass)
@@ -31,8 +31,8 @@ internal sealed class Pass
     }
 
     /// <summary>
-    /// Runs work on this thread at the end of the current pass, or on the pool when there is no pass. The work never blocks or throws, and
-    /// runs no users' code.
+    /// Runs work on this thread at the end of the current pass, or on the thread pool if there is no pass. The work must not block, throw
+    /// or run user code.
     /// </summary>
     public static void Defer(IThreadPoolWorkItem work)
     {
@@ -46,7 +46,7 @@ internal sealed class Pass
     public static void RunDetached(IThreadPoolWorkItem work) =>
         ExecutionContext.Run(NoContext, static work => ((IThreadPoolWorkItem)work!).Execute(), work);
 
-    /// <summary>Lets a link send when the pass ends; false when there is no pass.</summary>
+    /// <summary>Defers a link's flush until the pass ends. Returns false if there is no pass.</summary>
     public static bool TryHold(Link link)
     {
         if (_ofThread is not { _isOpen: true } pass)
@@ -58,7 +58,7 @@ internal sealed class Pass
 
     /// <summary>Runs an action as a pass, or as part of the current one.</summary>
     /// <param name="state">The action's argument.</param>
-    /// <param name="action">It waits for nothing.</param>
+    /// <param name="action">The action, which must not block.</param>
     /// <param name="isFree">
     /// Whether this is a pool thread with nothing else to do. Then it also runs the work of <see cref="Begin"/>.
     /// </param>
@@ -88,7 +88,7 @@ internal sealed class Pass
         }
     }
 
-    // .NET has no public name for the empty context.
+    // .NET does not expose the empty execution context.
     private static ExecutionContext CaptureNoContext()
     {
         ExecutionContext? context = null;

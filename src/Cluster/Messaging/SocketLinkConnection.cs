@@ -3,12 +3,12 @@ using System.Net.Sockets;
 namespace Cluster.Messaging;
 
 /// <summary>
-/// A TCP connection, read with plain blocking calls. It must never have been used asynchronously: .NET would wait on another thread from
-/// then on.
+/// A TCP connection that is read with blocking calls. The socket must never have been used asynchronously, because .NET would then route
+/// all later waits through another thread.
 /// </summary>
 internal sealed class SocketLinkConnection : ILinkConnection
 {
-    /// <summary>A socket that is ready has room for a third of its buffer, which is far more than a piece.</summary>
+    /// <summary>A writable socket has a third of its buffer free, so sending one piece never blocks.</summary>
     private const int BufferBytes = 1 << 20;
 
     private const int PieceBytes = 32 << 10;

@@ -7,7 +7,7 @@ namespace Cluster.Messaging;
 
 /// <summary>
 /// TLS over a <see cref="SocketLinkConnection"/>. After the handshake <see cref="SslStream"/> writes into a buffer, so that sending never
-/// waits.
+/// blocks.
 /// </summary>
 internal sealed class TlsLinkConnection : ILinkConnection, IDisposable
 {
@@ -38,7 +38,7 @@ internal sealed class TlsLinkConnection : ILinkConnection, IDisposable
         }
     }
 
-    /// <summary>Bytes count as taken once all their records have left. Until then the link offers the same bytes again.</summary>
+    /// <summary>Reports bytes as accepted only after all their TLS records are sent. Until then, the link passes the same bytes.</summary>
     public int Send(ReadOnlySpan<byte> bytes)
     {
         try

@@ -46,7 +46,7 @@ public sealed class ClusterTransaction
     /// <summary>Gets a token that is canceled when this attempt is abandoned.</summary>
     public CancellationToken CancellationToken { get; }
 
-    /// <summary>What is lost with the silos' memory cannot keep a promise that others have on disk.</summary>
+    /// <summary>Rejects in-memory registers, which could lose a prepared write that other participants commit durably.</summary>
     private static string NameOf<T>(Register<T> register) => register.Durability == RegisterDurability.Durable
         ? register.Name
         : throw new ArgumentException(

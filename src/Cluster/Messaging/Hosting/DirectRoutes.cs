@@ -3,14 +3,14 @@ using System.Collections.Concurrent;
 namespace Cluster.Messaging.Hosting;
 
 /// <summary>
-/// A client's routes to silos that none of its gateways is on. Orleans chooses the gateways, so the client reaches such a silo only over a
-/// link. Safe for use by many threads at once.
+/// A client's routes to silos that host none of its gateways. Orleans chooses the gateways, so the client can reach such a silo directly
+/// only over a link. Thread-safe.
 /// </summary>
 /// <param name="create">Creates the route to a silo, given its name.</param>
 internal sealed class DirectRoutes<TRoute>(Func<string, (TRoute Route, LinkRoute Link)> create)
     where TRoute : class
 {
-    /// <summary>Silos may get new names at each start. At this count, all routes are dropped and found again.</summary>
+    /// <summary>The cache is cleared at this size, because silos may get new names at each start.</summary>
     private const int MaxRoutes = 1024;
 
     private readonly ConcurrentDictionary<string, (TRoute Route, LinkRoute Link)> _routes = new(StringComparer.Ordinal);

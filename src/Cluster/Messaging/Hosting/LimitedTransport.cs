@@ -4,8 +4,8 @@ using System.IO.Pipelines;
 namespace Cluster.Messaging.Hosting;
 
 /// <summary>
-/// A connection of Orleans that refuses to send a message above the limit. Orleans hands the exception to the caller, as it does when
-/// a message cannot be serialized, and keeps the connection.
+/// Wraps an Orleans connection and rejects outgoing messages above the size limit. Orleans passes the exception to the caller, as it does
+/// for a serialization failure, and keeps the connection open.
 /// </summary>
 /// <remarks>
 /// Orleans writes a preamble and then frames. The preamble starts with its length, and a frame with the lengths of its header and body.

@@ -11,8 +11,8 @@ internal enum LinkKind : byte
     ParticipantAnswers = 21,
 }
 
-/// <summary>Where a silo takes links.</summary>
-/// <param name="Endpoint">Its address and port.</param>
+/// <summary>Describes how to open a link to a silo.</summary>
+/// <param name="Endpoint">The silo's address and port.</param>
 /// <param name="Key">A secret that opens a link. Only a process that can call grains learns it.</param>
 /// <param name="IsEncrypted">Whether a link begins with a TLS handshake.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Messaging.LinkOffer")]

@@ -1,11 +1,11 @@
 namespace Cluster.Messaging.Hosting;
 
 /// <summary>
-/// The way to the silo of one grain: grain calls at first, and a link once there have been many. The route falls back to grain calls, but
-/// never repeats a message that may have had an effect. Safe for use by many threads at once.
+/// The route to one grain's silo. It starts with grain calls and opens a link after enough of them. It falls back to grain calls, but never
+/// resends a message that may have had an effect. Thread-safe.
 /// </summary>
 /// <param name="links">The links of this process; null where it has none.</param>
-/// <param name="askOffer">Asks the grain where its silo takes links.</param>
+/// <param name="askOffer">Requests the link offer of the grain's silo.</param>
 internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
 {
     /// <summary>A program that sends a few messages and ends gains nothing from a link.</summary>
@@ -25,12 +25,12 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     public bool TryLink() => _link is { IsUsable: true } || Find() is not null;
 
     /// <summary>
-    /// Asks the silo. The caller may resume on the link's thread, and must follow the rules of <see cref="LinkHandler"/>.
+    /// Sends a request. The caller may resume on the link's reader thread, and must follow the rules of <see cref="LinkHandler"/>.
     /// </summary>
-    /// <param name="kind">Names the question on a link.</param>
-    /// <param name="question">The question.</param>
-    /// <param name="patience">How long an answer over a link may take.</param>
-    /// <param name="call">The grain call that asks the same.</param>
+    /// <param name="kind">The message kind on a link.</param>
+    /// <param name="question">The request.</param>
+    /// <param name="patience">The response timeout on a link.</param>
+    /// <param name="call">The equivalent grain call.</param>
     public Task<TAnswer> AskAsync<TQuestion, TAnswer>(
         LinkKind kind, TQuestion question, TimeSpan patience, Func<TQuestion, Task<TAnswer>> call) =>
             Find() is { } link ? AskAsync(link, kind, question, patience, call) : call(question);
@@ -45,8 +45,8 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     }
 
     /// <summary>
-    /// The grain is asked again from time to time, so the route follows Orleans. A silo that is cut off from its cluster would otherwise
-    /// keep its clients after it was declared dead.
+    /// Returns the link, if it is usable. Periodically requests the offer again, so that the route follows the grain. A silo that is cut
+    /// off from its cluster would otherwise keep its clients after it was declared dead.
     /// </summary>
     private Link? Find()
     {

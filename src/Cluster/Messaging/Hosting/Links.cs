@@ -12,8 +12,8 @@ using Orleans.Serialization;
 namespace Cluster.Messaging.Hosting;
 
 /// <summary>
-/// The links of this process, and the handlers of their messages. Messages are encoded by Orleans' serializer, as in grain calls; bytes go
-/// as they are. Safe for use by many threads at once.
+/// Manages this process's links and their message handlers. Messages use Orleans' serializer, as grain calls do; byte arrays are sent
+/// unchanged. Thread-safe.
 /// </summary>
 internal sealed partial class Links(Serializer serializer, TimeProvider time, ILogger<Links> logger, TlsConnections? tls = null)
     : IDisposable
@@ -23,13 +23,13 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
 
     private const int KeptBytes = 128 << 10;
 
-    /// <summary>No handler waits for anything, but a thread can be without a processor for a while.</summary>
+    /// <summary>A longer pass is logged as blocked. Handlers never block, but their thread can be descheduled for a while.</summary>
     private static readonly TimeSpan LongestPass = TimeSpan.FromSeconds(1);
 
-    /// <summary>An idle link ends before a firewall forgets it.</summary>
+    /// <summary>Closes an idle link before a firewall drops it.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
 
-    /// <summary>How often links are looked at while questions wait.</summary>
+    /// <summary>The interval between timeout checks while requests are pending.</summary>
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan IdlePace = TimeSpan.FromSeconds(1);
@@ -51,17 +51,17 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     /// <summary>Whether this process opens links.</summary>
     public bool IsEnabled { get; set; }
 
-    /// <summary>Where this process takes links; null in a client, and in a silo that takes none or is stopping.</summary>
+    /// <summary>This process's link offer. Null in a client, and in a silo that accepts no links or is stopping.</summary>
     public LinkOffer? Offer { get; set; }
 
     public ICollection<Link> Open => _links.Keys;
 
-    /// <summary>How many messages of a kind have come over links.</summary>
+    /// <summary>The number of messages of a kind received over links.</summary>
     public long Received(LinkKind kind) => Interlocked.Read(ref _received[(int)kind]);
 
     /// <summary>
-    /// Answers questions of a kind, by the rules of <see cref="LinkHandler"/>. A handler that returns null has done nothing, and the
-    /// question comes again as a grain call.
+    /// Registers a request handler, which must follow the rules of <see cref="LinkHandler"/>. A handler may return null if it has done
+    /// nothing. The sender then retries with a grain call.
     /// </summary>
     public void Handle<TQuestion, TAnswer>(LinkKind kind, Func<Link, TQuestion, Task<TAnswer>?> handler) =>
         Add(kind, async (link, number, question) =>
@@ -72,14 +72,14 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
                 link.Refuse(number);
         });
 
-    /// <summary>Handles messages of a kind that get no answer, by the rules of <see cref="LinkHandler"/>.</summary>
+    /// <summary>Registers a handler for one-way messages, which must follow the rules of <see cref="LinkHandler"/>.</summary>
     public void Handle<TMessage>(LinkKind kind, Action<Link, TMessage> handler) => Add(kind, (link, _, message) =>
     {
         handler(link, Decode<TMessage>(message));
         return Task.CompletedTask;
     });
 
-    /// <summary>Asks over a link, and sees to it that the question is given up in time.</summary>
+    /// <summary>Sends a request over a link, and schedules the checks for its timeout.</summary>
     /// <inheritdoc cref="Link.AskAsync"/>
     public Task<byte[]?> AskAsync<TQuestion>(Link link, LinkKind kind, TQuestion question, TimeSpan patience)
     {
@@ -89,7 +89,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         return answer;
     }
 
-    /// <summary>Sends a message that gets no answer; false when the caller has to make a grain call.</summary>
+    /// <summary>Sends a one-way message. Returns false if the caller must make a grain call instead.</summary>
     public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) =>
         link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
 
@@ -107,7 +107,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
 
     public T Decode<T>(byte[] message) => typeof(T) == typeof(byte[]) ? (T)(object)message : serializer.Deserialize<T>(message)!;
 
-    /// <summary>Asks a silo for its offer, and gives this process's one link to it; null when there can be none now.</summary>
+    /// <summary>Requests a silo's offer and returns this process's shared link to it, or null if none can be opened now.</summary>
     public async Task<Link?> OpenAsync(Func<Task<LinkOffer?>> askOffer)
     {
         try
@@ -123,7 +123,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         }
         catch (Exception failure)
         {
-            // A silo of an earlier version does not know the question.
+            // Silos of earlier versions do not support this call.
             LogNotOpened(logger, failure.Message);
             return null;
         }
@@ -146,12 +146,12 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
                 return;
             stream.WriteByte(1);
 
-            // The opener ends an idle link first: only it knows that no question is on its way.
+            // The opener must close an idle link first, because only it knows that no request is in flight.
             Read(socket, encrypted, isFromProgram, Idle * 4, opening: null);
         }
         catch (Exception failure)
         {
-            // Whatever a stranger sends must not end the silo.
+            // Input from an untrusted peer must not crash the silo.
             LogNotOpened(logger, failure.Message);
         }
     }

@@ -7,13 +7,13 @@ namespace Cluster.Messaging.Hosting;
 
 /// <summary>
 /// The size of the largest message that this process sends: the configured <c>MaxMessageBodySize</c>. Orleans' own check closes the
-/// connection and tells no caller, so <see cref="LimitedTransport"/> enforces the limit instead.
+/// connection without notifying the caller, so <see cref="LimitedTransport"/> enforces the limit instead.
 /// </summary>
 internal sealed class MessageLimit
 {
     public int Bytes { get; private set; } = new ClientMessagingOptions().MaxMessageBodySize;
 
-    /// <summary>The largest payload that travels in one message. The rest is left for the other fields.</summary>
+    /// <summary>The largest payload that fits in one message, leaving room for the other fields.</summary>
     public int WholeBytes => Bytes / 10 * 9;
 
     /// <summary>

@@ -4,15 +4,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>Requests to participants, and the process that their answers go to.</summary>
+/// <summary>Requests to participants, with the route for their responses.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.RoutedCalls")]
 internal sealed record RoutedCalls([property: Id(0)] string Route, [property: Id(1)] ParticipantCall[] Calls)
 {
-    /// <summary>How long a silo may take to confirm them over a link.</summary>
+    /// <summary>The timeout for the silo's acknowledgment over a link.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 }
 
-/// <summary>Sends a client's requests into the cluster through one gateway. Coordinators repeat what gets lost.</summary>
+/// <summary>Sends a client's requests into the cluster through one gateway. Coordinators resend lost requests.</summary>
 internal sealed class GatewaySender
 {
     private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, Kept: 64 * 512);
@@ -32,7 +32,7 @@ internal sealed class GatewaySender
                 gateway.DeliverAsync(sent.Route, sent.Calls)).ConfigureAwait(false);
     }
 
-    /// <summary>The silo that answered last.</summary>
+    /// <summary>The silo that acknowledged the last message; null after a failure.</summary>
     public string? Silo { get; private set; }
 
     public void Send(ParticipantCall call) => _outbox.Add(call);

@@ -1,11 +1,11 @@
 namespace Cluster.Transactions.Calling;
 
-/// <summary>The participants that are active in this process, which is a silo's.</summary>
+/// <summary>The participants that are active on this silo.</summary>
 internal interface ILocalParticipants
 {
-    /// <summary>Hands a request over; false if the participant is not here.</summary>
+    /// <summary>Delivers a request. Returns false if the participant is not on this silo.</summary>
     bool TryDeliver(string route, ParticipantCall call);
 
-    /// <summary>An answer to what a participant here has asked.</summary>
+    /// <summary>Delivers a response to the local participant that sent the request.</summary>
     void Hear(string asker, ParticipantAnswer answer);
 }

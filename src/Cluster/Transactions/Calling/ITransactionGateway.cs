@@ -3,18 +3,18 @@ using Cluster.Messaging.Hosting;
 namespace Cluster.Transactions.Calling;
 
 /// <summary>
-/// Takes requests to any participants into the cluster, on whichever silo the client is connected to. Keys mean nothing; different ones may
-/// lead to different silos.
+/// A client's entry point for requests to any participant, on a silo that the client is connected to. The key has no meaning, but different
+/// keys may reach different silos.
 /// </summary>
 [Alias("Cluster.Transactions.ITransactionGateway")]
 internal interface ITransactionGateway : IGrainWithIntegerKey
 {
-    /// <summary>Passes requests on. Answers come to <paramref name="route"/>, the identity of an <see cref="ITransactionPeer"/>.</summary>
+    /// <summary>Forwards requests. Responses go to <paramref name="route"/>, the ID of an <see cref="ITransactionPeer"/>.</summary>
     /// <returns>The silo's name.</returns>
     [Alias("Deliver"), ResponseTimeout("00:00:01")]
     Task<string> DeliverAsync(string route, ParticipantCall[] calls);
 
-    /// <summary>Promises that have stood for so long, of those that replicas of this silo have.</summary>
+    /// <summary>Lists the prepared, undecided transactions of at least this age in this silo's replicas.</summary>
     [Alias("Undecided"), ResponseTimeout("00:00:05")]
     Task<UndecidedTransaction[]> UndecidedAsync(TimeSpan age);
 
@@ -22,11 +22,11 @@ internal interface ITransactionGateway : IGrainWithIntegerKey
     [Alias("SinceDeath"), ResponseTimeout("00:00:01")]
     Task<TimeSpan?> SinceDeathAsync();
 
-    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    /// <summary>Returns this silo's link offer, or null if it accepts no links.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
 
-    /// <summary>Where another silo takes links; null when it takes none or is gone.</summary>
+    /// <summary>Returns another silo's link offer, or null if that silo accepts no links or is gone.</summary>
     [Alias("FindLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> FindLinkAsync(string silo);
 }

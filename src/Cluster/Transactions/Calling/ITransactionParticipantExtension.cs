@@ -3,21 +3,19 @@ using Orleans.Runtime;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>
-/// A grain that is a participant, as it is reached where nobody knows which silo it is on; it is activated if it is on none.
-/// </summary>
+/// <summary>Reaches a participant grain whose silo is unknown, and activates it if necessary.</summary>
 [Alias("Cluster.Transactions.ITransactionParticipantExtension")]
 internal interface ITransactionParticipantExtension : IGrainExtension
 {
-    /// <summary>Hands it requests. May get lost: whoever asked asks again.</summary>
+    /// <summary>Delivers requests. If the message is lost, the sender retries.</summary>
     [Alias("Deliver"), OneWay, AlwaysInterleave]
     Task DeliverAsync(string route, ParticipantCall[] calls);
 
-    /// <summary>Makes it look after the promises that its record holds, if it does not yet.</summary>
+    /// <summary>Makes the participant start resolving the prepared transactions in its record, if it has not already.</summary>
     [Alias("Wake"), OneWay, AlwaysInterleave]
     Task WakeAsync();
 
-    /// <summary>Answers at once, if the activation still takes calls.</summary>
+    /// <summary>Returns immediately if the activation still accepts calls.</summary>
     [Alias("Ping"), AlwaysInterleave, ResponseTimeout("00:00:01")]
     Task PingAsync();
 }

@@ -5,34 +5,34 @@ using Orleans.Concurrency;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>A process with coordinators or participants, as participants reach it with their answers.</summary>
+/// <summary>The endpoint at which a process with coordinators or participants receives messages.</summary>
 [Alias("Cluster.Transactions.ITransactionPeer")]
 internal interface ITransactionPeer : IGrainObserver
 {
-    /// <summary>Answers of participants. May get lost: whoever asked asks again.</summary>
+    /// <summary>Delivers participants' responses. If the message is lost, the requester retries.</summary>
     [Alias("Hear"), OneWay]
     Task HearAsync(ParticipantAnswer[] answers);
 
     /// <summary>
-    /// Whether attempts of this process's coordinators still run their code, one answer for each: participants may not have heard yet of
-    /// the end of one.
+    /// Returns, for each attempt coordinated by this process, whether its code is still running. Participants may not yet know that an
+    /// attempt has ended.
     /// </summary>
     [Alias("AreRunning"), ResponseTimeout("00:00:01")]
     Task<bool[]> AreRunningAsync(TransactionId[] attempts);
 
-    /// <summary>What became of declared transactions. May get lost: whoever asked asks again.</summary>
+    /// <summary>Delivers the results of declared transactions. If the message is lost, the requester retries.</summary>
     [Alias("Answer"), OneWay]
     Task AnswerAsync(DeclaredAnswer[] answers);
 
     /// <summary>
-    /// Requests to participants that are thought to be in this process, a silo; it passes on those that are not. May get lost.
+    /// Delivers requests to participants on this silo, and forwards those whose participant has moved. The message may be lost.
     /// </summary>
-    /// <param name="route">Where the answers go.</param>
+    /// <param name="route">The route for responses.</param>
     /// <param name="calls">The requests.</param>
     [Alias("Deliver"), OneWay]
     Task DeliverAsync(string route, ParticipantCall[] calls);
 
-    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    /// <summary>Returns this silo's link offer, or null if it accepts no links.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
 }

@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>A participant's answer, as it travels. Exactly one of those that tell something is set.</summary>
+/// <summary>The wire format of a participant's response. The properties that are set determine its kind.</summary>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Transactions.ParticipantAnswer")]
 internal sealed record ParticipantAnswer
 {
@@ -31,27 +31,27 @@ internal sealed record ParticipantAnswer
     [Id(7)]
     public string? Asker { get; init; }
 
-    /// <summary>The operation that was carried out, or can't be.</summary>
+    /// <summary>The number of the operation that was executed or refused.</summary>
     [Id(8)]
     public int? Operation { get; init; }
 
-    /// <summary>What was read.</summary>
+    /// <summary>The value that was read.</summary>
     [Id(9)]
     public byte[]? Value { get; init; }
 
-    /// <summary>Why an operation can't be carried out, now or ever.</summary>
+    /// <summary>The reason why the operation can never be executed.</summary>
     [Id(10)]
     public string? Refusal { get; init; }
 
-    /// <summary>Whether the session is over, unprepared; <see cref="Cause"/> tells why.</summary>
+    /// <summary>Whether the session ended without preparing. <see cref="Cause"/> gives the reason.</summary>
     [Id(11)]
     public bool IsEnded { get; init; }
 
-    /// <summary>With an operation's answer: the process that the participant is in.</summary>
+    /// <summary>In the response to an operation: the route to the participant's process.</summary>
     [Id(12)]
     public string? Route { get; init; }
 
-    /// <summary>With an operation's answer: the silo that the participant is on.</summary>
+    /// <summary>In the response to an operation: the participant's silo.</summary>
     [Id(13)]
     public string? Silo { get; init; }
 

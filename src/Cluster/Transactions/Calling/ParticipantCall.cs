@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Calling;
 
-/// <summary>A request to a participant, as it travels.</summary>
+/// <summary>The wire format of a request to a participant.</summary>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Transactions.ParticipantCall")]
 internal sealed record ParticipantCall
 {
@@ -30,7 +30,7 @@ internal sealed record ParticipantCall
     [Id(7)]
     public KeyValuePair<string, SessionId>[]? Versions { get; init; }
 
-    /// <summary>The participant that asks; null for a coordinator.</summary>
+    /// <summary>The sending participant; null for a coordinator.</summary>
     [Id(8)]
     public string? Asker { get; init; }
 
@@ -41,9 +41,7 @@ internal sealed record ParticipantCall
     [Id(10)]
     public Access Access { get; init; }
 
-    /// <summary>
-    /// With <see cref="ParticipantCallKind.Prepare"/>: the silos that the <see cref="Writers"/> were on last, as far as that is known.
-    /// </summary>
+    /// <summary>With <see cref="ParticipantCallKind.Prepare"/>: the last known silo of each of the <see cref="Writers"/>.</summary>
     [Id(13)]
     public string?[]? Silos { get; init; }
 
@@ -59,7 +57,7 @@ internal sealed record ParticipantCall
     [Id(16)]
     public bool IsUrgent { get; init; }
 
-    /// <summary>With <see cref="ParticipantCallKind.Prepare"/>: whether <see cref="Writers"/> are not all.</summary>
+    /// <summary>With <see cref="ParticipantCallKind.Prepare"/>: whether <see cref="Writers"/> is a partial list.</summary>
     [Id(17)]
     public bool IsPart { get; init; }
 
@@ -71,14 +69,14 @@ internal sealed record ParticipantCall
     [Id(18)]
     public bool CanBorrow { get; init; }
 
-    /// <summary>What is written.</summary>
+    /// <summary>The values to write.</summary>
     [Id(12)]
     public KeyValuePair<string, byte[]?>[]? Values { get; init; }
 
-    /// <param name="participant">To whom.</param>
-    /// <param name="request">What.</param>
-    /// <param name="asker">Who asks; null for a coordinator.</param>
-    /// <param name="siloOf">Where a participant was last, if that is known.</param>
+    /// <param name="participant">The recipient.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="asker">The sending participant; null for a coordinator.</param>
+    /// <param name="siloOf">Returns a participant's last known silo, if any.</param>
     public static ParticipantCall Of(string participant, ParticipantRequest request, string? asker, Func<string, string?>? siloOf = null)
     {
         ParticipantCall Call(ParticipantCallKind kind, SessionId? session) =>

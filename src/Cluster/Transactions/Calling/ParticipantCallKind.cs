@@ -1,8 +1,8 @@
 namespace Cluster.Transactions.Calling;
 
 /// <summary>
-/// The requests that travel. Reads and writes of grains' code are made where the participant is; those of batches of declared transactions
-/// travel.
+/// The kinds of requests on the wire. Grain code reads and writes locally at its participant, so only batches of declared transactions send
+/// operations.
 /// </summary>
 internal enum ParticipantCallKind : byte
 {

@@ -9,8 +9,8 @@ using Orleans.Runtime;
 namespace Cluster.Transactions.Calling;
 
 /// <summary>
-/// A process's way to participants and back: directly to those in the same process, from a silo to the grain, and from a client over a few
-/// ways into the cluster, of which it takes the one that leads to the participant's silo. Safe for use by many threads at once.
+/// Sends a process's requests to participants and receives their responses. A silo delivers directly to local participants and uses grain
+/// calls for others. A client has several gateways, and prefers the one on the participant's silo. Thread-safe.
 /// </summary>
 internal sealed class ParticipantMessenger : ITransactionPeer
 {
@@ -32,20 +32,20 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     {
         (_grains, _local, _links) = (grains, local, links);
 
-        // In a silo, answers lead to the users' code of declared transactions.
+        // In a silo, a response can trigger the user code of declared transactions.
         _heard = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) =>
             logger.WorkFailed(failure, answers.Length));
         links?.Handle<ParticipantAnswer[]>(LinkKind.ParticipantAnswers, (_, answers) => Hear(answers));
 
-        // The runtime makes no observer on a thread that is a grain's just then; see the session of locks.
+        // Orleans cannot create an observer reference in a grain context. The lock session has the same workaround.
         _route = new Lazy<string>(() => Task.Factory.StartNew(
             () => grains.CreateObjectReference<ITransactionPeer>(this).GetGrainId().ToString(),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default).GetAwaiter().GetResult());
 
-        // A client gives out no grains before it is connected, but may be made long before that: a dashboard waits for its cluster.
-        // Nor does one that has lost its silos: what was once given out is kept.
+        // GetGrain fails until the client connects, which can take long: a dashboard waits for its cluster. It can also fail after the
+        // client has lost its silos, so the references are cached.
         _gateways = new Lazy<ITransactionGateway[]>(
             () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))],
             LazyThreadSafetyMode.PublicationOnly);
@@ -60,41 +60,39 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         });
     }
 
-    /// <summary>Told of answers to this process's coordinators.</summary>
+    /// <summary>Receives responses for this process's coordinators.</summary>
     public Action<ParticipantReply>? Heard { get; set; }
 
-    /// <summary>Whether an attempt of this process's coordinators runs its code.</summary>
+    /// <summary>Returns whether an attempt coordinated by this process is still running its code.</summary>
     public Func<TransactionId, bool>? IsRunning { get; set; }
 
-    /// <summary>Told of answers to this process's declared transactions.</summary>
+    /// <summary>Receives the results of this process's declared transactions.</summary>
     public Action<DeclaredAnswer[]>? HeardDeclared { get; set; }
 
-    /// <summary>Told of answers, of which it gives back those that are to none of this process's sequencers.</summary>
+    /// <summary>Consumes the responses for this process's sequencers and returns the rest.</summary>
     public Func<IReadOnlyList<ParticipantAnswer>, IReadOnlyList<ParticipantAnswer>>? HeardBySequencer { get; set; }
 
-    /// <summary>Where this process hears answers.</summary>
+    /// <summary>The address at which this process receives responses.</summary>
     public string Route => _route.Value;
 
-    /// <summary>The same, for who must not ask before the process is connected.</summary>
+    /// <summary>The route, for components that are created before the process is connected.</summary>
     public Lazy<string> LazyRoute => _route;
 
     /// <summary>
-    /// Looks up the ways into the cluster, while who begins a transaction can be told of a failure; nobody could be who asks for deaths
-    /// later.
+    /// Resolves the gateway references when a transaction begins, so that a failure reaches its caller. The later polling for dead silos
+    /// runs on a timer, which has no caller to report to.
     /// </summary>
     public void FindWays() => _ = _gateways.Value;
 
-    /// <summary>Sends a request; it may get lost.</summary>
-    /// <param name="participant">To whom.</param>
-    /// <param name="silo">Where it was last, if that is known.</param>
-    /// <param name="request">What.</param>
-    /// <param name="asker">A participant of this process that asks; null for a coordinator.</param>
+    /// <summary>Sends a request, which may be lost.</summary>
+    /// <param name="participant">The recipient.</param>
+    /// <param name="silo">The recipient's last known silo, if any.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="asker">The sending participant; null for a coordinator.</param>
     public void Send(string participant, string? silo, ParticipantRequest request, string? asker = null) =>
         Send(silo, ParticipantCall.Of(participant, request, asker));
 
-    /// <summary>Sends a request; it may get lost.</summary>
-    /// <param name="silo">Where the participant was last, if that is known.</param>
-    /// <param name="call">The request.</param>
+    /// <summary>Sends a request, which may be lost. The silo is the participant's last known one, if any.</summary>
     public void Send(string? silo, ParticipantCall call)
     {
         if (_local is null)
@@ -103,7 +101,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
             SendToGrain(Route, call);
     }
 
-    /// <summary>Passes a request on to its grain, wherever that is.</summary>
+    /// <summary>Forwards a request to its grain, which Orleans locates.</summary>
     public void SendToGrain(string route, ParticipantCall call)
     {
         HostWork.Queue(
@@ -113,7 +111,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
                 .DeliverAsync(sending.Route, [sending.Call]).Ignore());
     }
 
-    /// <summary>Promises that have stood for so long, as the silos know that this process reaches.</summary>
+    /// <summary>Lists the prepared, undecided transactions of at least this age that the reachable silos know.</summary>
     public async Task<UndecidedTransaction[]> UndecidedAsync(TimeSpan age)
     {
         var answers = await Task.WhenAll(_gateways.Value.Select(AskAsync)).ConfigureAwait(false);
@@ -129,22 +127,22 @@ internal sealed class ParticipantMessenger : ITransactionPeer
             }
             catch (Exception failure) when (IsUnanswered(failure))
             {
-                // A silo that has just died: the others have replicas of the same records.
+                // The silo may have just died. Other silos have replicas of the same records.
                 return ([], failure);
             }
         }
     }
 
     /// <summary>
-    /// Asks the silos that this process reaches, each for itself, how long ago they learned of a silo's death. Those that don't answer are
-    /// passed over. After <see cref="FindWays"/>, by one thread at a time.
+    /// Asks each gateway how long ago it learned of a silo's death, and ignores gateways that do not respond. Call <see cref="FindWays"/>
+    /// first. Not thread-safe.
     /// </summary>
-    /// <param name="heard">Told of each that knows of one.</param>
+    /// <param name="heard">Called for each gateway that reports a death.</param>
     public void AskForDeaths(Action<TimeSpan> heard)
     {
         for (var way = 0; way < Ways; way++)
         {
-            // A silo that does not answer is not asked many times over; but a question that went to a dead one is not waited for.
+            // Allow one pending request per gateway. Its timeout keeps a dead silo from blocking further polls.
             if (_askedForDeaths[way] is not { IsCompleted: false })
                 _askedForDeaths[way] = AskAsync(_gateways.Value[way]);
         }
@@ -158,7 +156,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
             }
             catch (Exception failure) when (IsUnanswered(failure))
             {
-                // Asked again soon, another silo perhaps.
+                // The next poll follows soon, and may reach another silo.
             }
         }
     }
@@ -184,7 +182,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         return Task.CompletedTask;
     }
 
-    /// <summary>Hands requests to the participants of this process, and passes the others on to their grains.</summary>
+    /// <summary>Delivers requests to local participants, and forwards the others to their grains.</summary>
     public void Deliver(string route, ParticipantCall[] calls)
     {
         foreach (var call in calls)
@@ -196,7 +194,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(_links?.Offer);
 
-    /// <summary>Takes answers, and delivers them after the pass.</summary>
+    /// <summary>Queues responses for delivery after the current pass.</summary>
     public void Hear(params ReadOnlySpan<ParticipantAnswer> answers) => _heard.Add(answers);
 
     private void Deliver(ParticipantAnswer[] answers)
@@ -210,7 +208,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         }
     }
 
-    /// <summary>The way led to a silo that is gone. Calls that are lost on their way are cancelled by the runtime, too.</summary>
+    /// <summary>Whether the gateway's silo may be gone. Orleans can also report a lost call as canceled.</summary>
     private static bool IsUnanswered(Exception failure) =>
         failure is ClusterException or OrleansException or TimeoutException or OperationCanceledException;
 

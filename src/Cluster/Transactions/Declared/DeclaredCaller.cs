@@ -7,8 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Transactions.Declared;
 
 /// <summary>
-/// A process's session with the sequencer: sends declared transactions, many in a message, and again those that got no answer. Safe for use
-/// by many threads at once.
+/// A process's session with the sequencer. Sends declared transactions in batches and resends unanswered ones. Thread-safe.
 /// </summary>
 internal sealed class DeclaredCaller : IDisposable
 {
@@ -16,7 +15,7 @@ internal sealed class DeclaredCaller : IDisposable
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Less than the sequencer keeps the results of who is silent.</summary>
+    /// <summary>How long an idle session is reused. Must be shorter than the sequencer retains an idle session's results.</summary>
     private static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(15);
 
     private readonly IGrainFactory _grains;
@@ -50,7 +49,6 @@ internal sealed class DeclaredCaller : IDisposable
 
     private TimeSpan Now => _time.GetElapsedTime(_began);
 
-    /// <summary>Begins a transaction.</summary>
     public DeclaredWait Begin(byte[] code)
     {
         var wait = new DeclaredWait(code);
@@ -71,7 +69,7 @@ internal sealed class DeclaredCaller : IDisposable
         return wait;
     }
 
-    /// <summary>Nobody waits for it any more. If it was not carried out yet, it never will be once the sequencer knows.</summary>
+    /// <summary>Abandons a transaction. If it has not run by the time the sequencer is notified, it never will.</summary>
     /// <returns>Whether it was never sent.</returns>
     public bool End(DeclaredWait wait)
     {
@@ -148,7 +146,7 @@ internal sealed class DeclaredCaller : IDisposable
         {
             await (_sequencer ??= _grains.GetGrain<IDeclaredSequencer>(0)).SubmitAsync(_route.Value, submission).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // Whatever went wrong on the way, what gets no answer is sent again.
+#pragma warning disable CA1031 // Unanswered calls are resent after any failure.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -163,7 +161,7 @@ internal sealed class DeclaredCaller : IDisposable
             _leaving -= waits.Length;
             if (_session == 0)
             {
-                // The session has ended meanwhile. The next tick asks for another.
+                // The session has ended in the meantime. The next tick requests a new one.
                 Array.ForEach(waits, _unsent.Enqueue);
                 return null;
             }

@@ -2,14 +2,13 @@ using Orleans.Serialization;
 
 namespace Cluster.Transactions.Declared;
 
-/// <summary>A declared transaction as it travels, whatever its result is.</summary>
+/// <summary>A serializable wrapper that hides a declared transaction's result type.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.DeclaredCode")]
 internal abstract class DeclaredCode
 {
     public abstract IEnumerable<DeclaredState> States { get; }
 
-    /// <summary>Runs it.</summary>
-    /// <returns>The result, serialized.</returns>
+    /// <summary>Runs the transaction and returns its serialized result.</summary>
     public abstract byte[] Run(DeclaredStates states, Serializer serializer);
 }
 

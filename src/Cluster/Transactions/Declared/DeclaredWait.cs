@@ -1,19 +1,19 @@
 namespace Cluster.Transactions.Declared;
 
-/// <summary>A declared transaction that somebody waits for. The caller's gate guards it.</summary>
+/// <summary>A pending declared transaction. Guarded by the lock of its <c>DeclaredCaller</c>.</summary>
 internal sealed class DeclaredWait(byte[] code)
 {
     private readonly TaskCompletionSource<DeclaredAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public byte[] Code => code;
 
-    /// <summary>Its number in the session; 0 before it was sent.</summary>
+    /// <summary>The call's number in the session; 0 until it is sent.</summary>
     public long Number { get; set; }
 
-    /// <summary>Whether nobody waits for it any more.</summary>
+    /// <summary>Whether the caller has stopped waiting.</summary>
     public bool IsGivenUp { get; set; }
 
-    /// <summary>The session in which it was sent; 0 before it was.</summary>
+    /// <summary>The session in which the call was sent; 0 until then.</summary>
     public long Session { get; set; }
 
     public TimeSpan SentAt { get; set; }

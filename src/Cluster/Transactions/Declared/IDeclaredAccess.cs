@@ -1,6 +1,6 @@
 namespace Cluster.Transactions.Declared;
 
-/// <summary>What stands behind <see cref="DeclaredStates"/>.</summary>
+/// <summary>The backing store of <see cref="DeclaredStates"/>.</summary>
 internal interface IDeclaredAccess
 {
     T Read<T>(DeclaredState<T> state);

@@ -1,13 +1,13 @@
 namespace Cluster.Transactions.Declared;
 
 /// <summary>
-/// Orders declared transactions and commits them in batches; keeps their results. There may be two for a while: nothing rests on there
-/// being one.
+/// Orders declared transactions, commits them in batches and retains their results. Two activations can exist briefly, which does not
+/// affect correctness.
 /// </summary>
 [Alias("Cluster.Transactions.IDeclaredSequencer")]
 internal interface IDeclaredSequencer : IGrainWithIntegerKey
 {
-    /// <summary>Takes transactions; what becomes of them comes to <paramref name="route"/>. Whoever gets no answer asks again.</summary>
+    /// <summary>Submits transactions. Results go to <paramref name="route"/>, and the sender retries if none arrives.</summary>
     [Alias("Submit"), ResponseTimeout("00:00:01")]
     Task SubmitAsync(string route, DeclaredSubmission submission);
 }

@@ -1,12 +1,12 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// Why an attempt was aborted. All but <see cref="Requested"/>, <see cref="Deadline"/> and <see cref="CallFailed"/> are worth another
-/// attempt.
+/// Why an attempt was aborted. All causes except <see cref="Requested"/>, <see cref="Deadline"/> and <see cref="CallFailed"/> are
+/// retryable.
 /// </summary>
 internal enum AbortCause
 {
-    /// <summary>The caller asked for it.</summary>
+    /// <summary>The caller requested the abort.</summary>
     Requested,
 
     /// <summary>The deadline passed before anything was prepared.</summary>
@@ -15,13 +15,13 @@ internal enum AbortCause
     /// <summary>An older transaction needed a lock.</summary>
     Wounded,
 
-    /// <summary>A participant no longer knows the session: it moved, crashed, or heard nothing for too long.</summary>
+    /// <summary>A participant lost the session because it moved, crashed or received no message for too long.</summary>
     SessionLost,
 
-    /// <summary>Another participant refused, or somebody who was in doubt aborted first.</summary>
+    /// <summary>A participant refused to prepare, or a participant in doubt aborted first.</summary>
     Refused,
 
-    /// <summary>What was read without locks has changed meanwhile, or is about to.</summary>
+    /// <summary>A value that was read without a lock has changed, or is about to.</summary>
     Overtaken,
 
     /// <summary>A call threw after it had written, and the exception was caught.</summary>

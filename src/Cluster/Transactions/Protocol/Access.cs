@@ -12,8 +12,6 @@ internal enum Access
     /// <summary>Writes under an exclusive lock.</summary>
     Write,
 
-    /// <summary>
-    /// Reads what is committed, without a lock; whether it still holds is asked at the end. Not together with the others.
-    /// </summary>
+    /// <summary>Reads the committed value without a lock, to be validated at commit. Cannot be mixed with other access modes.</summary>
     Snapshot,
 }

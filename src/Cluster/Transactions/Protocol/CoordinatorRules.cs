@@ -1,25 +1,21 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>
-/// The rules of a coordinator, apart from what obeys them so that the simulation can break each in turn and see that it is noticed.
-/// </summary>
+/// <summary>The coordinator's safety rules. The simulation overrides each in turn to verify that the fault is detected.</summary>
 internal abstract class CoordinatorRules
 {
-    /// <summary>The rules as they are.</summary>
+    /// <summary>The rules used in production.</summary>
     public static CoordinatorRules Standard { get; } = new StandardRules();
 
-    /// <summary>Whether the votes suffice to commit, or to ask the decision register to.</summary>
+    /// <summary>Whether there are enough votes to commit, or to propose a commit to the decision register.</summary>
     public virtual bool Suffice(int votes, int asked) => votes == asked;
 
     /// <summary>
-    /// Whether those that only read must have said that their reads hold before the writers are asked to prepare. With votes as the
-    /// decision they must: once the last writer is prepared anybody may commit, and nobody would ask the readers.
+    /// Whether readers must validate before writers prepare. This is required when the votes are the decision: once the last writer has
+    /// prepared, any writer may commit without consulting the readers.
     /// </summary>
     public virtual bool ValidatesFirst(DecisionRule rule) => rule == DecisionRule.ByVotes;
 
-    /// <summary>
-    /// Whether the deadline may still abort when writers were asked to prepare: only if nobody but the coordinator can commit.
-    /// </summary>
+    /// <summary>Whether a timeout may abort after prepare requests were sent. Safe only if the coordinator alone can commit.</summary>
     public virtual bool MayAbortWhilePreparing(DecisionRule rule) => rule == DecisionRule.ByRegister;
 
     private sealed class StandardRules : CoordinatorRules;

@@ -1,13 +1,13 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// A coordinator's patience. Nothing here decides an outcome but the deadline, and it only while nothing has been prepared.
+/// The coordinator's timeouts. Only the deadline affects the outcome, and only while the transaction cannot have committed.
 /// </summary>
 internal sealed record CoordinatorSettings
 {
-    /// <summary>How long after the start of the attempt it is given up.</summary>
+    /// <summary>The attempt's time limit, measured from its start.</summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long an unanswered message waits before it is sent again.</summary>
+    /// <summary>The retry interval for unanswered requests.</summary>
     public TimeSpan ResendAfter { get; init; } = TimeSpan.FromMilliseconds(500);
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>The content of a decision register; the first that is set stays.</summary>
+/// <summary>The value of a decision register. The first write wins.</summary>
 internal enum Decision
 {
     Aborted,

@@ -1,18 +1,18 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>What became of a declared transaction.</summary>
+/// <summary>The outcome of a declared transaction.</summary>
 internal enum DeclaredResultKind : byte
 {
-    /// <summary>It was carried out and returned.</summary>
+    /// <summary>The transaction ran and returned a result.</summary>
     Returned,
 
-    /// <summary>It was carried out and threw, so it wrote nothing.</summary>
+    /// <summary>The transaction threw, so it wrote nothing.</summary>
     Threw,
 
-    /// <summary>It can't be carried out, now or ever: what it names is not there. It wrote nothing.</summary>
+    /// <summary>The transaction can never run, because a state or type that it needs does not exist. It wrote nothing.</summary>
     Impossible,
 
-    /// <summary>Its session is not known, or not any more: it is not carried out now, but it may have been before.</summary>
+    /// <summary>The session is unknown or has expired. The transaction does not run now, but may have run earlier.</summary>
     UnknownSession,
 
     /// <summary>A new session, whose number is the value.</summary>

@@ -1,17 +1,17 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>What became of a <see cref="RegisterRequest"/>.</summary>
+/// <summary>The outcome of a <see cref="RegisterRequest"/>.</summary>
 internal enum RegisterAnswer
 {
-    /// <summary>It was done; a promise stands, a settled one surely stands no more.</summary>
+    /// <summary>The request succeeded. A new promise is in place, and a settled one is definitely removed.</summary>
     Done,
 
-    /// <summary>The register had another version than the expected one.</summary>
+    /// <summary>The register did not have the expected version.</summary>
     Mismatch,
 
-    /// <summary>It was not done, and will not be.</summary>
+    /// <summary>The request had no effect and never will.</summary>
     Failed,
 
-    /// <summary>It may have been done, may yet, or never will.</summary>
+    /// <summary>The request may have taken effect, may still do so, or may never.</summary>
     Unknown,
 }

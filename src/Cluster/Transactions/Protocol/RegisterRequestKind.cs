@@ -1,14 +1,13 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>What a transaction asks of a register.</summary>
 internal enum RegisterRequestKind
 {
-    /// <summary>To hold a promise beside its value.</summary>
+    /// <summary>Stores a promise (a prepared write) next to the register's value.</summary>
     Promise,
 
-    /// <summary>Which version it has.</summary>
+    /// <summary>Reads the register's version.</summary>
     Check,
 
-    /// <summary>To end the promise.</summary>
+    /// <summary>Commits or aborts the promise.</summary>
     Settle,
 }

@@ -3,11 +3,10 @@ using Cluster.Registers;
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// What one attempt at a transaction does with registers. It reads without locks and keeps what it writes to itself; at the end it puts a
-/// promise into every register that it writes, and when all stand it looks whether what it only read is still as it was (optimistic
-/// concurrency control in the form of FaRM, Dragojević et al., SOSP 2015, section 4). So there is a moment at which all that it read was
-/// current and nobody else could see or change what it writes: there it stands in the serial order. Takes answers in and gives requests
-/// out; not safe for concurrent calls.
+/// The state machine for one attempt's use of registers. It reads without locks and buffers writes. To prepare, it places a promise (a
+/// prepared write) in every written register, and then validates the registers that it only read. This is optimistic concurrency control as
+/// in FaRM (Dragojević et al., SOSP 2015, section 4). At the serialization point, all reads are current and no other caller can see or
+/// change the written registers. Consumes responses and produces requests. Not thread-safe.
 /// </summary>
 internal sealed class RegisterWork(RegisterWorkRules? rules = null)
 {
@@ -28,22 +27,20 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         Over,
     }
 
-    /// <summary>Whether all promises can be kept; null as long as it is not known. It is not taken back.</summary>
+    /// <summary>Whether the attempt can commit; null until known. The vote never changes.</summary>
     public bool? Vote { get; private set; }
 
-    /// <summary>The register for which the vote is no.</summary>
+    /// <summary>The register that caused a no vote.</summary>
     public string? Conflict { get; private set; }
 
-    /// <summary>Whether it writes.</summary>
     public bool Writes => _items.Values.Any(item => item.IsWritten);
 
-    /// <summary>Whether it has done anything.</summary>
     public bool IsEmpty => _items.Count == 0;
 
-    /// <summary>Whether no promise of it stands any more.</summary>
+    /// <summary>Whether all promises are settled.</summary>
     public bool IsOver => _phase == Phase.Over;
 
-    /// <summary>What the transaction itself has written to a register.</summary>
+    /// <summary>Gets the transaction's own buffered write to a register.</summary>
     public bool TryGetWritten(string register, out byte[]? value)
     {
         var item = _items.GetValueOrDefault(register);
@@ -51,7 +48,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         return item?.IsWritten == true;
     }
 
-    /// <summary>A read has found a version; false if an earlier one has found another: then the attempt can only be aborted.</summary>
+    /// <summary>Records a read. Returns false if an earlier read found a different version, in which case the attempt must abort.</summary>
     public bool Saw(string register, RegisterVersion version)
     {
         ThrowUnlessActive();
@@ -61,7 +58,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         return !item.IsTorn;
     }
 
-    /// <summary>Notes what is to be written; null makes the register absent.</summary>
+    /// <summary>Buffers a write. A null value deletes the register.</summary>
     public void Write(string register, byte[]? value, TimeSpan? timeToLive = null)
     {
         ThrowUnlessActive();
@@ -69,7 +66,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         (item.IsWritten, item.Value, item.TimeToLive) = (true, value, timeToLive);
     }
 
-    /// <summary>Drops what was to be written; what is left is the question whether what was read still stands.</summary>
+    /// <summary>Discards the buffered writes, so that preparing only validates the reads.</summary>
     public void DropWrites()
     {
         ThrowUnlessActive();
@@ -81,7 +78,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         }
     }
 
-    /// <summary>Asks for the <see cref="Vote"/>.</summary>
+    /// <summary>Starts the prepare phase, which produces the <see cref="Vote"/>.</summary>
     public void Prepare()
     {
         ThrowUnlessActive();
@@ -99,7 +96,6 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         ContinueWhenAnswered();
     }
 
-    /// <summary>The answer to a request.</summary>
     public void Receive(RegisterRequest request, RegisterAnswer answer, RegisterVersion version)
     {
         if (request.Kind == RegisterRequestKind.Settle)
@@ -126,7 +122,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
             ContinueWhenAnswered();
     }
 
-    /// <summary>The transaction is decided: ends its promises. An aborted one may be ended at any time before.</summary>
+    /// <summary>Settles the promises according to the decision. An abort is allowed in any phase.</summary>
     public void End(bool isKept)
     {
         if (_phase is Phase.Settling or Phase.Over)
@@ -137,7 +133,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         _requests.Clear();
         if (mayStand)
         {
-            // A promise whose answer has not come may stand, or be made later yet: that one is found and broken by whoever meets it.
+            // An unacknowledged promise may exist. If it arrives even later, the next operation that encounters it aborts it.
             foreach (var name in _items.Where(item => item.Value.IsWritten).Select(item => item.Key))
                 Ask(new RegisterRequest(RegisterRequestKind.Settle, name, null, null, null, _isKept));
         }
@@ -146,7 +142,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
             _phase = Phase.Over;
     }
 
-    /// <summary>What is to be asked, each once. No answer is as good as <see cref="RegisterAnswer.Unknown"/>.</summary>
+    /// <summary>Dequeues the requests to send. A missing response is equivalent to <see cref="RegisterAnswer.Unknown"/>.</summary>
     public IReadOnlyList<RegisterRequest> TakeRequests()
     {
         if (_requests.Count == 0)
@@ -205,7 +201,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
 
     private sealed class Item
     {
-        /// <summary>What was read first; null if nothing was read.</summary>
+        /// <summary>The version found by the first read; null if the register was not read.</summary>
         public RegisterVersion? Seen { get; set; }
 
         /// <summary>Two reads found different versions.</summary>

@@ -1,24 +1,23 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// The rules of a transaction over registers, apart from what obeys them so that the simulation can break each in turn and see that it is
-/// noticed.
+/// The safety rules of register transactions. The simulation overrides each in turn to verify that the fault is detected.
 /// </summary>
 internal abstract class RegisterWorkRules
 {
-    /// <summary>The rules as they are.</summary>
+    /// <summary>The rules used in production.</summary>
     public static RegisterWorkRules Standard { get; } = new StandardRules();
 
-    /// <summary>Whether a register that was only read must have the version still that was read.</summary>
+    /// <summary>Whether a register that was only read must still have the same version.</summary>
     public virtual bool Checks => true;
 
-    /// <summary>Whether all promises must stand before it looks.</summary>
+    /// <summary>Whether all promises must be in place before reads are validated.</summary>
     public virtual bool PromisesBeforeItChecks => true;
 
-    /// <summary>How many promises may be missing.</summary>
+    /// <summary>The number of promises that may remain unacknowledged.</summary>
     public virtual int PromisesNotWaitedFor => 0;
 
-    /// <summary>Whether a promise of which it is not known whether it stands counts as none.</summary>
+    /// <summary>Whether a promise with an unknown outcome counts as failed.</summary>
     public virtual bool RefusesTheUnknown => true;
 
     private sealed class StandardRules : RegisterWorkRules;

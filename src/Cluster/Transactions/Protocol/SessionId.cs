@@ -1,8 +1,8 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// A participant's own name for what one transaction does there. It is never used twice: the epoch rises with each activation. A session
-/// that ended unprepared is therefore over for good, whatever late message names it, and nothing has to be remembered of it.
+/// A participant's ID for one transaction's work. IDs are never reused, because the epoch increases with each activation. A late message
+/// therefore cannot revive a session that ended unprepared, and the participant needs no record of it.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.SessionId")]
 internal readonly record struct SessionId([property: Id(0)] long Epoch, [property: Id(1)] long Number) : IComparable<SessionId>

@@ -1,14 +1,14 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>What a participant knows of a session that another asked about. Each is final but <see cref="Prepared"/>.</summary>
+/// <summary>A session's state, as reported to an inquiring participant. All states except <see cref="Prepared"/> are final.</summary>
 internal enum Standing
 {
-    /// <summary>It never prepared and never will; or it committed so long ago that all others must have, too.</summary>
+    /// <summary>The session never prepared and never will, or it committed so long ago that all other writers must have too.</summary>
     Refused,
 
-    /// <summary>It prepared durably and knows no more.</summary>
+    /// <summary>The session is durably prepared, and the participant does not know the decision.</summary>
     Prepared,
 
-    /// <summary>It committed, durably.</summary>
+    /// <summary>The session is durably committed.</summary>
     Committed,
 }

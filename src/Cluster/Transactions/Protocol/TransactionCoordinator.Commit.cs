@@ -6,7 +6,7 @@ internal sealed partial class TransactionCoordinator
 
     private IEnumerable<Part> Readers => _parts.Values.Where(part => !part.Writes);
 
-    /// <summary>Whom the phase waits for.</summary>
+    /// <summary>The participants that must respond in the current phase.</summary>
     private IEnumerable<Part> Asked => _parts.Values.Where(IsAsked);
 
     private bool IsAsked(Part part) => _phase switch
@@ -17,8 +17,8 @@ internal sealed partial class TransactionCoordinator
         _ => false,
     };
 
-    /// <summary>Asks for the commit; an <see cref="OutcomeEffect"/> tells what became of it.</summary>
-    /// <exception cref="InvalidOperationException">An operation has no answer yet.</exception>
+    /// <summary>Starts the commit. An <see cref="OutcomeEffect"/> reports the outcome.</summary>
+    /// <exception cref="InvalidOperationException">An operation is still pending.</exception>
     public void Commit()
     {
         if (_phase != Phase.Active)
@@ -28,9 +28,7 @@ internal sealed partial class TransactionCoordinator
         Enter((_isSnapshot || _rules.ValidatesFirst(_rule)) && Readers.Any() ? Phase.Validating : Phase.Preparing);
     }
 
-    /// <summary>
-    /// Drops what was written and asks only whether what was read holds: then whoever ran the transaction may believe what it saw.
-    /// </summary>
+    /// <summary>Discards the writes and only validates the reads, to establish that the code saw a consistent snapshot.</summary>
     public void CommitReads()
     {
         foreach (var part in _parts.Values)
@@ -39,8 +37,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Asks for the commit of a transaction in which others than these participants have promised to do as its decision register says. They
-    /// have promised before, so that there is a moment at which they hold what they read and wrote and nobody here has let go of a lock.
+    /// Starts the commit of a transaction with non-grain participants, which follow the decision register. They must have prepared already,
+    /// so that there is a moment at which their reads and writes are protected and no grain has released a lock.
     /// </summary>
     public void CommitWithOthers()
     {
@@ -50,8 +48,8 @@ internal sealed partial class TransactionCoordinator
         Commit();
     }
 
-    /// <summary>The answer to a <see cref="SetDecisionEffect"/>.</summary>
-    /// <param name="held">What the register holds now, ours or another's; null when that is not known.</param>
+    /// <summary>Receives the result of a <see cref="SetDecisionEffect"/>.</summary>
+    /// <param name="held">The register's value, which another process may have set; null if unknown.</param>
     public void Decided(Decision? held)
     {
         if (_phase != Phase.Deciding || held is null)
@@ -64,7 +62,7 @@ internal sealed partial class TransactionCoordinator
 
     private void Enter(Phase phase)
     {
-        // A repeated request costs its participant a round with the replicas, so each phase gets the full time for its answers.
+        // A retry costs the participant a round trip to its replicas, so each phase restarts the retry interval.
         (_phase, _resendAt) = (phase, _tickedAt + _settings.ResendAfter);
         (_asked, _votes) = (_parts.Values.Count(IsAsked), _parts.Values.Count(part => IsAsked(part) && part.HasVoted));
         ContinueWhenAllVoted();
@@ -103,8 +101,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Of many writers one is told of all, and the others of that one: what each of many had to keep about all others would be a multiple
-    /// of what it writes.
+    /// With more than two writers, only the last gets the full list, and the others get a reference to the last. Storing the list at every
+    /// writer would take several times as much space as the writes.
     /// </summary>
     private PrepareRequest Prepare(Part part, SessionId session, ParticipantSession[] writers) =>
         writers.Length <= 2 || writers[^1].Participant == part.Name
@@ -115,7 +113,7 @@ internal sealed partial class TransactionCoordinator
 
     private void Receive(Part part, VoteReply reply)
     {
-        // A repeated question may be answered again, and differently, when the first answer has had its effect already.
+        // A retried request may get a second, different vote after the first has already taken effect.
         if (_phase is not (Phase.Validating or Phase.Preparing) || part.HasVoted || !IsAsked(part))
             return;
         switch (reply.Vote)
@@ -151,7 +149,7 @@ internal sealed partial class TransactionCoordinator
 
     private void LearnThatEnded(AbortCause cause)
     {
-        // Once writers were asked to prepare, only the answer to that tells: a session may have ended by committing.
+        // After prepare requests were sent, only votes count, because a session may have ended by committing.
         if (_phase is Phase.Active or Phase.Validating)
             EndAborted(cause);
     }
@@ -169,14 +167,14 @@ internal sealed partial class TransactionCoordinator
         Tell(TransactionOutcome.Committed, null);
         if (_rule == DecisionRule.ByRegister)
         {
-            // The decision must be there as long as somebody may ask for it.
+            // The decision must be retained while any writer may still ask for it.
             _phase = Phase.Applying;
             Resend();
             EndWhenApplied();
             return;
         }
 
-        // Should one of these be lost, the writer asks the others.
+        // If a commit message is lost, its writer queries the other writers.
         foreach (var part in Writers)
             Send(part.Name, new CommitRequest(_id, part.Session!.Value, IsAwaited: false));
         _phase = Phase.Over;

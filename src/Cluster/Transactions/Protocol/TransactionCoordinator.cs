@@ -1,8 +1,8 @@
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// One attempt at a transaction, seen from who runs it: a client or a grain. Takes operations, replies and time in and gives messages and
-/// the outcome out. It keeps nothing durable; when it dies the participants finish without it. Not safe for concurrent calls.
+/// The coordinator's state machine for one attempt, in a client or a grain. Consumes operations, responses and time, and produces messages
+/// and the outcome. It has no durable state; if it crashes, the participants finish without it. Not thread-safe.
 /// </summary>
 internal sealed partial class TransactionCoordinator
 {
@@ -45,10 +45,10 @@ internal sealed partial class TransactionCoordinator
 
     public TransactionOutcome Outcome { get; private set; }
 
-    /// <summary>Whether nothing is left to be done, for itself or for others.</summary>
+    /// <summary>Whether the coordinator has finished, including notifying the participants.</summary>
     public bool IsOver => _phase == Phase.Over;
 
-    /// <summary>Begins an operation; its result comes as an <see cref="OperationDoneEffect"/> with the number that is returned.</summary>
+    /// <summary>Starts an operation and returns its number. An <see cref="OperationDoneEffect"/> reports the result.</summary>
     public int Operate(string participant, string item, Access access, byte[]? value = null, bool canBorrow = false)
     {
         if (_phase != Phase.Active)
@@ -69,8 +69,8 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// Writes an item that was read for an update when the transaction is asked to commit: it needs no message of its own. A participant
-    /// that does not hold the lock any more votes no.
+    /// Buffers a write to an item that was read for update. The value is sent with the prepare request, which saves a message. A
+    /// participant that no longer holds the lock votes no.
     /// </summary>
     public void Write(string participant, string item, byte[]? value)
     {
@@ -81,10 +81,10 @@ internal sealed partial class TransactionCoordinator
         (part.Values ??= new Dictionary<string, byte[]?>(StringComparer.Ordinal))[item] = value;
     }
 
-    /// <summary>Counts in what was done at a participant by somebody else than this coordinator, on the transaction's behalf.</summary>
+    /// <summary>Records operations that the transaction performed at a participant without going through this coordinator.</summary>
     /// <param name="participant">The participant.</param>
-    /// <param name="session">The session that it was done in.</param>
-    /// <param name="operations">How many operations, beside those that were counted before.</param>
+    /// <param name="session">The session in which the operations ran.</param>
+    /// <param name="operations">The number of operations, excluding those already recorded.</param>
     /// <param name="writes">Whether any of them wrote.</param>
     public void Join(string participant, SessionId session, int operations, bool writes)
     {
@@ -94,7 +94,7 @@ internal sealed partial class TransactionCoordinator
             _parts.Add(participant, part = new Part(participant));
         if (part.Session is { } known && known != session)
         {
-            // As with two answers of different sessions: what was done in the first is lost. Both may still hold locks.
+            // A second session means that the work of the first is lost. Both may still hold locks.
             Send(participant, new AbandonRequest(_id, session));
             EndAborted(AbortCause.SessionLost);
             return;
@@ -105,9 +105,7 @@ internal sealed partial class TransactionCoordinator
         part.Writes |= writes;
     }
 
-    /// <summary>
-    /// Counts in what was read without a lock by somebody else than this coordinator. Not together with <see cref="Join"/>.
-    /// </summary>
+    /// <summary>Records a lock-free read that did not go through this coordinator. Cannot be mixed with <see cref="Join"/>.</summary>
     public void Observe(string participant, string item, SessionId version)
     {
         if (_phase != Phase.Active)
@@ -119,14 +117,14 @@ internal sealed partial class TransactionCoordinator
             EndAborted(AbortCause.Overtaken);
     }
 
-    /// <summary>How the decision is made from now on. Not after the transaction was asked to commit.</summary>
+    /// <summary>Changes the decision rule. Has no effect once the commit has started.</summary>
     public void DecideBy(DecisionRule rule)
     {
         if (_phase == Phase.Active)
             _rule = rule;
     }
 
-    /// <summary>Gives the transaction up. Without effect once it has been asked to commit.</summary>
+    /// <summary>Aborts the transaction. Has no effect once the commit has started.</summary>
     public void Abort(AbortCause cause = AbortCause.Requested)
     {
         if (_phase == Phase.Active)
@@ -160,13 +158,13 @@ internal sealed partial class TransactionCoordinator
     }
 
     /// <summary>
-    /// What to do about a reply to a coordinator that is no more: a late request may have begun a session that nobody will use, and it must
-    /// not sit on its locks until it times out. Null if nothing.
+    /// Returns the cleanup, if any, for a response whose coordinator has finished. A late request may have begun an orphaned session, which
+    /// must not hold its locks until it times out.
     /// </summary>
     public static SendEffect? Stray(ParticipantReply reply) =>
         reply is OperationReply ? new SendEffect(reply.Participant, new AbandonRequest(reply.Transaction, reply.Session)) : null;
 
-    /// <summary>To be called from time to time.</summary>
+    /// <summary>Enforces the deadline and resends unanswered requests. Must be called periodically.</summary>
     public void Tick(TimeSpan now)
     {
         _tickedAt = now;
@@ -192,7 +190,7 @@ internal sealed partial class TransactionCoordinator
         _isRepeating = false;
     }
 
-    /// <summary>What is to be done, each once.</summary>
+    /// <summary>Dequeues the pending effects.</summary>
     public IReadOnlyList<CoordinatorEffect> TakeEffects()
     {
         if (_effects.Count == 0)
@@ -208,7 +206,7 @@ internal sealed partial class TransactionCoordinator
         {
             if (part?.Session != reply.Session && Stray(reply) is { } abandon)
                 _effects.Add(abandon);
-            // Two sessions: the participant has moved between two operations, and what the first one did is lost.
+            // The participant moved between two operations, so the work of its first session is lost.
             if (_phase == Phase.Active && part is not null)
                 EndAborted(AbortCause.SessionLost);
             return;
@@ -244,10 +242,10 @@ internal sealed partial class TransactionCoordinator
 
         public Dictionary<int, (int Operation, ParticipantRequest Request)> Pending { get; } = [];
 
-        /// <summary>What was read without locks.</summary>
+        /// <summary>The versions of the items that were read without locks.</summary>
         public Dictionary<string, SessionId> Versions { get; } = [];
 
-        /// <summary>What is written when it is asked to prepare.</summary>
+        /// <summary>The writes to send with the prepare request.</summary>
         public Dictionary<string, byte[]?>? Values { get; set; }
 
         public bool HasVoted { get; set; }

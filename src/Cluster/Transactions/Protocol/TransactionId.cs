@@ -3,12 +3,12 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Transactions.Protocol;
 
 /// <summary>
-/// One attempt at a transaction. Attempts at the same transaction keep its age, so that what is tried often grows old and wins.
+/// Identifies one attempt. Retries keep the transaction's start time, so it eventually becomes the oldest and wins conflicts.
 /// </summary>
 /// <param name="StartedAt">
-/// When the first attempt began, by the clock of its coordinator. Clocks that differ cost fairness, never correctness.
+/// When the first attempt began, by the coordinator's clock. Clock skew affects fairness, but never correctness.
 /// </param>
-/// <param name="Coordinator">Belongs to one coordinator object, for ever.</param>
+/// <param name="Coordinator">The coordinator's ID, which is never reused.</param>
 /// <param name="Number">The transaction's number at its coordinator.</param>
 /// <param name="Attempt">1 for the first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionId")]
@@ -17,19 +17,19 @@ internal readonly record struct TransactionId(
         : IComparable<TransactionId>
 {
     /// <summary>
-    /// Whether this one goes first where the two collide. A total order; of two attempts at one transaction the later, since the earlier is
-    /// over.
+    /// Whether this attempt wins a conflict with the other. The order is total. Within one transaction the later attempt wins, because the
+    /// earlier one has ended.
     /// </summary>
     public bool IsOlderThan(TransactionId other) => CompareTo(other) < 0;
 
-    /// <summary>The older comes first.</summary>
+    /// <summary>Orders attempts oldest first.</summary>
     public int CompareTo(TransactionId other) =>
         (StartedAt, Coordinator, Number, -Attempt).CompareTo((other.StartedAt, other.Coordinator, other.Number, -other.Attempt));
 
-    /// <summary>A name that no other attempt has, of at most 60 characters out of 0-9, a-f and -.</summary>
+    /// <summary>The attempt's unique name: at most 60 characters from 0-9, a-f and the hyphen.</summary>
     public string Name => ToPromise().ToString();
 
-    /// <summary>The same name, as registers know it.</summary>
+    /// <summary>Converts the ID to the form that registers use.</summary>
     public RegisterPromise ToPromise() => new(StartedAt, Coordinator, Number, Attempt);
 
     public override string ToString() => $"{Coordinator}.{Number}/{Attempt}";

@@ -2,14 +2,11 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>
-/// Where an attempt at a transaction runs and on whose behalf; travels with all that is done in it, so that deadlocks which it is part of
-/// can be found.
-/// </summary>
+/// <summary>Where an attempt runs and on whose behalf. Sent with all its operations, for deadlock detection.</summary>
 /// <param name="Id">The attempt.</param>
-/// <param name="Route">How its coordinator is reached: the identity of a <see cref="Calling.ITransactionPeer"/>.</param>
-/// <param name="Client">How people know its coordinator's process.</param>
-/// <param name="Owner">The owner of locks that waits for the transaction to end; null when there is none.</param>
+/// <param name="Route">The route to the coordinator: the ID of a <see cref="Calling.ITransactionPeer"/>.</param>
+/// <param name="Client">The display name of the coordinator's process.</param>
+/// <param name="Owner">The lock owner that waits for the transaction, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.TransactionOrigin")]
 internal sealed record TransactionOrigin(
     [property: Id(0)] TransactionId Id, [property: Id(1)] string Route, [property: Id(2)] string Client, [property: Id(3)] OwnerId? Owner)

@@ -1,12 +1,12 @@
 namespace Cluster.Transactions.Protocol;
 
-/// <summary>What a coordinator can say of its transaction.</summary>
+/// <summary>A transaction's outcome as known to its coordinator.</summary>
 internal enum TransactionOutcome
 {
     Pending,
     Committed,
     Aborted,
 
-    /// <summary>The deadline passed before it could be learned; the participants will decide it between them.</summary>
+    /// <summary>The coordinator did not learn the outcome in time. The participants decide among themselves.</summary>
     Unknown,
 }

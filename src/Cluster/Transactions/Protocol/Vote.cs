@@ -3,10 +3,10 @@ namespace Cluster.Transactions.Protocol;
 /// <summary>A participant's vote.</summary>
 internal enum Vote
 {
-    /// <summary>Never: the session ended unprepared.</summary>
+    /// <summary>The session ended without preparing and can never commit.</summary>
     No,
 
-    /// <summary>The reads hold, or the session is durably prepared.</summary>
+    /// <summary>The reads are valid, or the session is durably prepared.</summary>
     Yes,
 
     /// <summary>The only writer has committed.</summary>

@@ -6,9 +6,9 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Transactions.Registers;
 
 /// <summary>
-/// A lock on which a commit depends. Each lock has a fence: a register with the newest token that a committed transaction has required. A
-/// transaction reads it, refuses when it holds a newer token, and writes its own where it holds an older; so in the serial order of
-/// transactions the tokens of a lock never go down, whatever clocks, leases and messages do.
+/// A lock on which a commit depends. Each lock has a fence: a register with the newest fencing token that a committed transaction has
+/// required. A transaction fails if the fence is newer than its token, and advances the fence if it is older. A lock's tokens therefore
+/// never decrease in the serial order, regardless of clocks, leases and message delays.
 /// </summary>
 internal sealed class LockRequirement(LockHandle handle)
 {
@@ -19,10 +19,10 @@ internal sealed class LockRequirement(LockHandle handle)
 
     public static string FencePrefix => DecisionRegisters.FencePrefix;
 
-    /// <summary>Takes the fence into the transaction.</summary>
+    /// <summary>Checks and advances the fence within the transaction.</summary>
     /// <returns>
-    /// Why the transaction can never commit: a transaction of a newer holder has (<see cref="StaleTokenException"/>), or the lock is not
-    /// held any more as far as this process knows (<see cref="LeaseLostException"/>). Null if it may.
+    /// Null if the transaction may commit. Otherwise <see cref="StaleTokenException"/> if a newer holder has committed a transaction, or
+    /// <see cref="LeaseLostException"/> if this process no longer considers the lock held.
     /// </returns>
     public async Task<Exception?> EnterAsync(RegisterParticipant work, ClusterRegisters registers, CancellationToken cancellationToken)
     {

@@ -5,9 +5,7 @@ using Cluster.Transactions.Running;
 
 namespace Cluster.Transactions.Registers;
 
-/// <summary>
-/// The registers of one attempt at a transaction, as the process that runs it sees them. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Represents all registers of one attempt as a single participant in the coordinator's process. Thread-safe.</summary>
 internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPromise promise, TimeProvider time) : IInnerParticipant
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -24,10 +22,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
 
     public Exception? Obstacle => null;
 
-    /// <summary>
-    /// The user's registers and locks that take part, for people. The cluster's own registers, which hold fences and messages, are left
-    /// out.
-    /// </summary>
+    /// <summary>The display names of the registers and locks used. Omits the internal registers for fences and messages.</summary>
     public IReadOnlyList<string> Names
     {
         get
@@ -43,7 +38,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         }
     }
 
-    /// <summary>Whether it writes; if not, nobody waits for what becomes of the transaction.</summary>
+    /// <summary>Whether any register is written. If none is, this participant does not need the decision.</summary>
     public bool Writes
     {
         get
@@ -53,7 +48,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         }
     }
 
-    /// <summary>Why it can't be committed, once <see cref="PrepareAsync"/> has said so.</summary>
+    /// <summary>The register that made <see cref="PrepareAsync"/> vote no.</summary>
     public string? Conflict
     {
         get
@@ -64,8 +59,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     }
 
     /// <summary>
-    /// Reads a register, or gives what the transaction itself has written or read before. What was read is looked at again before the
-    /// commit.
+    /// Reads a register, or returns the value that the transaction already wrote or read. Reads are validated before the commit.
     /// </summary>
     public async ValueTask<RegisterValue<T>> ReadAsync<T>(string register, CancellationToken cancellationToken)
     {
@@ -89,7 +83,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         }
     }
 
-    /// <summary>Notes what is to be written at the commit; null makes the register absent.</summary>
+    /// <summary>Buffers a write until the commit. A null value deletes the register.</summary>
     public void Write(string register, byte[]? value, TimeSpan? timeToLive)
     {
         lock (_gate)
@@ -106,14 +100,14 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             _required.Add(requirement);
     }
 
-    /// <summary>Notes a message that leaves with the commit.</summary>
+    /// <summary>Buffers a message to be sent if the transaction commits.</summary>
     public void Send(object message, string key)
     {
         lock (_gate)
             (_outbox ??= new TransactionOutbox(registers)).Add(message, key);
     }
 
-    /// <summary>Puts promises into all registers that are written and looks whether what was read still stands.</summary>
+    /// <summary>Places a promise in every written register and validates the reads.</summary>
     public async ValueTask<TransactionVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
         LockRequirement[] required;
@@ -136,7 +130,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         return !holds ? TransactionVote.No : Writes ? TransactionVote.Yes : TransactionVote.ReadOnly;
     }
 
-    /// <summary>Drops what was to be written and looks only whether what was read still stands.</summary>
+    /// <summary>Discards the buffered writes and only validates the reads.</summary>
     public async ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken)
     {
         lock (_gate)
@@ -160,7 +154,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             return _work.Vote!.Value;
     }
 
-    /// <summary>Ends the promises as it was decided; goes on until none stands.</summary>
+    /// <summary>Commits or aborts the promises, and retries until all are settled.</summary>
     private async ValueTask SettleAsync(bool isKept, CancellationToken cancellationToken)
     {
         lock (_gate)
@@ -181,7 +175,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         }
     }
 
-    /// <summary>Asks what is to be asked; false when there was nothing.</summary>
+    /// <summary>Executes the queued requests. Returns false if there were none.</summary>
     private async Task<bool> AskAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<RegisterRequest> requests;
@@ -195,7 +189,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             foreach (var (request, reply) in requests.Zip(replies))
                 _work.Receive(request, AnswerOf(reply), reply.Version);
 
-            // Unlike a conflict, this would end every further attempt in the same way.
+            // Unlike a conflict, these failures would recur on every retry.
             if (replies.FirstOrDefault(reply => reply.IsDenied) is { } denied)
                 Refusal = new AccessDeniedException(denied.Reason!);
             else if (replies.FirstOrDefault(reply => reply.IsOverQuota) is { } full)

@@ -5,13 +5,12 @@ using Cluster.Registers.Typing;
 namespace Cluster.Transactions.Registers;
 
 /// <summary>
-/// Messages that leave when a transaction commits. They are written, in the transaction itself, into one of a fixed number of outboxes,
-/// registers that all transactions share: one for each transaction would stay on the silos' disks for ever. Which one does not matter, so
-/// two transactions that run at once rarely get into each other's way.
+/// The messages to send when a transaction commits. The transaction writes them to one of a fixed set of shared outbox registers, because a
+/// register per transaction would stay on disk forever. Any outbox can be used, so concurrent transactions rarely conflict.
 /// </summary>
 internal sealed class TransactionOutbox(ClusterRegisters registers)
 {
-    /// <summary>What the messages of one transaction may take, in bytes as the serializer writes them.</summary>
+    /// <summary>The maximum total serialized size of one transaction's messages.</summary>
     public const int MaxBytes = 32 << 10;
 
     private const int Outboxes = 1024;
@@ -35,11 +34,11 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         _messages.Add(new OutgoingMessage(key, content));
     }
 
-    /// <summary>Takes an outbox with room into the transaction.</summary>
-    /// <returns>Why the transaction can't commit: too many messages wait to be taken. Null if it can.</returns>
+    /// <summary>Appends the messages to an outbox that has room, within the transaction.</summary>
+    /// <returns>Null on success, or the exception to report if too many messages await delivery.</returns>
     public async Task<Exception?> EnterAsync(RegisterParticipant work, CancellationToken cancellationToken)
     {
-        // The limit counts no shapes, so many small messages may fit only without them.
+        // The size check in Add excludes type shapes, so many small messages may fit only without them.
         var messages = _messages.Sum(message => message.Content.Length) <= MaxBytes
             ? _messages
             : _messages.ConvertAll(message => new OutgoingMessage(message.Key, message.Content[..TypedValue.LengthOf(message.Content)]));

@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>Runs a transaction's code once and then asks for the commit.</summary>
+/// <summary>Runs a transaction's code once and then tries to commit.</summary>
 internal sealed class AttemptRun<TResult>(
     TransactionRunner runner, TransactionContext context, Func<ClusterTransaction, Task<TResult>> code)
 {
@@ -16,7 +16,7 @@ internal sealed class AttemptRun<TResult>(
             await Task.WhenAny(running, attempt.Outcome).ConfigureAwait(true);
         if (!running.IsCompleted)
         {
-            // Its time is over, or it was cancelled: the code goes on alone and can do no harm any more.
+            // The attempt timed out or was canceled. Its code keeps running, but can no longer commit anything.
             _ = running.ContinueWith(
                 static ended => _ = ended.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
             await over.CancelAsync().ConfigureAwait(true);
@@ -30,15 +30,15 @@ internal sealed class AttemptRun<TResult>(
         {
             result = await running.ConfigureAwait(true);
         }
-#pragma warning disable CA1031 // It is passed on, if what the code had read holds.
+#pragma warning disable CA1031 // Rethrown if the code's reads are valid.
         catch (Exception thrown)
 #pragma warning restore CA1031
         {
             failure = thrown;
         }
 
-        // Code that went on after a call had failed is as code that has failed itself: nothing is committed, and what it had read must hold
-        // for the failure to mean anything.
+        // If a call threw after writing, treat the code as failed even though it caught the exception. Nothing is committed, and the
+        // failure is meaningful only if the reads are still valid.
         failure = attempt.Commit(await attempt.PrepareOuterAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
 
         var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : CancellationToken.None).ConfigureAwait(true);

@@ -3,8 +3,8 @@ using Orleans.Serialization.Invocation;
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// The answer to a call in a transaction, with what the transaction did there. It hides a failure until it was unwrapped: the runtime would
-/// throw it before anybody had seen the rest.
+/// Wraps the response to a transactional call with the call's enlistments. It hides an exception until it is unwrapped, because Orleans
+/// would throw it before the filter could read the enlistments.
 /// </summary>
 [GenerateSerializer, Alias("Cluster.Transactions.EnlistedResponse")]
 internal sealed class EnlistedResponse : Response
@@ -19,7 +19,7 @@ internal sealed class EnlistedResponse : Response
 
     public Response Inner => _inner;
 
-    /// <summary>Once: a call that is repeated passes the same answer through the filters again.</summary>
+    /// <summary>Returns the enlistments only once, because a retryable call passes the same response through the filters again.</summary>
     public Enlistments? TakeEnlistments() => Interlocked.Exchange(ref _enlistments, null);
 
     public override object? Result

@@ -2,14 +2,13 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>What happened to a transaction in the course of a call; goes back with the call's answer.</summary>
-/// <param name="Joined">Where it took part.</param>
-/// <param name="Observed">What was read without locks.</param>
-/// <param name="Doom">Why it can only be aborted; null if it can go on.</param>
-/// <param name="IsUnfinished">A grain returned while a call of its own was under way.</param>
+/// <summary>The transactional work done during a call. Returned with the call's response.</summary>
+/// <param name="Joined">The participants that joined.</param>
+/// <param name="Observed">The items that were read without locks.</param>
+/// <param name="Doom">The reason why the transaction must abort, or null if it can continue.</param>
+/// <param name="IsUnfinished">Whether a grain returned while one of its own calls was pending.</param>
 /// <param name="FailedCall">
-/// A call that threw after it had written, in words; the transaction can't commit, whoever has caught the exception. Null if there was
-/// none.
+/// Describes a call that threw after writing, or is null. Such a call prevents the commit even if its exception was caught.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.Enlistments")]
 internal sealed record Enlistments(

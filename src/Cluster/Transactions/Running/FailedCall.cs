@@ -1,13 +1,13 @@
 namespace Cluster.Transactions.Running;
 
-/// <summary>Names a call that threw after it had written, for whoever is told that the transaction can't commit.</summary>
+/// <summary>Describes a call that threw after writing, for the message of the abort exception.</summary>
 internal static class FailedCall
 {
     private const int LongestMessage = 500;
 
-    /// <param name="call">What threw.</param>
-    /// <param name="failure">What it threw.</param>
-    /// <param name="isSeen">Whether it is known that it had written; otherwise it may have, where nobody sees it.</param>
+    /// <param name="call">The name of the call.</param>
+    /// <param name="failure">The exception.</param>
+    /// <param name="isSeen">True if the call is known to have written; false if it may have made untracked writes.</param>
     public static string Describe(string call, Exception failure, bool isSeen = true)
     {
         var message = failure.Message.Length <= LongestMessage ? failure.Message : $"{failure.Message[..LongestMessage]}…";

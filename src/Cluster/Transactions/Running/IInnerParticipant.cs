@@ -1,24 +1,19 @@
 namespace Cluster.Transactions.Running;
 
-/// <summary>A participant that comes with the platform: it can tell more of why it votes no.</summary>
+/// <summary>A built-in participant, which can explain a no vote.</summary>
 internal interface IInnerParticipant : ITransactionParticipant
 {
-    /// <summary>
-    /// After a no: the failure for which it would never be another answer, which goes to the transaction's caller; null when another
-    /// attempt may succeed.
-    /// </summary>
+    /// <summary>After a no vote: the permanent failure to report to the caller, or null if a retry may succeed.</summary>
     Exception? Refusal { get; }
 
-    /// <summary>
-    /// After a no that another attempt may turn into a yes: what was in the way; null when there is nothing more to tell.
-    /// </summary>
+    /// <summary>After a retryable no vote: the cause, or null if there are no details.</summary>
     Exception? Obstacle { get; }
 
     /// <summary>
-    /// The transaction's code has failed: whether all that it saw here was the state at one moment, so that the failure means something.
+    /// Called after the transaction's code threw. Returns whether it read a consistent snapshot here, so that the exception is meaningful.
     /// </summary>
     ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken);
 
-    /// <summary>Whether a failure of the transaction's code says that another's work was in the way.</summary>
+    /// <summary>Whether an exception from the transaction's code indicates a conflict with concurrent work.</summary>
     bool IsConflict(Exception failure);
 }

@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>What was done at one participant in the course of a call.</summary>
+/// <summary>The work done at one participant during a call.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.JoinedParticipant")]
 internal readonly record struct JoinedParticipant(
     [property: Id(0)] string Participant, [property: Id(1)] string Silo, [property: Id(2)] SessionId Session,

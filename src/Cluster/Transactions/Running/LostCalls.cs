@@ -3,25 +3,24 @@ using Cluster.Transactions.Calling;
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// Ends the calls of a client's transactions that went to a silo that has died: the runtime tells a client of no death, so that it would
-/// wait for them until their deadline. As soon as a silo answers that one has died, what was called before and has no answer yet is given
-/// up, to whichever silo it went, and its transaction is run again. That is safe for all: nothing of an attempt that is given up before it
-/// is asked to prepare takes effect. Called by one thread at a time.
+/// Abandons a client's transactional calls that may have gone to a dead silo. Orleans does not notify clients of silo deaths, so these
+/// calls would wait until their deadline. When a silo reports a death, all earlier unanswered calls are abandoned, whatever their target,
+/// and their transactions are retried. This is safe because an attempt that aborts before it prepares has no effect. Not thread-safe.
 /// </summary>
 internal sealed class LostCalls(ParticipantMessenger messenger)
 {
-    /// <summary>How long a call has no answer before silos are asked.</summary>
+    /// <summary>How long a call is pending before the client polls for dead silos.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Silos learn of a death one after the other: for so long some may still have sent calls to the dead one.</summary>
+    /// <summary>Silos learn of a death at different times, and may keep routing calls to the dead silo for this long.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromSeconds(1);
 
     private long _diedAt = long.MinValue;
     private TimeSpan _askAt;
 
-    /// <summary>To be called often while there are transactions.</summary>
+    /// <summary>Must be called frequently while transactions are running.</summary>
     public void Look(IEnumerable<TransactionScope> scopes, TimeSpan now, Func<TimeSpan> clock)
     {
         var died = new TimeSpan(Interlocked.Read(ref _diedAt));

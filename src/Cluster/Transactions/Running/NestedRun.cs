@@ -1,9 +1,8 @@
 namespace Cluster.Transactions.Running;
 
 /// <summary>
-/// Code of a <c>RunAsync</c> that was called within a transaction. What it does belongs to that transaction and can't be undone alone; so
-/// when it throws after something was written in it, the transaction must not commit, whoever catches the exception. Safe for use by many
-/// threads at once.
+/// Tracks a <c>RunAsync</c> call inside a transaction. Its work belongs to the outer transaction and cannot be undone separately. If it
+/// throws after writing, the transaction must not commit, even if the exception is caught. Thread-safe.
 /// </summary>
 internal sealed class NestedRun
 {
@@ -18,7 +17,7 @@ internal sealed class NestedRun
     private NestedRun(TransactionScope scope) =>
         (_scope, _outer) = (scope, Flowing.Value is { } outer && outer._scope == scope ? outer : null);
 
-    /// <summary>Runs the code as a part of what the scope gathers.</summary>
+    /// <summary>Runs the code as part of the scope.</summary>
     public static async Task<TResult> RunAsync<TResult>(TransactionScope scope, Func<Task<TResult>> code)
     {
         var run = Flowing.Value = new NestedRun(scope);
@@ -33,7 +32,7 @@ internal sealed class NestedRun
         }
     }
 
-    /// <summary>Something was written in the scope, by the flow of calls that tells it.</summary>
+    /// <summary>Records a write in all of the scope's nested runs that enclose the current async flow.</summary>
     public static void Wrote(TransactionScope scope)
     {
         for (var run = Flowing.Value; run is not null && run._scope == scope; run = run._outer)
@@ -46,7 +45,7 @@ internal sealed class NestedRun
         lock (_gate)
             (_hasWritten, failure) = (true, _failure);
 
-        // A call that the code did not wait for has written after the code had thrown.
+        // An unawaited call wrote after the code had thrown.
         if (failure is not null)
             Refuse(failure, isSeen: true);
     }

@@ -2,22 +2,22 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>Recognises Microsoft.Orleans.Transactions in programs that use it. By reflection: Cluster does not depend on it.</summary>
+/// <summary>Detects Microsoft.Orleans.Transactions by reflection, because Cluster does not depend on it.</summary>
 internal static class OrleansTransactions
 {
     private static readonly Func<object?>? CurrentInfo = Type.GetType("Orleans.Transactions.TransactionContext, Orleans.Transactions")
         ?.GetMethod("GetTransactionInfo")?.CreateDelegate<Func<object?>>();
 
-    /// <summary>Whether the caller runs in a transaction of Orleans.</summary>
+    /// <summary>Whether the caller runs in an Orleans transaction.</summary>
     public static bool IsActive => CurrentInfo?.Invoke() is not null;
 
-    /// <summary>Whether the called method may run in a transaction of Orleans.</summary>
+    /// <summary>Whether the called method may run in an Orleans transaction.</summary>
     public static bool Includes(IInvokable request) =>
         request is IOutgoingGrainCallFilter && OptionOf(request) is not (null or "Suppress" or "NotAllowed");
 
     /// <summary>
-    /// Does what Orleans does with the answer of a <c>[Transaction]</c> method, which it does not recognise inside an
-    /// <see cref="EnlistedResponse"/>. Otherwise its transaction would not learn what the callee wrote, and an exception would be lost.
+    /// Unwraps the response of a <c>[Transaction]</c> method as Orleans would. Orleans does not recognize it inside an
+    /// <see cref="EnlistedResponse"/>, so its transaction would miss the callee's writes, and an exception would be lost.
     /// </summary>
     public static Response Unwrap(IInvokable request, Response response)
     {

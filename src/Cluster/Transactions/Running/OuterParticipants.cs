@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>The participants of one attempt that are no grains. Safe for use by many threads at once.</summary>
+/// <summary>The non-grain participants of one attempt. Thread-safe.</summary>
 internal sealed class OuterParticipants(
     string transaction, Func<RegisterParticipant> registers, ClusterIdentity identity, TimeProvider time, ILogger logger)
 {
@@ -32,7 +32,7 @@ internal sealed class OuterParticipants(
         }
     }
 
-    /// <summary>Whether databases or participants of the user's own take part: what is done there, and when, is not seen here.</summary>
+    /// <summary>Whether databases or custom participants are enlisted. Their reads and writes are not tracked.</summary>
     public bool HasUnseenWork
     {
         get
@@ -42,7 +42,7 @@ internal sealed class OuterParticipants(
         }
     }
 
-    /// <summary>What took part, for people: each register and lock, and the others by their names.</summary>
+    /// <summary>The display names of the participants, with each register and lock listed separately.</summary>
     public IReadOnlyList<string> Names
     {
         get
@@ -55,7 +55,7 @@ internal sealed class OuterParticipants(
         }
     }
 
-    /// <summary>Registers, once they are used.</summary>
+    /// <summary>The participant for registers, enlisted on first use.</summary>
     /// <exception cref="InvalidOperationException">The transaction is being committed, or is over.</exception>
     public RegisterParticipant Registers
     {
@@ -70,10 +70,10 @@ internal sealed class OuterParticipants(
         }
     }
 
-    /// <summary>The identity of the cluster that decides.</summary>
+    /// <summary>Gets the ID of the cluster that stores the decision.</summary>
     public Task<Guid> GetIdentityAsync(CancellationToken cancellationToken) => identity.GetAsync(cancellationToken);
 
-    /// <summary>A number that no other participant of this attempt is given.</summary>
+    /// <summary>Returns a participant number that is unique within this attempt.</summary>
     public int NextNumber() => Interlocked.Increment(ref _numbers);
 
     /// <exception cref="InvalidOperationException">The transaction is being committed, or is over.</exception>
@@ -89,7 +89,7 @@ internal sealed class OuterParticipants(
             return [.. _all.OfType<T>()];
     }
 
-    /// <summary>Asks all to prepare.</summary>
+    /// <summary>Prepares all participants concurrently and combines their votes.</summary>
     public async Task<OuterVote> PrepareAsync(CancellationToken cancellationToken)
     {
         var asked = Close();
@@ -112,7 +112,7 @@ internal sealed class OuterParticipants(
             answers.Select(answer => answer.Failure).FirstOrDefault(failure => failure is not null));
     }
 
-    /// <summary>The code has failed: whether the failure rests on a state that was, at all participants that can tell.</summary>
+    /// <summary>Called after the code threw. Returns whether it read a consistent snapshot at all built-in participants.</summary>
     public async Task<bool> ConfirmAsync(Exception failure, CancellationToken cancellationToken)
     {
         var asked = Close().OfType<IInnerParticipant>().ToList();
@@ -126,8 +126,8 @@ internal sealed class OuterParticipants(
     }
 
     /// <summary>
-    /// Tells all what was decided. A commit is told again until it is done, for as long as the process lives; what can't be aborted is
-    /// found by the participant's own recovery.
+    /// Delivers the decision to the participants. A commit is retried until it succeeds or the process exits. A failed abort is left to the
+    /// participant's own recovery.
     /// </summary>
     public async Task EndAsync(bool isCommitted)
     {
@@ -152,7 +152,7 @@ internal sealed class OuterParticipants(
                 _done.Add(participant);
             return (vote, null);
         }
-#pragma warning disable CA1031 // That it failed is a no.
+#pragma warning disable CA1031 // An exception counts as a no vote.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -174,7 +174,7 @@ internal sealed class OuterParticipants(
                     await participant.AbortAsync(transaction, CancellationToken.None).ConfigureAwait(true);
                 return;
             }
-#pragma warning disable CA1031 // It is told again.
+#pragma warning disable CA1031 // A commit is retried, and an abort is left to recovery.
             catch (Exception failure)
 #pragma warning restore CA1031
             {

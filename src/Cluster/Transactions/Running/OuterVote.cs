@@ -2,11 +2,11 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>What those who are no grains have answered together.</summary>
-/// <param name="Vote">No if any said so; yes if any has promised something; otherwise they only read.</param>
-/// <param name="Cause">With a no: why.</param>
+/// <summary>The combined vote of the non-grain participants.</summary>
+/// <param name="Vote">No if any voted no; otherwise yes if any voted yes; otherwise read-only.</param>
+/// <param name="Cause">The cause of a no vote.</param>
 /// <param name="Failure">
-/// With a no: what is to be told to the caller, at once if it will never be another answer (<see cref="AbortCause.Requested"/>), or else
-/// when the time for other attempts is over.
+/// The exception for a no vote. The caller gets it immediately if it is permanent (<see cref="AbortCause.Requested"/>), and otherwise when
+/// no time is left for retries.
 /// </param>
 internal sealed record OuterVote(TransactionVote Vote, AbortCause? Cause = null, Exception? Failure = null);

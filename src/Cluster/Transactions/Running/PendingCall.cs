@@ -1,7 +1,7 @@
 namespace Cluster.Transactions.Running;
 
-/// <summary>A call that a transaction waits for; it ends when nobody should wait for its answer any more.</summary>
-/// <param name="since">When it was made.</param>
+/// <summary>A call that a transaction is waiting for. The task completes when the call should be abandoned.</summary>
+/// <param name="since">When the call started.</param>
 internal sealed class PendingCall(TimeSpan since) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public TimeSpan Since => since;

@@ -5,7 +5,7 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>One attempt at a transaction: its coordinator, with what surrounds it. Safe for use by many threads at once.</summary>
+/// <summary>Hosts the coordinator of one attempt and executes its effects. Thread-safe.</summary>
 internal sealed class TransactionAttempt
 {
     private readonly TransactionRunner _runner;
@@ -38,23 +38,23 @@ internal sealed class TransactionAttempt
 
     public TransactionId Id => _coordinator.Id;
 
-    /// <summary>Who takes part and is no grain.</summary>
+    /// <summary>The non-grain participants.</summary>
     public OuterParticipants Outer { get; }
 
-    /// <summary>What the transaction's code runs in.</summary>
+    /// <summary>The scope in which the transaction's code runs.</summary>
     public TransactionScope Scope { get; }
 
-    /// <summary>Whether its code runs, and may still commit.</summary>
+    /// <summary>Whether the code is still running and the attempt may still commit.</summary>
     public bool IsRunning => Scope.IsOpen && !_outcome.Task.IsCompleted;
 
-    /// <summary>Ends when the outcome is known, or surely not in time.</summary>
+    /// <summary>Completes when the outcome is known, or when the coordinator reports it as unknown.</summary>
     public Task<OutcomeEffect> Outcome => _outcome.Task;
 
-    /// <summary>Asks for the commit of all that was done in the scope, or, after a failure, for whether what was read holds.</summary>
-    /// <param name="failure">Why nothing is to be committed; null if all is.</param>
+    /// <summary>Starts to commit the scope's work. After a failure, only validates the reads.</summary>
+    /// <param name="failure">The exception that prevents the commit, or null.</param>
     /// <returns>
-    /// The failure to be passed on: that one, or what was found here. Calls may be under way that nobody has waited for, and one may have
-    /// failed after the others were asked to prepare.
+    /// The exception to report: the given one, or one detected here. Unawaited calls may still be pending, and one may have failed after
+    /// the non-grain participants were asked to prepare.
     /// </returns>
     public Exception? Commit(Exception? failure)
     {
@@ -86,10 +86,9 @@ internal sealed class TransactionAttempt
     }
 
     /// <summary>
-    /// Asks those who are no grains to prepare, or, when the code has failed, whether what it saw was the state at one moment. The attempt
-    /// is aborted if one can't.
+    /// Prepares the non-grain participants or, if the code threw, validates their reads. Aborts the attempt if any participant fails.
     /// </summary>
-    /// <returns>The failure to be passed on: the code's, or that of who refused.</returns>
+    /// <returns>The exception to report, from the code or from a participant that voted no.</returns>
     public async Task<Exception?> PrepareOuterAsync(Exception? failure)
     {
         if (Outer.IsEmpty)
@@ -163,7 +162,7 @@ internal sealed class TransactionAttempt
                     _record.Ended(outcome, [.. _silos.Keys, .. Outer.Names]);
                     _outcome.TrySetResult(outcome);
                     if (!Outer.IsEmpty)
-                        _ = Task.Run(() => EndOuterAsync(outcome.Outcome)); // users' code, which may block
+                        _ = Task.Run(() => EndOuterAsync(outcome.Outcome)); // user code, which may block
                     break;
             }
         }
@@ -197,7 +196,7 @@ internal sealed class TransactionAttempt
         }
     }
 
-    /// <summary>Tells those who are no grains the decision, and forgets it when nobody is left who might ask.</summary>
+    /// <summary>Delivers the decision to the non-grain participants, and deletes it once no participant needs it.</summary>
     private async Task EndOuterAsync(TransactionOutcome outcome)
     {
         var isCommitted = outcome == TransactionOutcome.Committed && !_isFailed;
@@ -211,13 +210,13 @@ internal sealed class TransactionAttempt
         await Outer.EndAsync(isCommitted).ConfigureAwait(true);
         await _over.Task.ConfigureAwait(true);
 
-        // Grains whose coordinator gave up ask for the decision themselves.
+        // If the coordinator timed out, the grains still need to read the decision.
         if (outcome != TransactionOutcome.Unknown && _isPromisedOutside)
             await _runner.Decisions.ForgetAsync(Id.Name).ConfigureAwait(true);
     }
 
     /// <summary>
-    /// The coordinator has given up over the decision: it is learned as a participant in doubt learns it. Null if it can't be for a minute.
+    /// Resolves an unknown outcome as a participant in doubt does, by proposing an abort. Returns null after 60 failed tries.
     /// </summary>
     private async Task<Decision?> FindOutAsync()
     {

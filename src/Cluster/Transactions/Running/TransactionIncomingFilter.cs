@@ -5,12 +5,10 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>
-/// Makes the transaction that a call belongs to the one that the grain's code runs in, and sends back with the answer where it took part.
-/// </summary>
+/// <summary>Runs a grain method in its caller's transaction, and returns the enlistments with the response.</summary>
 internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIncomingGrainCallFilter
 {
-    // Not before it is needed: it calls grains itself, and filters are made before grains can be called.
+    // Resolved lazily, because the runner calls grains, and filters are created before grains can be called.
     private readonly Lazy<TransactionRunner> _runner = new(services.GetRequiredService<TransactionRunner>);
 
     public Task Invoke(IIncomingGrainCallContext context)
@@ -22,7 +20,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
 
     private async Task InvokeWithin(TransactionContext transaction, IIncomingGrainCallContext context)
     {
-        // From here on the scope tells: code that outlives the call must not take others into the transaction.
+        // Only the scope carries the transaction from here. Code that outlives the call must not enlist more grains.
         RequestContext.Remove(TransactionContext.Key);
         var scope = new TransactionScope(transaction, isRoot: false, late => _runner.Value.Abandon(transaction.Id, late));
         TransactionScope.Current = scope;
@@ -33,7 +31,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
             await context.Invoke().ConfigureAwait(true);
             response = context.Response ?? Response.Completed;
         }
-#pragma warning disable CA1031 // It goes back to the caller, with where the transaction took part.
+#pragma warning disable CA1031 // Returned to the caller with the enlistments.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -43,7 +41,7 @@ internal sealed class TransactionIncomingFilter(IServiceProvider services) : IIn
         context.Response = EnlistedResponse.Wrap(response, scope.Close());
     }
 
-    /// <summary>A call that belongs to no transaction and no owner of locks, on a thread that came here from one.</summary>
+    /// <summary>Clears the ambient transaction and lock owner that an unrelated call has inherited.</summary>
     private static async Task InvokeOutside(IIncomingGrainCallContext context)
     {
         TransactionScope.Current = null;

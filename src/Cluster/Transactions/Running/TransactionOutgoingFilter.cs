@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>Lets calls join the transaction that they are made in, and takes from their answers where it took part.</summary>
+/// <summary>Attaches the current transaction to outgoing calls, and collects the enlistments from their responses.</summary>
 internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logger) : IOutgoingGrainCallFilter
 {
     private readonly ConcurrentDictionary<Type, bool> _warnedOf = new();
@@ -48,7 +48,7 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
         }
     }
 
-    /// <exception cref="TransactionAbortedException">The call was given up.</exception>
+    /// <exception cref="TransactionAbortedException">The call was abandoned.</exception>
     private static async ValueTask InvokeAsync(TransactionScope scope, IOutgoingGrainCallContext context, PendingCall? watched)
     {
         var call = context.Invoke();
@@ -64,7 +64,7 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
         await call.ConfigureAwait(true);
     }
 
-    /// <summary>Should an answer come to a call that was given up, what was done in it is not to keep its locks.</summary>
+    /// <summary>Collects the enlistments from a late response to an abandoned call, so that their locks are released.</summary>
     private static async Task AbandonLateAsync(TransactionScope scope, IOutgoingGrainCallContext context, Task call)
     {
         await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

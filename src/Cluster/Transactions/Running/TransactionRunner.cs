@@ -14,9 +14,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>
-/// The coordinators of a process: begins attempts, brings them answers and the passing of time. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Manages a process's coordinators: starts attempts, and delivers responses and timer ticks to them. Thread-safe.</summary>
 internal sealed class TransactionRunner : IDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
@@ -50,7 +48,6 @@ internal sealed class TransactionRunner : IDisposable
 
     public ParticipantMessenger Messenger { get; }
 
-    /// <summary>The way of declared transactions.</summary>
     public DeclaredCaller Declared { get; }
 
     public TransactionDecisions Decisions { get; }
@@ -59,12 +56,12 @@ internal sealed class TransactionRunner : IDisposable
 
     public ClusterIdentity Identity { get; }
 
-    /// <summary>What people see of this process's coordinators.</summary>
+    /// <summary>Collects diagnostics from this process's coordinators.</summary>
     public CoordinatorWatch Watch { get; }
 
     public ILogger Logger { get; }
 
-    /// <summary>Whether calls have to be watched for the death of silos: a silo's runtime does it itself, a client's does not.</summary>
+    /// <summary>Whether calls must be monitored for silo deaths. Orleans does this in a silo, but not in a client.</summary>
     public bool WatchesCalls => _lostCalls is not null;
 
     public TimeProvider Time => _time;
@@ -72,15 +69,15 @@ internal sealed class TransactionRunner : IDisposable
     /// <summary>The process's monotonic clock.</summary>
     public TimeSpan Now => _time.GetElapsedTime(_began);
 
-    /// <summary>An identity for the first attempt at a new transaction.</summary>
+    /// <summary>Creates the ID of a new transaction's first attempt.</summary>
     public TransactionId NextId() => new(_time.GetUtcNow().UtcTicks, _id, Interlocked.Increment(ref _numbers), 1);
 
-    /// <summary>The owner of locks that waits for a transaction which is begun here; null when there is none.</summary>
+    /// <summary>Returns the lock owner that would wait for a transaction started here, or null.</summary>
     public OwnerId? CurrentOwner() => LockOwner.Current is { } owner && TransactionScope.Current?.IsOfCaller(owner) != true
         ? new OwnerId(_lockSession, owner.Number, owner.Name)
         : null;
 
-    /// <summary>What is told of an attempt wherever it comes.</summary>
+    /// <summary>Creates the origin that is sent with all of an attempt's calls.</summary>
     public TransactionOrigin Origin(TransactionId id, OwnerId? owner) => new(id, Messenger.Route, LockSession.Label, owner);
 
     public TransactionAttempt Begin(TransactionContext context)
@@ -96,12 +93,10 @@ internal sealed class TransactionRunner : IDisposable
         return attempt;
     }
 
-    /// <summary>An attempt has nothing more to do.</summary>
+    /// <summary>Removes a finished attempt.</summary>
     public void Remove(TransactionAttempt attempt) => _attempts.TryRemove(attempt.Id, out _);
 
-    /// <summary>
-    /// For what was done after the code that it belongs to had ended: a session that nobody will use must not sit on its locks.
-    /// </summary>
+    /// <summary>Abandons sessions that joined after their scope closed, so that they release their locks.</summary>
     public void Abandon(TransactionId id, Enlistments late)
     {
         foreach (var joined in late.Joined)

@@ -4,12 +4,10 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>
-/// A transaction within one call, or within the code that runs it: gathers what is done in its name. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Collects a transaction's work within one grain call, or within the transaction's own code. Thread-safe.</summary>
 /// <param name="context">The transaction.</param>
-/// <param name="isRoot">Whether the transaction was begun in it.</param>
-/// <param name="late">Told of what comes when the scope is closed: nobody will go on with it.</param>
+/// <param name="isRoot">Whether the transaction began in this scope.</param>
+/// <param name="late">Receives enlistments that arrive after the scope has closed, and must be abandoned.</param>
 internal sealed class TransactionScope(TransactionContext context, bool isRoot, Action<Enlistments> late)
 {
     private static readonly AsyncLocal<TransactionScope?> Flowing = new();
@@ -34,13 +32,13 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
 
     public TransactionContext Context => context;
 
-    /// <summary>Who takes part and is no grain; null in a grain that was called in the transaction.</summary>
+    /// <summary>The non-grain participants. Null except in the root scope.</summary>
     public OuterParticipants? Outer { get; init; }
 
-    /// <summary>The time, where calls are watched because the runtime tells of no silo's death; null elsewhere.</summary>
+    /// <summary>The clock for monitoring calls in a client, where Orleans does not report silo deaths. Null in a silo.</summary>
     public Func<TimeSpan>? Clock { get; init; }
 
-    /// <summary>Whether a call, or anything else in its name, may still begin.</summary>
+    /// <summary>Whether calls and other operations may still start.</summary>
     public bool IsOpen
     {
         get
@@ -50,10 +48,10 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         }
     }
 
-    /// <summary>Whether an owner of locks is the one that waits for the transaction, and not one that was begun in it.</summary>
+    /// <summary>Whether the lock owner is the one that waits for the transaction, rather than one created inside it.</summary>
     public bool IsOfCaller(LockOwner owner) => isRoot && context.Origin.Owner?.Number == owner.Number;
 
-    /// <summary>Whether what is under way can only be aborted.</summary>
+    /// <summary>Whether the attempt must abort.</summary>
     public bool IsDoomed
     {
         get
@@ -73,7 +71,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         }
     }
 
-    /// <summary>Lets a call that has begun be given up; null where the runtime itself tells of lost calls.</summary>
+    /// <summary>Tracks a call so that it can be abandoned. Returns null in a silo, where Orleans reports lost calls.</summary>
     public PendingCall? Watch()
     {
         if (Clock is null)
@@ -84,8 +82,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         return call;
     }
 
-    /// <summary>Gives up the calls that were made before both moments and have no answer.</summary>
-    /// <returns>Whether any was made before the first.</returns>
+    /// <summary>Abandons the pending calls that started before both given times.</summary>
+    /// <returns>Whether any pending call started before the first time.</returns>
     public bool GiveUpCalls(TimeSpan patient, TimeSpan lost)
     {
         lock (_gate)
@@ -106,10 +104,10 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         }
     }
 
-    /// <summary>A call has ended.</summary>
-    /// <param name="enlistments">What came with its answer.</param>
-    /// <param name="isLost">It got no answer: what it did, or may yet do, is not known.</param>
-    /// <param name="watched">As <see cref="Watch"/> has given it.</param>
+    /// <summary>Records the end of a call.</summary>
+    /// <param name="enlistments">The enlistments from the response.</param>
+    /// <param name="isLost">Whether no response arrived, so that the call's effects are unknown.</param>
+    /// <param name="watched">The result of <see cref="Watch"/>.</param>
     public void EndCall(Enlistments? enlistments, bool isLost, PendingCall? watched = null)
     {
         lock (_gate)
@@ -186,8 +184,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     }
 
     /// <summary>
-    /// A call in the transaction threw after it had written. What it wrote can't be undone alone: others may have read it, and built on it.
-    /// So nothing of the transaction is committed, even if the exception is caught.
+    /// Records that a call threw after writing. Its writes cannot be undone separately, because other calls may depend on them. The
+    /// transaction therefore cannot commit, even if the exception is caught.
     /// </summary>
     public void Refuse(string failedCall, Exception failure)
     {
@@ -214,7 +212,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         }
     }
 
-    /// <summary>All that was gathered. Nothing more may be done in this scope.</summary>
+    /// <summary>Closes the scope to further work. Only the first call returns the collected enlistments.</summary>
     public Enlistments Close()
     {
         lock (_gate)
@@ -229,7 +227,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
         }
     }
 
-    /// <summary>Counts in what was done in a call.</summary>
+    /// <summary>Merges a call's enlistments into the scope.</summary>
     public void Add(Enlistments enlistments)
     {
         lock (_gate)

@@ -5,9 +5,7 @@ using Orleans.Serialization.Invocation;
 
 namespace Cluster.Transactions.Running;
 
-/// <summary>
-/// Which calls belong to the transaction that they are made in: those of users' grains. Found once for each type of request.
-/// </summary>
+/// <summary>Determines which calls join the current transaction: those to user grains. Results are cached by request type.</summary>
 internal static class TransactionalCalls
 {
     private static readonly ConcurrentDictionary<Type, bool> Known = new();
@@ -17,7 +15,7 @@ internal static class TransactionalCalls
 
     private static bool Look(IInvokable request)
     {
-        // A one-way call brings nothing back, so nobody would learn where the transaction took part.
+        // A one-way call has no response, so the coordinator would never learn of its participants.
         if (request is RequestBase { Options: var options } && (options & InvokeMethodOptions.OneWay) != 0)
             return false;
         var assembly = request.GetInterfaceType()?.Assembly.GetName().Name;

@@ -41,7 +41,7 @@ public sealed record TransactionStatus
     /// <summary>Gets whether the outcome is final.</summary>
     public bool IsDecided => State is TransactionState.Committed or TransactionState.Aborted;
 
-    /// <summary>What several silos have seen of the same attempt, as one.</summary>
+    /// <summary>Merges several silos' views of one attempt.</summary>
     internal static TransactionStatus Merge(IEnumerable<TransactionStatus> seen)
     {
         var parts = seen.ToList();
@@ -51,7 +51,7 @@ public sealed record TransactionStatus
         return Of(parts[0].Name, parts[0].Attempt, parts[0].StartedAt, events, parts.SelectMany(part => part.Participants));
     }
 
-    /// <summary>Puts together what the events tell.</summary>
+    /// <summary>Derives a status from events.</summary>
     internal static TransactionStatus Of(
         string name, int attempt, DateTimeOffset startedAt, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants)
     {
@@ -62,7 +62,7 @@ public sealed record TransactionStatus
             Attempt = attempt,
             StartedAt = startedAt,
             State = state,
-            // The coordinator's word first: a participant that is told to abort is not told why.
+            // Prefer the coordinator's cause, because abort requests to participants do not include one.
             Cause = state == TransactionState.Aborted
                 ? events.Where(one => one.Cause is not null).MinBy(one => one.Participant is not null)?.Cause
                 : null,
@@ -89,7 +89,7 @@ public sealed record TransactionStatus
     {
         bool Has(TransactionEventKind kind) => events.Any(one => one.Kind == kind);
 
-        // A participant commits only what is committed. One that has lost the session says aborted, and it never was prepared then.
+        // Any participant's commit proves the decision. A participant that reports a lost session as aborted never prepared it.
         return Has(TransactionEventKind.Committed) ? TransactionState.Committed
             : Has(TransactionEventKind.Aborted) ? TransactionState.Aborted
             : Has(TransactionEventKind.Unknown) ? TransactionState.Unknown

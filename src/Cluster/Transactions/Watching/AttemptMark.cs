@@ -1,17 +1,16 @@
 namespace Cluster.Transactions.Watching;
 
-/// <summary>What one silo knows of an attempt, as far as a filter asks for it. Others may know the rest.</summary>
+/// <summary>The result of matching one silo's partial view of an attempt against a filter.</summary>
 /// <param name="Name">The attempt.</param>
-/// <param name="At">The first that was seen of it.</param>
-/// <param name="State">How it stands, as seen here.</param>
-/// <param name="HasText">Whether the text that is searched was found.</param>
+/// <param name="At">The time of the earliest event.</param>
+/// <param name="State">The state according to this silo.</param>
+/// <param name="HasText">Whether the search text was found.</param>
 /// <param name="HasKind">Whether a participant of the kind was found.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Transactions.AttemptMark")]
 internal readonly record struct AttemptMark(
     [property: Id(0)] string Name, [property: Id(1)] DateTimeOffset At, [property: Id(2)] TransactionState State,
     [property: Id(3)] bool HasText, [property: Id(4)] bool HasKind)
 {
-    /// <summary>Looks at what was seen of an attempt.</summary>
     public static AttemptMark Of(
         string name, IReadOnlyList<TransactionEvent> events, IEnumerable<string> participants, TransactionFilter filter)
     {
@@ -25,14 +24,14 @@ internal readonly record struct AttemptMark(
             filter.Kind is not { } kind || known.Any(participant => TransactionStatus.KindOf(participant) == kind));
     }
 
-    /// <summary>What two silos know together.</summary>
+    /// <summary>Merges the marks from two silos.</summary>
     public AttemptMark With(AttemptMark other) => new(
         Name, At < other.At ? At : other.At, Rank(State) > Rank(other.State) ? State : other.State, HasText || other.HasText, HasKind
             || other.HasKind);
 
     public bool Fits(TransactionFilter filter) => HasText && HasKind && (filter.State is null || filter.State == State);
 
-    /// <summary>Who knows more is right: see <see cref="TransactionStatus.StateOf"/>.</summary>
+    /// <summary>The more conclusive state wins, as in <see cref="TransactionStatus.StateOf"/>.</summary>
     private static int Rank(TransactionState state) => state switch
     {
         TransactionState.Committed => 4,

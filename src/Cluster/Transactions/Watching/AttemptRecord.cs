@@ -2,20 +2,20 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>What one coordinator notes of its attempt. Written by one thread at a time.</summary>
+/// <summary>Records a coordinator's events for one attempt. Not thread-safe.</summary>
 internal sealed class AttemptRecord(CoordinatorWatch watch, TransactionId id)
 {
     private readonly DateTimeOffset _begunAt = watch.Now;
     private DateTimeOffset? _askedAt;
     private AbortCause? _failed;
 
-    /// <summary>The commit is asked for, or, after a failure, whether its reads hold.</summary>
-    /// <param name="failed">After a failure: which.</param>
+    /// <summary>Records the start of the commit or, after a failure, of read validation.</summary>
+    /// <param name="failed">The cause of the failure, if any.</param>
     public void Asked(AbortCause? failed) => (_askedAt, _failed) = (watch.Now, failed);
 
     public void Ended(OutcomeEffect outcome, IEnumerable<string> participants)
     {
-        // Of code that has failed the outcome tells only whether what it read holds; nothing takes effect.
+        // If the code failed, a committed outcome means only that its reads were valid. Nothing takes effect.
         var told = _failed is not null && outcome.Outcome == TransactionOutcome.Committed
             ? new OutcomeEffect(TransactionOutcome.Aborted, _failed)
             : outcome;

@@ -5,15 +5,15 @@ using Orleans.Runtime;
 namespace Cluster.Transactions.Watching;
 
 /// <summary>
-/// Keeps what the coordinators of a process tell: in a silo in its journal; a client sends it to a silo, from time to time and at no
-/// caller's cost. Safe for use by many threads at once.
+/// Collects the reports of a process's coordinators. A silo adds them to its journal. A client periodically sends them to a silo in the
+/// background. Thread-safe.
 /// </summary>
 internal sealed class CoordinatorWatch : IDisposable
 {
     private const int MostAtOnce = 200;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a process that ends waits until a silo has heard of its last transactions.</summary>
+    /// <summary>How long a stopping client waits for a silo to acknowledge its final report.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private readonly IGrainFactory _grains;
@@ -63,7 +63,7 @@ internal sealed class CoordinatorWatch : IDisposable
         TellSoon();
     }
 
-    /// <summary>A declared transaction has ended; its batch is told of by who ordered it.</summary>
+    /// <summary>Counts a finished declared transaction. The sequencer reports its batch.</summary>
     public void CountDeclared(TransactionOutcome outcome, AbortCause cause, TimeSpan took)
     {
         _counts.Count(new OutcomeEffect(outcome, cause), took);
@@ -71,7 +71,7 @@ internal sealed class CoordinatorWatch : IDisposable
             TellSoon();
     }
 
-    /// <summary>Tells at once what has not been told yet, and waits until that and what was told before has left. Does not throw.</summary>
+    /// <summary>Sends a final report immediately, and waits until it and earlier reports have been sent. Does not throw.</summary>
     public Task CloseAsync()
     {
         lock (_gate)
@@ -85,7 +85,7 @@ internal sealed class CoordinatorWatch : IDisposable
 
     public void Dispose() => _timer?.Dispose();
 
-    /// <summary>The first is told at once: a short program may be gone soon. What follows closely is told together.</summary>
+    /// <summary>Sends the first report immediately, because a short program may exit soon. Closely following ones are batched.</summary>
     private void TellSoon()
     {
         TimeSpan pause;
@@ -114,7 +114,7 @@ internal sealed class CoordinatorWatch : IDisposable
         {
             await tell(_grains.GetGrain<ITransactionInspector>(0), new CoordinatorReport(_counts.Take(), reports)).ConfigureAwait(false);
         }
-#pragma warning disable CA1031 // What people see of a transaction is worth no failure of the process that runs it.
+#pragma warning disable CA1031 // A failure of diagnostics must not crash the process.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

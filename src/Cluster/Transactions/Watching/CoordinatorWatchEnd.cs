@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>Tells the silos of a client's last transactions when its host stops.</summary>
+/// <summary>Reports a client's last transactions to the silos when its host stops.</summary>
 internal sealed class CoordinatorWatchEnd(TransactionRunner runner) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

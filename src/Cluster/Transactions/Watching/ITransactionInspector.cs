@@ -2,15 +2,15 @@ using Orleans.Concurrency;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>Tells what transactions there are and how they go, over all silos. The key is ignored.</summary>
+/// <summary>Reports the status of transactions across all silos. The key is ignored.</summary>
 [Alias("Cluster.Transactions.ITransactionInspector")]
 internal interface ITransactionInspector : IGrainWithIntegerKey
 {
-    /// <summary>The newest first.</summary>
+    /// <summary>Lists attempts, newest first.</summary>
     [Idempotent, Alias("List"), ResponseTimeout("00:00:10")]
     Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit);
 
-    /// <summary>The newest of those that are looked for first.</summary>
+    /// <summary>Lists the matching attempts, newest first.</summary>
     [Idempotent, Alias("Find"), ResponseTimeout("00:00:10")]
     Task<TransactionList> FindAsync(TransactionFilter filter, int limit);
 
@@ -20,15 +20,15 @@ internal interface ITransactionInspector : IGrainWithIntegerKey
     [Idempotent, Alias("Statistics"), ResponseTimeout("00:00:10")]
     Task<TransactionStatistics> StatisticsAsync();
 
-    /// <summary>Lets participants that have promised to commit it ask the others now.</summary>
+    /// <summary>Makes an attempt's prepared participants resolve its outcome immediately.</summary>
     [Idempotent, Alias("Hasten"), ResponseTimeout("00:00:10")]
     Task HastenAsync(string name);
 
-    /// <summary>A client tells of its coordinators; it may get lost.</summary>
+    /// <summary>Receives a client's report. The message may be lost.</summary>
     [OneWay, Alias("Report")]
     Task ReportAsync(CoordinatorReport report);
 
-    /// <summary>The same from a client that ends: it waits for the answer before it closes its connections.</summary>
+    /// <summary>Receives a stopping client's final report. The client awaits the response before it disconnects.</summary>
     [Alias("LastReport"), ResponseTimeout("00:00:02")]
     Task LastReportAsync(CoordinatorReport report);
 }

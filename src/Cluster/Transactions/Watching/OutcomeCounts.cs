@@ -4,9 +4,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>
-/// Counts how attempts end, for statistics and for the meter <c>Cluster.Transactions</c>. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Counts attempt outcomes, for statistics and for the meter <c>Cluster.Transactions</c>. Thread-safe.</summary>
 internal sealed class OutcomeCounts
 {
     public const string MeterName = "Cluster.Transactions";
@@ -55,7 +53,7 @@ internal sealed class OutcomeCounts
         }
     }
 
-    /// <summary>Adds what another process has counted.</summary>
+    /// <summary>Adds the counts from another process.</summary>
     public void Add(TransactionStatistics told)
     {
         lock (_gate)
@@ -70,7 +68,7 @@ internal sealed class OutcomeCounts
         return told + Counted(static (ref long count) => Volatile.Read(ref count));
     }
 
-    /// <summary>What came since the last time.</summary>
+    /// <summary>Returns and resets this process's own counts.</summary>
     public TransactionStatistics Take() => Counted(static (ref long count) => Interlocked.Exchange(ref count, 0));
 
     public static string Tag(TransactionAbortCause cause) => cause switch

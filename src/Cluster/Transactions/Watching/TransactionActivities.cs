@@ -12,7 +12,7 @@ internal static class TransactionActivities
     public static Task<TResult> ObserveAsync<TResult>(string transaction, bool isReadOnly, Func<Task<TResult>> run) =>
         ObserveAsync(isReadOnly ? "transaction read" : "transaction", "cluster.transaction.first", transaction, run);
 
-    /// <summary>A declared transaction, by its type.</summary>
+    /// <summary>Traces a declared transaction, tagged with its type.</summary>
     public static Task<TResult> ObserveDeclaredAsync<TResult>(string type, Func<Task<TResult>> run) =>
         ObserveAsync("transaction declared", "cluster.transaction.type", type, run);
 

@@ -2,10 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Transactions.Watching;
 
-/// <summary>
-/// What a process has seen of transactions, the latest of them: for people, and nothing else rests on it. Safe for use by many threads at
-/// once.
-/// </summary>
+/// <summary>The events of the most recent attempts that this process has seen. Used only for diagnostics. Thread-safe.</summary>
 /// <param name="capacity">How many attempts are kept; 0 for none.</param>
 /// <param name="time">The clock.</param>
 /// <param name="silo">The silo's name; null in a client.</param>
@@ -13,10 +10,10 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
 {
     private const int MostEvents = 64;
 
-    /// <summary>How many are looked through. A journal may be set to more.</summary>
+    /// <summary>The maximum number of attempts to search. The journal's capacity may be larger.</summary>
     private const int MostSearched = 10_000;
 
-    /// <summary>How many of the oldest are looked at for one that is over, before the oldest is dropped as it is.</summary>
+    /// <summary>The maximum number of unfinished attempts that an eviction skips.</summary>
     private const int MostSpared = 16;
 
     private readonly Lock _gate = new();
@@ -27,7 +24,7 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
 
     public DateTimeOffset Now => time.GetUtcNow();
 
-    /// <summary>Notes what a participant of this process has seen.</summary>
+    /// <summary>Records an event at a local participant.</summary>
     public void Saw(
         TransactionId transaction, string participant, TransactionEventKind kind, string? item = null,
         IReadOnlyList<string>? waitsFor = null, AbortCause? cause = null)
@@ -48,7 +45,6 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
             Find(transaction).Add(seen);
     }
 
-    /// <summary>Notes what a coordinator tells.</summary>
     public void Add(AttemptReport report)
     {
         if (capacity == 0)
@@ -62,14 +58,14 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         }
     }
 
-    /// <summary>Those that are kept, the newest first.</summary>
+    /// <summary>Lists the retained attempts, newest first.</summary>
     public TransactionStatus[] List(Func<TransactionStatus, bool> isWanted, int limit)
     {
         lock (_gate)
             return [.. _order.Reverse().Select(id => _entries[id].Status(id)).Where(isWanted).Take(limit)];
     }
 
-    /// <summary>What is known here of the newest attempts that a filter may take.</summary>
+    /// <summary>Returns marks for the newest attempts in the filter's time range.</summary>
     public AttemptMark[] Find(TransactionFilter filter)
     {
         lock (_gate)
@@ -84,7 +80,7 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         }
     }
 
-    /// <summary>Those of these names that are kept.</summary>
+    /// <summary>Returns the retained attempts that have these names.</summary>
     public TransactionStatus[] Describe(string[] names)
     {
         var wanted = names.ToHashSet(StringComparer.Ordinal);
