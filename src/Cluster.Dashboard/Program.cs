@@ -8,7 +8,7 @@ using Cluster.Dashboard.Postgres;
 using MudBlazor.Services;
 using Orleans.Dashboard;
 
-// Pages and styles lie beside the program, wherever it is started from and whatever the environment is called.
+// Static assets are next to the executable, regardless of the working directory and the environment name.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.WebHost.UseStaticWebAssets();
 
@@ -51,11 +51,11 @@ try
 }
 catch (OperationCanceledException) when (stopping.IsCancellationRequested)
 {
-    // Asked to stop while it still looked for a first silo.
+    // Stopped while still connecting to the first silo.
 }
 catch (ClusterException e)
 {
-    // It says what to do, which a stack trace would hide; the log has both.
+    // Print only the message, because a stack trace would obscure its remedy. The log has both.
     await Console.Error.WriteLineAsync(e.Message);
     return 1;
 }

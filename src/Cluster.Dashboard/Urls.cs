@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard;
 
-/// <summary>Where things are found below the dashboard's address.</summary>
+/// <summary>The paths under the dashboard's base address.</summary>
 internal static class Urls
 {
     public const string Overview = "/";
@@ -25,11 +25,11 @@ internal static class Urls
     public const string ApiReference = "/scalar";
     public const string Orleans = "/orleans";
 
-    /// <summary>True for what answers in JSON rather than with a page.</summary>
+    /// <summary>Whether a request gets a JSON response instead of a page.</summary>
     public static bool IsForPrograms(HttpContext context) =>
         context.Request.Path.StartsWithSegments(Api) || context.Request.Path.StartsWithSegments(Orleans);
 
-    /// <summary>Only ever back into this site: "//elsewhere" and "https://elsewhere" lead to the overview.</summary>
+    /// <summary>Prevents open redirects: "//elsewhere" and "https://elsewhere" lead to the overview.</summary>
     public static string Local(string? url) => url is ['/', not ('/' or '\\'), ..] && !url.Any(char.IsControl) ? url : Overview;
 
     public static string Lock(string name, bool isSemaphore) =>

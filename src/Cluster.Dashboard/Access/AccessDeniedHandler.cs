@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Diagnostics;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>Answers 403 when the silos have rules for programs that do not let the dashboard itself do what its user may.</summary>
+/// <summary>Returns 403 when the silos' access rules deny the dashboard itself an operation that its user may perform.</summary>
 internal sealed class AccessDeniedHandler(IProblemDetailsService problems) : IExceptionHandler
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)

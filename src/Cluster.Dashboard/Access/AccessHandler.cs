@@ -9,9 +9,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// The access rule. With tokens or a provider: whoever shows a token or has signed in.
-/// Without: requests from this machine that also name this machine as their host,
-/// so that a page on the web cannot reach the dashboard by having its own name resolve to 127.0.0.1 (DNS rebinding).
+/// Authenticates each request. If tokens or a provider are configured, a request needs a bearer token or a sign-in cookie. Otherwise it
+/// must come from this machine and have a local Host header. This keeps a web page from reaching the dashboard by resolving its own name to
+/// 127.0.0.1 (DNS rebinding).
 /// </summary>
 internal sealed class AccessHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory logger, UrlEncoder encoder, AccessUsers users)

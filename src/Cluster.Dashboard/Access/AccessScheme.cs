@@ -3,19 +3,19 @@ using System.Text;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>The names and the one comparison that the access rule rests on.</summary>
+/// <summary>The scheme and policy names, and the token comparison.</summary>
 internal static class AccessScheme
 {
-    /// <summary>Decides over each request: this machine, bearer token, or the cookie of a sign-in.</summary>
+    /// <summary>The scheme for every request: local access, a bearer token or a sign-in cookie.</summary>
     public const string Name = "Cluster";
 
-    /// <summary>The cookie that a sign-in leaves.</summary>
+    /// <summary>The scheme of the sign-in cookie.</summary>
     public const string Cookie = "Cluster.Cookie";
 
-    /// <summary>The policy of Orleans' own dashboard, and of everything else that is not open to all.</summary>
+    /// <summary>The policy for Orleans' dashboard and every other endpoint that is not anonymous.</summary>
     public const string Policy = "Cluster.Operator";
 
-    /// <summary>Compares without telling by its duration how much was right.</summary>
+    /// <summary>Compares in constant time.</summary>
     public static bool Matches(string? given, string token) =>
         given is not null
         && CryptographicOperations.FixedTimeEquals(

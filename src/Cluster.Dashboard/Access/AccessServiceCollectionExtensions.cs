@@ -7,7 +7,7 @@ namespace Cluster.Dashboard.Access;
 
 internal static class AccessServiceCollectionExtensions
 {
-    /// <summary>Closes every endpoint that does not say otherwise to whoever the access rule does not let in.</summary>
+    /// <summary>Requires an authenticated viewer for every endpoint that does not opt out.</summary>
     public static IServiceCollection AddAccess(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddOptions<AccessOptions>().BindConfiguration(AccessOptions.Section).ValidateOnStart();
@@ -47,7 +47,7 @@ internal static class AccessServiceCollectionExtensions
         var keys = services.AddDataProtection().SetApplicationName("Cluster.Dashboard");
         if (configuration["CLUSTER_DATA"] is { Length: > 0 } folder)
         {
-            // Keys kept with the cluster's data: a restart of the dashboard then leaves open pages and sign-ins valid.
+            // Keys are stored with the cluster's data, so that open pages and sign-ins survive a dashboard restart.
             keys.PersistKeysToFileSystem(Directory.CreateDirectory(Path.Combine(folder, "dashboard")));
         }
 

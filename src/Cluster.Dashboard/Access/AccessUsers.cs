@@ -5,29 +5,27 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>Knows the users by their tokens and by the cookies of their sign-ins.</summary>
+/// <summary>Identifies users by token or sign-in cookie.</summary>
 internal sealed class AccessUsers(IOptions<AccessOptions> options)
 {
-    /// <summary>The name of whoever shows the token that belongs to nobody in particular.</summary>
+    /// <summary>The user name for the shared token.</summary>
     private const string Anybody = "token";
 
-    /// <summary>The name of whoever needs no token, on the dashboard's own machine.</summary>
+    /// <summary>The user name for local access without a token.</summary>
     private const string Local = "local";
 
-    /// <summary>Marks a user whose name the configuration knows, and has a digest of the token that was shown.</summary>
+    /// <summary>Marks a configured user. Its value is a digest of the presented token.</summary>
     private const string TokenClaim = "cluster-token";
 
-    /// <summary>Has a digest of the shared token that was shown, so that a cookie ends with that token.</summary>
+    /// <summary>Holds a digest of the shared token, so that changing the token invalidates the cookie.</summary>
     private const string SharedTokenClaim = "cluster-shared-token";
 
-    /// <summary>
-    /// Marks a user of the provider, and has a digest of the settings that gave the roles, so that a cookie ends with them.
-    /// </summary>
+    /// <summary>Marks a provider's user. Holds a digest of the role settings, so that changing them invalidates the cookie.</summary>
     private const string ProviderClaim = "cluster-provider";
 
     private const string NoRoleClaim = "cluster-no-role";
 
-    /// <summary>Whether requests of this machine need no token.</summary>
+    /// <summary>Whether local requests need no token.</summary>
     public bool IsOpen => options.Value is { Token: null, Users.Count: 0, Oidc: null };
 
     public bool HasTokens => options.Value is not { Token: null, Users.Count: 0 };
@@ -61,7 +59,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
     /// <summary>The user with this token, or null.</summary>
     public ClaimsPrincipal? Find(string? token, string scheme)
     {
-        // All are compared, so that the duration does not tell which was nearly right.
+        // Compare all tokens, so that timing reveals nothing.
         ClaimsPrincipal? found = null;
         foreach (var (name, user) in options.Value.Users)
         {
@@ -74,7 +72,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         return options.Value.Token is { } anybodys && AccessScheme.Matches(token, anybodys) ? OfSharedToken(anybodys, scheme) : found;
     }
 
-    /// <summary>The user whom a cookie names, with the roles of now; null when the user or the token is gone.</summary>
+    /// <summary>Returns a cookie's user with the current roles, or null if the user or the token no longer exists.</summary>
     public ClaimsPrincipal? Find(ClaimsPrincipal cookie, string scheme) =>
         IsOfProvider(cookie) ? options.Value.Oidc is { } oidc && cookie.HasClaim(ProviderClaim, Digest(oidc)) ? cookie : null
         : cookie.FindFirstValue(TokenClaim) is not { } digest
@@ -83,16 +81,16 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
                 && Digest(user.Token!) == digest ? Of(cookie.Identity.Name!, user, scheme)
             : null;
 
-    /// <summary>What pages call a user.</summary>
+    /// <summary>Returns a user's display name.</summary>
     public static string TitleOf(ClaimsPrincipal user) =>
         IsNamed(user) ? user.Identity!.Name!
         : user.HasClaim(claim => claim.Type == SharedTokenClaim) ? "Shared token"
         : "This machine";
 
-    /// <summary>Who did something, for an audit trail: a user with a token of its own cannot be anybody else.</summary>
-    /// <param name="user">Who signed in.</param>
-    /// <param name="claimed">Whom the request names.</param>
-    /// <param name="otherwise">Who it was when neither is known.</param>
+    /// <summary>Returns the name for an audit trail. A named user is always recorded, and cannot impersonate another.</summary>
+    /// <param name="user">The authenticated user.</param>
+    /// <param name="claimed">The name given in the request.</param>
+    /// <param name="otherwise">The fallback if neither has a name.</param>
     public static string NameOf(ClaimsPrincipal user, string? claimed, string otherwise)
     {
         var name = IsNamed(user) ? user.Identity!.Name : null;

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Authorization;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>Which role each call of the API and each page takes. Reading takes none, unless it returns data.</summary>
+/// <summary>The roles that API calls and pages require. Viewers can make any read that does not return user data.</summary>
 internal static class ApiRoles
 {
     private static readonly HashSet<string> OfOperators =
@@ -17,9 +17,7 @@ internal static class ApiRoles
     /// <summary>Reads whose whole response can consist of the contents of files and tables.</summary>
     private static readonly HashSet<string> Details = ["ReadLogs", "GetResult", "DescribeModel"];
 
-    /// <summary>
-    /// Has each call that changes something ask for a role, calls that are added later among them: those of nobody else are for developers.
-    /// </summary>
+    /// <summary>Requires a role for every mutating call, including calls added later. Unlisted calls require the developer role.</summary>
     public static void RequireRoles(this IEndpointConventionBuilder api) => api.Finally(endpoint =>
     {
         var methods = endpoint.Metadata.OfType<HttpMethodMetadata>().LastOrDefault()?.HttpMethods ?? [];
@@ -38,7 +36,7 @@ internal static class ApiRoles
         }
     });
 
-    /// <summary>The role without which a page is of no use, or null.</summary>
+    /// <summary>Returns the role that a page requires, or null.</summary>
     public static string? OfPage(Type page) =>
         page == typeof(Components.Pages.Sql) || page == typeof(Components.Pages.NewJob) || page == typeof(Components.Pages.NewSaga)
             ? AccessRoles.Developer

@@ -10,7 +10,7 @@ namespace Cluster.Dashboard.Access;
 /// <summary>Sign-in and bearer tokens by OpenID Connect. ASP.NET Core checks the tokens.</summary>
 internal static partial class Oidc
 {
-    /// <summary>The provider's sign-in, which leaves the dashboard's own cookie.</summary>
+    /// <summary>The scheme for signing in at the provider, which sets the dashboard's own cookie.</summary>
     public const string SignIn = "Cluster.Oidc";
 
     /// <summary>The provider's access tokens.</summary>
@@ -21,7 +21,7 @@ internal static partial class Oidc
 
     private const string EntraVersion = "With Microsoft Entra, set requestedAccessTokenVersion to 2 in the API's app registration.";
 
-    /// <summary>The provider is not asked again, so this is how long a role that it took away can last.</summary>
+    /// <summary>Roles are not refreshed from the provider, so a revoked role can last this long.</summary>
     private static readonly TimeSpan SignInLasts = TimeSpan.FromHours(8);
 
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
@@ -47,7 +47,7 @@ internal static partial class Oidc
         }
     }
 
-    /// <summary>Sends the browser to the provider. It is a GET, because the pages' policy lets no form lead to another site.</summary>
+    /// <summary>Redirects to the provider. It is a GET, because the content security policy keeps forms on this site.</summary>
     public static void MapOidcSignIn(this IEndpointRouteBuilder app) => app
         .MapGet(Urls.ProviderSignIn, async (HttpContext context, AccessUsers users, string? returnUrl) =>
         {
@@ -71,7 +71,7 @@ internal static partial class Oidc
         .AllowAnonymous()
         .ExcludeFromDescription();
 
-    /// <summary>Why a bearer token was refused, for its sender.</summary>
+    /// <summary>Explains to the caller why a bearer token was rejected.</summary>
     public static string Explain(Exception? failure) => failure switch
     {
         SecurityTokenExpiredException => "The bearer token has expired. Get a new one from the provider.",
@@ -138,7 +138,7 @@ internal static partial class Oidc
             (cookie.SameSite, cookie.SecurePolicy) = (SameSiteMode.Lax, CookieSecurePolicy.SameAsRequest);
         }
 
-        // The dashboard signs nobody out at the provider, and no other site signs a user out here.
+        // The dashboard does not sign users out at the provider, and other sites cannot sign them out here.
         oidc.RemoteSignOutPath = oidc.SignedOutCallbackPath = PathString.Empty;
         oidc.Events.OnTicketReceived = ticket =>
         {

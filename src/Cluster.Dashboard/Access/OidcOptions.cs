@@ -37,7 +37,7 @@ internal sealed class OidcOptions
     /// <summary>Returns the problems with these settings.</summary>
     public IEnumerable<string> Problems()
     {
-        // Whoever can change the provider's keys on their way can sign in as anybody.
+        // An attacker who can replace the provider's keys in transit can sign in as any user.
         if (!Uri.TryCreate(Authority, UriKind.Absolute, out var url)
             || url is not ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true }))
         {

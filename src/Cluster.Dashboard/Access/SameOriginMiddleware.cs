@@ -1,8 +1,8 @@
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// Refuses what a page of another origin makes a browser send: every request that changes something, and every connection to the hub that
-/// carries the pages. Browsers tell by <c>Sec-Fetch-Site</c>, older ones by <c>Origin</c>; programs send neither and are not concerned.
+/// Rejects cross-origin browser requests that change state or connect to the Blazor hub. Browsers identify them with <c>Sec-Fetch-Site</c>,
+/// and older ones with <c>Origin</c>. Other clients send neither header and are unaffected.
 /// </summary>
 internal sealed class SameOriginMiddleware(RequestDelegate next)
 {

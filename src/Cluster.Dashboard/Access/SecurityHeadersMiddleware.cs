@@ -1,8 +1,7 @@
 namespace Cluster.Dashboard.Access;
 
 /// <summary>
-/// Keeps every page from loading anything from outside, and from being framed. The API reference and Orleans' own dashboard are built with
-/// inline scripts.
+/// Prevents pages from loading external content and from being framed. The API reference and Orleans' dashboard need inline scripts.
 /// </summary>
 internal sealed class SecurityHeadersMiddleware(RequestDelegate next)
 {

@@ -2,12 +2,11 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Cluster.Dashboard.Access;
 
-/// <summary>A file that is a request's body.</summary>
+/// <summary>Reads a file from a request body.</summary>
 internal static class Upload
 {
     /// <summary>
-    /// Reads it into memory. One that is too large is refused before it is read, where the request tells its length, and else as soon as it
-    /// shows.
+    /// Reads the body into memory. An oversized body is rejected up front if its length is known, or else when it exceeds the limit.
     /// </summary>
     /// <exception cref="BadHttpRequestException">
     /// It is larger than <paramref name="limit"/> (status 413); the message names the setting.

@@ -6,7 +6,7 @@ namespace Cluster.Dashboard.Api;
 
 internal static class ApiServiceCollectionExtensions
 {
-    /// <summary>Adds what the HTTP API rests on: names for enum values, problem details for errors, and its OpenAPI document.</summary>
+    /// <summary>Adds the HTTP API's services: enums as strings, problem details and the OpenAPI document.</summary>
     public static IServiceCollection AddApi(this IServiceCollection services)
     {
         services.ConfigureHttpJsonOptions(json => json.SerializerOptions.Converters.Add(new JsonStringEnumConverter()));

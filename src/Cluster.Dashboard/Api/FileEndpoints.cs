@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>The files of stores over HTTP. Uploads and downloads pass through a piece at a time.</summary>
+/// <summary>The HTTP endpoints for files in stores. Uploads and downloads are streamed.</summary>
 internal static class FileEndpoints
 {
     private const string Bytes = MediaTypeNames.Application.Octet;

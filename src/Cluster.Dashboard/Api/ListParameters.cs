@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>What calls that list things take and tell in the same way.</summary>
+/// <summary>The parameters and headers that list endpoints share.</summary>
 internal static class ListParameters
 {
-    /// <summary>The header that tells how many there are, of which the answer may have a part.</summary>
+    /// <summary>The header with the total number of matches. The response may contain fewer.</summary>
     public const string TotalCount = "Total-Count";
 
-    /// <exception cref="ArgumentException">It is out of its range.</exception>
+    /// <exception cref="ArgumentException">The limit is out of range.</exception>
     public static void CheckLimit(int limit, int most)
     {
         if (limit < 1 || limit > most)

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Published models over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for published models. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class ModelEndpoints
 {
     private const string Onnx = "application/octet-stream";

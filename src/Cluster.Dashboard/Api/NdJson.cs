@@ -2,9 +2,7 @@ using System.Text.Json;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>
-/// A stream as one JSON object a line, each sent when it comes. A failure before the first line is an ordinary error response.
-/// </summary>
+/// <summary>Streams one JSON object per line, flushing each. A failure before the first line is an ordinary error response.</summary>
 internal sealed class NdJson<T>(IAsyncEnumerable<T> items) : IResult
 {
     public const string ContentType = "application/x-ndjson";
@@ -30,7 +28,7 @@ internal sealed class NdJson<T>(IAsyncEnumerable<T> items) : IResult
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The reader has gone, which is how a followed stream ends.
+            // The client disconnected, which is how a followed stream normally ends.
         }
     }
 }

@@ -13,12 +13,12 @@ using Microsoft.AspNetCore.Http.Metadata;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Turns what the API's calls throw into problem details (RFC 9457) that say what was wrong and what would be right.</summary>
+/// <summary>Converts API exceptions to problem details (RFC 9457) that name the problem and the remedy.</summary>
 internal sealed partial class ProblemHandler(IProblemDetailsService problems) : IExceptionHandler
 {
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        // The middleware has already put the error page's path in the request's place.
+        // The middleware has already replaced the request's path with the error page's.
         var failed = httpContext.Features.Get<IExceptionHandlerPathFeature>()!;
         if (!failed.Path.StartsWith(Urls.Api + "/", StringComparison.OrdinalIgnoreCase))
         {
@@ -44,7 +44,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         BadHttpRequestException { InnerException: JsonException json } => (StatusCodes.Status400BadRequest, DescribeJson(endpoint, json)),
         BadHttpRequestException bad => (bad.StatusCode, DescribeParameter(endpoint, bad.Message)),
         SqlFailedException or LearningFailedException => (StatusCodes.Status400BadRequest, exception.Message),
-        // .NET adds the name that a parameter has in the library.
+        // Remove the library's parameter name, which .NET appends.
         ArgumentException argument => (
             StatusCodes.Status400BadRequest,
             argument.Message.Replace($" (Parameter '{argument.ParamName}')", "", StringComparison.Ordinal)),
@@ -68,7 +68,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         _ => (StatusCodes.Status500InternalServerError, "The dashboard failed on this request; its log says why."),
     };
 
-    /// <summary>The framework names a parameter that it could not read, and its type; what would be right is for us to say.</summary>
+    /// <summary>Rewrites the framework's binding error, which names only the parameter and its type, to list the valid values.</summary>
     private static string DescribeParameter(Endpoint? endpoint, string message)
     {
         var unread = Unread().Match(message);

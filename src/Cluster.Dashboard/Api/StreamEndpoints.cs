@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Streams over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for streams. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class StreamEndpoints
 {
     private const string NameIs = "The stream's name.";

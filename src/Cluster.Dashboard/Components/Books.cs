@@ -2,12 +2,12 @@ using Cluster.Dashboard.Live;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>The books that come with the dashboard, for a first try.</summary>
+/// <summary>The sample books that ship with the dashboard.</summary>
 internal static class Books
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "books");
 
-    /// <summary>Their files, where the silos can surely read them: on the machine of the local engine. None elsewhere.</summary>
+    /// <summary>Returns their paths under the local engine, whose silos share this file system. Otherwise returns none.</summary>
     public static IReadOnlyList<string> Of(LocalEngine engine) =>
         engine.Control is null || !Directory.Exists(Folder)
             ? []

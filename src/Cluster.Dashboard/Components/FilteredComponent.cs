@@ -17,7 +17,7 @@ public abstract class FilteredComponent : LiveComponent
     [SupplyParameterFromQuery(Name = FilterNames.Since)]
     public string? SinceParameter { get; set; }
 
-    /// <summary>What the page's address asks for.</summary>
+    /// <summary>The filter in the page's URL.</summary>
     protected ListFilter Filter => new(Given(SearchParameter), Given(StateParameter), Given(KindParameter), Given(SinceParameter));
 
     private static string? Given(string? parameter) => string.IsNullOrWhiteSpace(parameter) ? null : parameter;

@@ -3,16 +3,15 @@ using Cluster.Dashboard.Live;
 namespace Cluster.Dashboard.Components;
 
 /// <summary>
-/// A page whose list may be longer than what is read of it for all pages. What its filters ask for is looked for in the cluster, at once
-/// when they change and then once a second.
+/// A page whose list may be longer than the shared reading. It searches the cluster whenever its filters change, and then once a second.
 /// </summary>
-/// <typeparam name="T">What is found.</typeparam>
+/// <typeparam name="T">The type of the search result.</typeparam>
 public abstract class FindingComponent<T> : FilteredComponent
     where T : class
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    /// <summary>A reader is told that nobody answers well before a call as such would give up.</summary>
+    /// <summary>The page reports an unresponsive cluster well before the call itself would time out.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _ended = new();
@@ -20,13 +19,13 @@ public abstract class FindingComponent<T> : FilteredComponent
     private object? _foundFor;
     private Task _search = Task.CompletedTask;
 
-    /// <summary>What was found last. It has no value before the first answer, and when nothing is looked for.</summary>
+    /// <summary>The last result. It has no value before the first response, or when there is no search.</summary>
     internal Reading<T> Found { get; private set; } = new(null, null, null);
 
-    /// <summary>What to look for; null when what is read for all pages is enough.</summary>
+    /// <summary>The search criteria, or null if the shared reading is sufficient.</summary>
     protected abstract object? Sought { get; }
 
-    /// <summary>Looks for it.</summary>
+    /// <summary>Runs the search.</summary>
     protected abstract Task<T> FindAsync(CancellationToken cancellationToken);
 
     protected override void OnParametersSet()
@@ -40,7 +39,7 @@ public abstract class FindingComponent<T> : FilteredComponent
 
     protected override void OnAfterRender(bool firstRender)
     {
-        // Not while the page is only painted on the server.
+        // Start here, so that prerendering does not search.
         if (firstRender)
         {
             _ = LookAsync();
@@ -88,7 +87,7 @@ public abstract class FindingComponent<T> : FilteredComponent
         }
         catch (Exception e)
         {
-            // The page says so and goes on asking; what was found for the same filters stays.
+            // Show the error and keep polling. Keep the previous result if the filters are unchanged.
             var problem = e is TimeoutException ? $"No silo has answered within {Patience.TotalSeconds:0} s." : e.Message;
             return sought.Equals(_foundFor) ? Found with { Problem = problem } : new Reading<T>(null, null, problem);
         }

@@ -2,15 +2,15 @@ using Cluster.Data;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>What the page that starts a job holds, as its reader types it.</summary>
+/// <summary>The raw input of the form that starts a job.</summary>
 internal sealed class JobForm
 {
-    /// <summary>What to tell who does not know whether a job has started.</summary>
+    /// <summary>The message to show when it is unknown whether the job started.</summary>
     public const string MayHaveStarted = "The job may have started all the same: look at the list of jobs before you start it again.";
 
     private const int BytesPerKib = 1024;
 
-    /// <summary>False for a word count, true for a mapper and a reducer of one's own.</summary>
+    /// <summary>False for a word count, true for a custom mapper and reducer.</summary>
     public bool IsOwn { get; set; }
 
     public string? Assembly { get; set; }
@@ -44,7 +44,7 @@ internal sealed class JobForm
 
     public string[] PathList => (Paths ?? "").Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    /// <summary>What is wrong with the paths, or null.</summary>
+    /// <summary>The validation error for the paths, or null.</summary>
     public string? PathProblem => PathList switch
     {
         [] => "Name at least one file, folder or glob.",
@@ -54,18 +54,14 @@ internal sealed class JobForm
             : null,
     };
 
-    /// <summary>What is wrong with the result file's path, or null.</summary>
     public string? OutputProblem => OutputPath is { } output && !Path.IsPathFullyQualified(output) && !StorePaths.IsStorePath(output)
         ? $"'{output}' is relative. Give the whole path, such as /data/{output.TrimStart('.', '/', '\\')}."
         : null;
 
-    /// <summary>What is wrong with the mapper's name, or null.</summary>
     public string? MapperProblem => ClassProblem(Mapper, "Mapper", "My.Jobs.LineMapper");
 
-    /// <summary>What is wrong with the reducer's name, or null.</summary>
     public string? ReducerProblem => ClassProblem(Reducer, "Reducer", "My.Jobs.SumReducer");
 
-    /// <summary>What is wrong with the settings, or null.</summary>
     public string? SettingsProblem
     {
         get

@@ -2,10 +2,8 @@ using System.Globalization;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>
-/// What a list is narrowed down to, as the page's address says it: <c>?search=emma&amp;state=Failed&amp;kind=WordCount&amp;since=1h</c>.
-/// </summary>
-/// <param name="Search">A text to look for, or null.</param>
+/// <summary>A list's filter, from the page's URL: <c>?search=emma&amp;state=Failed&amp;kind=WordCount&amp;since=1h</c>.</summary>
+/// <param name="Search">The search text, or null.</param>
 /// <param name="State">A state, or null for any.</param>
 /// <param name="Kind">A kind, or null for any.</param>
 /// <param name="Since">How far back to look, as a number with m, h or d; null for any time.</param>
@@ -13,25 +11,22 @@ public sealed record ListFilter(string? Search, string? State, string? Kind, str
 {
     private const double LongestDays = 36_500;
 
-    /// <summary>True when the whole list is asked for.</summary>
+    /// <summary>Whether no filter is set.</summary>
     public bool IsEmpty => this is { Search: null, State: null, Kind: null, Since: null };
 
-    /// <summary>Whether one of the texts contains what is looked for, in whatever case.</summary>
+    /// <summary>Whether any of the strings contains the search text, ignoring case.</summary>
     public bool Finds(params IEnumerable<string?> texts) =>
         Search is null || texts.Any(text => text is not null && text.Contains(Search, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Whether a state and a kind are those that are asked for.</summary>
+    /// <summary>Whether a state and a kind match the filter.</summary>
     public bool Has(string? state = null, string? kind = null) =>
         (State is null || string.Equals(State, state, StringComparison.OrdinalIgnoreCase))
             && (Kind is null || string.Equals(Kind, kind, StringComparison.Ordinal));
 
-    /// <summary>
-    /// The moment from which on entries are asked for; null for any time. A span that cannot be read asks for what is still to come, so
-    /// nothing matches it.
-    /// </summary>
+    /// <summary>Returns the earliest matching time, or null for any time. An invalid duration counts as zero, so nothing matches.</summary>
     public DateTimeOffset? From(DateTimeOffset now) => Since is null ? null : now - (Span(Since) ?? TimeSpan.Zero);
 
-    /// <summary>A span in words: 90 minutes.</summary>
+    /// <summary>Formats a duration, such as "90 minutes".</summary>
     internal static string InWords(string since) => (since[^1], since[..^1]) switch
     {
         _ when Span(since) is null => since,

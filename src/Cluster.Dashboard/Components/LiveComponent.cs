@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Components;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>A component that is drawn again whenever the live state changes.</summary>
+/// <summary>A component that rerenders whenever the live state changes.</summary>
 public abstract class LiveComponent : ComponentBase, IDisposable
 {
     private int _isQueued;
@@ -39,16 +39,14 @@ public abstract class LiveComponent : ComponentBase, IDisposable
     {
     }
 
-    /// <summary>
-    /// The pause between two readings. It lasts for as long as the browser is away. A cancellation ends it, and does not throw.
-    /// </summary>
+    /// <summary>Waits for one period, and then until the browser is connected. Returns without throwing on cancellation.</summary>
     protected async Task PauseAsync(TimeSpan period, CancellationToken cancellationToken)
     {
         await Task.Delay(period, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Browser.WaitAsync(cancellationToken);
     }
 
-    /// <summary>Draws the component once for all changes that came since it was last drawn. Callable from any thread.</summary>
+    /// <summary>Queues one render for all changes since the last one. Callable from any thread.</summary>
     protected void Redraw()
     {
         if (!_isDisposed && Browser.IsUp && Interlocked.Exchange(ref _isQueued, 1) == 0)

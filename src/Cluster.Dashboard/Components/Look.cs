@@ -2,7 +2,7 @@ using MudBlazor;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>The look: ink and pine on paper by day, mint on deep green-black by night; the system's own typefaces.</summary>
+/// <summary>The theme: pine green on off-white in light mode, mint on green-black in dark mode, and system fonts.</summary>
 internal static class Look
 {
     private static readonly string[] Sans =

@@ -2,9 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>
-/// How far a job has come, as one figure from 0 to 1: map and shuffle, which handle the text, weigh more than reduce and write.
-/// </summary>
+/// <summary>A job's progress from 0 to 1. The map stage has the most weight, followed by shuffle and reduce.</summary>
 internal static class Progress
 {
     public static double Of(JobStatus job) =>

@@ -5,7 +5,7 @@ using Cluster.Sql;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>What of a result can be drawn: figures by a text or over time.</summary>
+/// <summary>The chart of a query result: numbers by category or over time.</summary>
 public sealed class QueryChart
 {
     private readonly IReadOnlyList<IReadOnlyList<object?>> _rows;
@@ -19,17 +19,17 @@ public sealed class QueryChart
         Figures = [.. figures.Select(i => (i, columns[i].Name))];
     }
 
-    /// <summary>The column of the texts or times.</summary>
+    /// <summary>The name of the category or time column.</summary>
     public string By { get; }
 
-    /// <summary>Whether the points are moments, in order, and not texts.</summary>
+    /// <summary>Whether the chart is a time series.</summary>
     public bool IsOverTime { get; }
 
-    /// <summary>The columns of numbers, by their place in the result.</summary>
+    /// <summary>The numeric columns, with their indexes in the result.</summary>
     public IReadOnlyList<(int Column, string Name)> Figures { get; }
 
     /// <summary>
-    /// The chart of a result; null when it has no two rows, or no column of numbers beside one of texts or of distinct times.
+    /// Returns a result's chart, or null. A chart needs two rows, a numeric column, and a column of strings or distinct times.
     /// </summary>
     public static QueryChart? Of(IReadOnlyList<SqlColumn> columns, IReadOnlyList<IReadOnlyList<object?>> rows)
     {
@@ -49,7 +49,7 @@ public sealed class QueryChart
             rows.Any(row => row[column] is not null) && rows.All(row => row[column] is null || kind(row[column]));
     }
 
-    /// <summary>The points of a column of numbers, over time in its order; without those that have no number.</summary>
+    /// <summary>Returns a numeric column's points, without null or non-finite values. A time series is sorted by time.</summary>
     public IReadOnlyList<Point> Points(int column)
     {
         var points = _rows.Where(row => row[column] is not null && (row[_by] is not null || !IsOverTime))
@@ -67,7 +67,7 @@ public sealed class QueryChart
         _ => null,
     };
 
-    /// <summary>A number as a chart has room for: 1,234.57. Very small and very great ones as the table shows them.</summary>
+    /// <summary>Formats a number compactly, such as 1,234.57. Very small and very large numbers use the table's format.</summary>
     private static string Short(object value) =>
         Number(value) is var number && (number == 0 || Math.Abs(number) is >= 0.01 and < 1e15)
             ? number.ToString("#,0.##", CultureInfo.InvariantCulture)
@@ -76,10 +76,10 @@ public sealed class QueryChart
     private static double Number(object value) =>
         value is BigInteger big ? (double)big : Convert.ToDouble(value, CultureInfo.InvariantCulture);
 
-    /// <summary>A number at a text or a moment.</summary>
-    /// <param name="Label">The text, or the moment as one.</param>
-    /// <param name="At">The moment.</param>
+    /// <summary>A data point.</summary>
+    /// <param name="Label">The category, or the formatted time.</param>
+    /// <param name="At">The time.</param>
     /// <param name="Value">The number.</param>
-    /// <param name="Text">The number for a person.</param>
+    /// <param name="Text">The formatted number.</param>
     public sealed record Point(string Label, DateTime At, double Value, string Text);
 }

@@ -2,10 +2,10 @@ using System.Text.Json;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>The fields of a JSON schema in words, as .NET writes schemas.</summary>
+/// <summary>Describes the fields of a JSON schema that .NET generated.</summary>
 internal static class SchemaFields
 {
-    /// <summary>Each field with its place in the document and what it takes: <c>lines[].count</c>, whole number.</summary>
+    /// <summary>Returns each field's path, such as <c>lines[].count</c>, and a description of its type.</summary>
     public static IReadOnlyList<(string Name, string Type)> Of(string schema)
     {
         using var document = JsonDocument.Parse(schema);

@@ -1,6 +1,6 @@
 namespace Cluster.Dashboard.Components;
 
-/// <summary>One colour for each silo, the same on every page: by the number at the end of its name.</summary>
+/// <summary>Gives each silo the same color on every page, based on the number at the end of its name.</summary>
 internal static class SiloColour
 {
     private const int Colours = 8;

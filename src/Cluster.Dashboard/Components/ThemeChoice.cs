@@ -1,9 +1,9 @@
 namespace Cluster.Dashboard.Components;
 
-/// <summary>What the reader chose to see; remembered in a cookie, so that the first paint is already right.</summary>
+/// <summary>The user's theme. It is stored in a cookie, so that the first render already uses it.</summary>
 public enum ThemeChoice
 {
-    /// <summary>As the system prefers.</summary>
+    /// <summary>Follows the system preference.</summary>
     System,
 
     /// <summary>Always light.</summary>

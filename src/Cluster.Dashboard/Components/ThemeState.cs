@@ -1,16 +1,14 @@
 namespace Cluster.Dashboard.Components;
 
-/// <summary>
-/// The theme as the browser's cookies tell it: the reader's choice, and what the system preferred when the page was last loaded.
-/// </summary>
-/// <param name="Choice">The reader's choice.</param>
-/// <param name="SystemIsDark">What the system prefers.</param>
+/// <summary>The theme settings in the browser's cookies.</summary>
+/// <param name="Choice">The user's choice.</param>
+/// <param name="SystemIsDark">Whether the system preferred dark mode when the page was last loaded.</param>
 public sealed record ThemeState(ThemeChoice Choice, bool SystemIsDark)
 {
     private const string ChoiceCookie = "cluster-theme";
     private const string SystemCookie = "cluster-system";
 
-    /// <summary>Whether to paint in dark.</summary>
+    /// <summary>Whether to use the dark theme.</summary>
     public bool IsDark => Choice == ThemeChoice.Dark || (Choice == ThemeChoice.System && SystemIsDark);
 
     internal static ThemeState From(IRequestCookieCollection cookies) => new(

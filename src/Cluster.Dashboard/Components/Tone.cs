@@ -1,21 +1,21 @@
 namespace Cluster.Dashboard.Components;
 
-/// <summary>What a state means to its reader; the style sheet has one colour for each.</summary>
+/// <summary>The severity of a state. The style sheet has one color for each.</summary>
 public enum Tone
 {
     /// <summary>Neither good nor bad.</summary>
     Idle,
 
-    /// <summary>On its way.</summary>
+    /// <summary>In progress.</summary>
     Busy,
 
-    /// <summary>As it should be.</summary>
+    /// <summary>Healthy or successful.</summary>
     Good,
 
-    /// <summary>Wants a look.</summary>
+    /// <summary>Needs attention.</summary>
     Warn,
 
-    /// <summary>Wrong.</summary>
+    /// <summary>Failed.</summary>
     Bad,
 }
 

@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Which tone each state has.</summary>
+/// <summary>Maps states to tones.</summary>
 internal static class Tones
 {
     public static string Css(this Tone tone) => tone.ToString().ToLowerInvariant();

@@ -3,8 +3,7 @@ using Cluster.Dashboard.Live;
 namespace Cluster.Dashboard.Components;
 
 /// <summary>
-/// Where the parties of a wait-for graph stand: who waits for nobody in the column at the right, who waits for those in the next to its
-/// left, and so on.
+/// Lays out a wait-for graph in columns. Parties that are not waiting are on the right, and waiters are left of their holders.
 /// </summary>
 internal sealed class WaitForLayout
 {
@@ -26,7 +25,7 @@ internal sealed class WaitForLayout
         Height = (tallest * RowHeight) + Headroom + Margin;
         foreach (var column in columns.GroupBy(c => c.Value).OrderBy(c => c.Key))
         {
-            // Near those they wait for, so that lines cross less.
+            // Place waiters near their holders to reduce edge crossings.
             var members = column.Select(c => c.Key).OrderBy(c => Pull(graph, c)).ThenBy(c => c.Label, StringComparer.Ordinal).ToList();
             var top = Headroom + ((tallest - members.Count) * RowHeight / 2.0);
             for (var i = 0; i < members.Count; i++)
@@ -44,7 +43,7 @@ internal sealed class WaitForLayout
     /// <summary>The upper left corner of a party.</summary>
     public (double X, double Y) this[WaitForGraph.Party party] => _places[party];
 
-    /// <summary>The line of a wait, from the waiter to the holder, and where its name stands.</summary>
+    /// <summary>Returns the edge from a waiter to its holder, and the position of its label.</summary>
     public (string Path, double LabelX, double LabelY) Line(WaitForGraph.Wait wait, int among, int count)
     {
         var (fromX, fromY) = this[wait.Waiter];
@@ -72,7 +71,7 @@ internal sealed class WaitForLayout
 
         if (fromX > toX)
         {
-            // Closes a circle: a little lower than the line in the other direction.
+            // This edge closes a cycle. Draw it slightly below the edge in the other direction.
             var (x1, y1, x2, y2) = (fromX, fromY + (NodeHeight * .8), toX + NodeWidth, toY + (NodeHeight * .8));
             var bend = (x1 - x2) / 2;
             return (
@@ -96,7 +95,7 @@ internal sealed class WaitForLayout
 
     private static string Invariant(FormattableString text) => FormattableString.Invariant(text);
 
-    /// <summary>How many steps each party waits from one that waits for nobody; a step that closes a circle does not count.</summary>
+    /// <summary>Returns each party's longest distance to a party that is not waiting. Ignores edges that close a cycle.</summary>
     private static Dictionary<WaitForGraph.Party, int> Depths(WaitForGraph graph)
     {
         var next = graph.Waits.ToLookup(w => w.Waiter, w => w.Holder);

@@ -3,12 +3,12 @@ using Microsoft.AspNetCore.Components.Server.Circuits;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// Whether the browser of a page is connected. Blazor keeps a page for three minutes after it has lost its browser, in case that comes
-/// back. Meanwhile the page must not go on asking the cluster: a few such lists of sagas make hundreds of calls a second.
+/// Tracks whether a page's browser is connected. Blazor keeps a disconnected circuit for three minutes in case the browser returns. The
+/// page must not poll meanwhile, because a few saga lists make hundreds of calls per second.
 /// </summary>
 internal sealed class BrowserConnection : CircuitHandler
 {
-    /// <summary>Ends when the browser is back; null while it is connected.</summary>
+    /// <summary>Completes when the browser reconnects. Null while it is connected.</summary>
     private volatile TaskCompletionSource? _back;
 
     /// <summary>Raised when the browser has connected again.</summary>

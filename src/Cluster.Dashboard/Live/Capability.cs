@@ -6,8 +6,8 @@ namespace Cluster.Dashboard.Live;
 
 /// <summary>One tile of the overview: a capability of the cluster, and how to read its state.</summary>
 /// <param name="Href">Its page, as <see cref="Components.Layout.PageLink"/> names it.</param>
-/// <param name="Period">How long a reading serves.</param>
-/// <param name="ReadAsync">Asks the cluster.</param>
+/// <param name="Period">The interval between readings.</param>
+/// <param name="ReadAsync">Reads the state from the cluster.</param>
 internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClient, CancellationToken, Task<Capability.State>> ReadAsync)
 {
     private const int NewestJobs = 100;

@@ -1,13 +1,13 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Reads each capability's state for all open overviews. One that does not answer delays none of the others.</summary>
+/// <summary>Reads each capability's state for all open overviews. A slow reading does not delay the others.</summary>
 internal sealed class CapabilityWatch(ClusterConnection cluster, LiveState live, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(5);
     private readonly Dictionary<Capability, Task> _readings = [];
 
-    /// <summary>Starts the readings that are due. Pages call it while they are open, so nobody asks the cluster otherwise.</summary>
+    /// <summary>Starts the readings that are due. Only open pages call this, so the cluster is not polled otherwise.</summary>
     public void Refresh()
     {
         lock (_readings)
@@ -33,7 +33,7 @@ internal sealed class CapabilityWatch(ClusterConnection cluster, LiveState live,
             }
             catch (Exception e)
             {
-                // The tile shows whatever went wrong, in place of figures that no longer hold.
+                // The tile shows any error in place of its stale figures.
                 value.Fail(limit.IsCancellationRequested ? $"No silo has answered within {Timeout.TotalSeconds:0} s." : e.Message);
             }
         }

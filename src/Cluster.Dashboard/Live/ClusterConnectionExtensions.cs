@@ -4,10 +4,7 @@ namespace Cluster.Dashboard.Live;
 
 internal static class ClusterConnectionExtensions
 {
-    /// <summary>
-    /// Makes the dashboard a client of the cluster, and lets it serve while it looks for one: a page that says what is missing is of more
-    /// use than a process that waits.
-    /// </summary>
+    /// <summary>Adds the cluster client. The dashboard serves pages while it connects, so that it can show what is missing.</summary>
     public static void AddClusterConnection(this WebApplicationBuilder builder)
     {
         builder.Services.AddCluster(builder.Configuration, client => client.ConnectTimeout = TimeSpan.FromHours(1));

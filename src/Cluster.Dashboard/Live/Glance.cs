@@ -1,9 +1,9 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The cluster at one look: what the overview, the banner and the health call say.</summary>
-/// <param name="Health">How it is, in one word.</param>
-/// <param name="Problems">What is wrong, one sentence each.</param>
-/// <param name="Silos">The silos of the membership table, the dead ones too.</param>
+/// <summary>A summary of the cluster for the overview, the banner and the health endpoint.</summary>
+/// <param name="Health">The overall health.</param>
+/// <param name="Problems">The current problems, one sentence each.</param>
+/// <param name="Silos">The silos in the membership table, including dead ones.</param>
 /// <param name="Jobs">The newest jobs first.</param>
 /// <param name="ReadAt">When the silos were last read (UTC), or null when they never were.</param>
 internal sealed record Glance(
@@ -13,7 +13,7 @@ internal sealed record Glance(
     IReadOnlyList<JobStatus> Jobs,
     DateTimeOffset? ReadAt)
 {
-    /// <summary>For how long a silo that has left without being stopped is worth a word.</summary>
+    /// <summary>How long a silo that left unexpectedly is reported as a problem.</summary>
     private static readonly TimeSpan Mourning = TimeSpan.FromMinutes(1);
 
     public IEnumerable<SiloInfo> ActiveSilos => Silos.Where(silo => silo.IsActive());
@@ -66,9 +66,7 @@ internal sealed record Glance(
         }
     }
 
-    /// <summary>
-    /// A silo that membership has lost, unless it was stopped or scaled away, and one that is a member and does not answer.
-    /// </summary>
+    /// <summary>Reports unresponsive members, and silos that left without being stopped or removed by scaling.</summary>
     private static IEnumerable<string> SiloProblems(
         IReadOnlyList<SiloInfo> silos, IReadOnlyList<ResourceStatus>? resources, LiveState live, DateTimeOffset now)
     {
@@ -84,7 +82,7 @@ internal sealed record Glance(
         foreach (var name in lost)
         {
             var resource = resources?.FirstOrDefault(resource => resource.Name == name);
-            // Scaled away or stopped as asked; or starting, as asked or after a death, which its resource has told already.
+            // The silo was removed or stopped on request, or is restarting. A crash is already reported as a resource problem.
             var isExplained = resources is not null
                 && resource is null
                     or { State: ResourceState.Stopping or ResourceState.Exited or ResourceState.Waiting or ResourceState.Starting };

@@ -1,8 +1,7 @@
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// What the whole process knows of the cluster: written by one watcher per source, read by every open page.
-/// However many browser tabs are open, the cluster is asked once.
+/// The process-wide view of the cluster. One watcher per source writes it, and every open page reads it, so more browser tabs add no load.
 /// </summary>
 internal sealed class LiveState
 {
@@ -23,29 +22,29 @@ internal sealed class LiveState
 
     public LiveValue<IReadOnlyList<ResourceStatus>> Resources { get; }
 
-    /// <summary>The silos of the membership table, the dead ones too.</summary>
+    /// <summary>The silos in the membership table, including dead ones.</summary>
     public LiveValue<IReadOnlyList<SiloInfo>> Silos { get; }
 
     /// <summary>The newest jobs first, without their partitions.</summary>
     public LiveValue<IReadOnlyList<JobStatus>> Jobs { get; }
 
-    /// <summary>Read only while somebody looks.</summary>
+    /// <summary>Polled on demand for open pages.</summary>
     public LiveValue<LockPicture> Locks { get; }
 
-    /// <summary>Read only while somebody looks.</summary>
+    /// <summary>Polled on demand for open pages.</summary>
     public LiveValue<RegisterPicture> Registers { get; }
 
-    /// <summary>Read only while somebody looks.</summary>
+    /// <summary>Polled on demand for open pages.</summary>
     public LiveValue<TransactionPicture> Transactions { get; }
 
-    /// <summary>Read only while somebody looks.</summary>
+    /// <summary>Polled on demand for open pages.</summary>
     public IReadOnlyDictionary<Capability, LiveValue<Capability.State>> Capabilities { get; }
 
     public TransactionHistory TransactionHistory { get; } = new();
 
     public RegisterHistory RegisterHistory { get; } = new();
 
-    /// <summary>Read only while somebody looks.</summary>
+    /// <summary>Polled on demand for open pages.</summary>
     public LiveValue<SagaPicture> Sagas { get; }
 
     public LockHistory LockHistory { get; } = new();

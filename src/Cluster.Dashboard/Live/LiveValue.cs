@@ -14,7 +14,7 @@ internal sealed class LiveValue<T>(TimeProvider time, Action changed)
         changed();
     }
 
-    /// <summary>Keeps the last value and says why there is no newer one.</summary>
+    /// <summary>Records a failed read, and keeps the last value.</summary>
     public void Fail(string problem)
     {
         _current = _current with { Problem = problem };

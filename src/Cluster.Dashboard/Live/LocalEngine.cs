@@ -7,9 +7,9 @@ internal sealed class LocalEngine : IDisposable
 
     /// <summary>
     /// Reads <c>CLUSTER_CONTROL_URL</c> and <c>CLUSTER_CONTROL_TOKEN</c>, which the local engine gives to each process it starts, and
-    /// <c>CLUSTER_ASPIRE_DASHBOARD</c>, which an AppHost of Aspire gives.
+    /// <c>CLUSTER_ASPIRE_DASHBOARD</c>, which an Aspire AppHost sets.
     /// </summary>
-    /// <exception cref="ClusterException">The address of Aspire's dashboard is none.</exception>
+    /// <exception cref="ClusterException">The address of Aspire's dashboard is invalid.</exception>
     public LocalEngine(IConfiguration configuration)
     {
         if (configuration["CLUSTER_CONTROL_URL"] is { Length: > 0 } url && configuration["CLUSTER_CONTROL_TOKEN"] is { Length: > 0 } token)
@@ -30,16 +30,14 @@ internal sealed class LocalEngine : IDisposable
     /// <summary>Calls the AppHost; null when something else (Aspire, a container engine, a person) started this process.</summary>
     public ControlClient? Control { get; }
 
-    /// <summary>
-    /// Where relative paths in a query start: the folder that holds the cluster's data folder. Null where there is no local engine.
-    /// </summary>
+    /// <summary>The base for relative paths in queries: the parent of the data folder. Null without a local engine.</summary>
     public string? Folder =>
         Control?.Info.DataFolder is { Length: > 0 } data ? Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(data)) : null;
 
     /// <summary>Aspire's own dashboard, which has the logs, traces and metrics of all resources; null where there is none.</summary>
     public Uri? Aspire { get; }
 
-    /// <summary>What to tell who asks for resources where there is no local engine.</summary>
+    /// <summary>The error message for resource requests without a local engine.</summary>
     public static string Elsewhere =>
         "This dashboard was not started by the local engine, so resources are not managed here. "
         + "Under Aspire, start, stop and watch them in Aspire's own dashboard.";

@@ -1,8 +1,6 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>
-/// Reads one part of the cluster's state once a second for all pages that show it. A cluster that nobody looks at is not asked.
-/// </summary>
+/// <summary>Reads one part of the cluster's state once a second for all pages that show it. Polls only on demand.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="value">Receives each reading.</param>
 /// <param name="keptReadings">The length of the page's chart. Reading continues for this many periods after the last page closes.</param>
@@ -108,14 +106,14 @@ internal abstract partial class PollingWatch<T>(
     private static partial void LogFailed(ILogger logger, Exception exception);
 }
 
-/// <summary>Counts the open pages that want something.</summary>
+/// <summary>Counts the subscribed pages.</summary>
 internal sealed class Subscribers
 {
     private int _count;
 
     public bool Any => Volatile.Read(ref _count) > 0;
 
-    /// <summary>Counts one until the result is disposed.</summary>
+    /// <summary>Adds a subscriber until the result is disposed.</summary>
     public IDisposable Add()
     {
         Interlocked.Increment(ref _count);

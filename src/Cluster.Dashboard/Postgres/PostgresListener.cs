@@ -11,8 +11,8 @@ internal sealed partial class PostgresListener(
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Listens until <paramref name="stopping"/> is canceled. This is no hosted service, because the host would report its failure only
-    /// after a silo has answered.
+    /// Listens until <paramref name="stopping"/> is canceled. This is not a hosted service, because the host would report its failure only
+    /// after a silo has responded.
     /// </summary>
     /// <exception cref="ClusterException">The settings are invalid, or the port is taken.</exception>
     public void Start(CancellationToken stopping)
@@ -69,7 +69,7 @@ internal sealed partial class PostgresListener(
     {
         try
         {
-            // Keep-alive frees the place of a client whose machine has vanished.
+            // Keep-alive frees the connection slot of a client whose machine has vanished.
             socket.NoDelay = true;
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
@@ -77,7 +77,7 @@ internal sealed partial class PostgresListener(
         }
         catch (Exception e)
         {
-            // Nobody awaits this task.
+            // This task is not awaited.
             LogFailed(logger, e);
         }
         finally

@@ -1,5 +1,5 @@
 namespace Cluster.Dashboard.Api;
 
-/// <summary>A job that was accepted. It is durable: it goes on and ends once, whichever silo dies.</summary>
-/// <param name="Id">The job's identity, for /api/jobs/{id}.</param>
+/// <summary>An accepted job. It is durable: it survives silo crashes and finishes exactly once.</summary>
+/// <param name="Id">The job's ID, for /api/jobs/{id}.</param>
 internal sealed record JobAccepted(string Id);

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Data jobs over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for jobs. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class JobEndpoints
 {
     private const int MostListed = 1000;

@@ -1,6 +1,6 @@
 namespace Cluster.Dashboard.Api;
 
-/// <summary>A word count to start.</summary>
+/// <summary>A request to start a word count.</summary>
 internal sealed record StartWordCount
 {
     /// <summary>
@@ -20,19 +20,19 @@ internal sealed record StartWordCount
     /// <summary>The encoding of files without a byte-order mark, such as windows-1252, gbk or shift_jis; UTF-8 by default.</summary>
     public string? Encoding { get; init; }
 
-    /// <summary>The result file as an absolute path; none by default. It appears whole under this name or not at all.</summary>
+    /// <summary>The absolute path of the result file; none by default. The file is written atomically.</summary>
     public string? Output { get; init; }
 
-    /// <summary>The shape of the result file: Tsv (the default) or Json.</summary>
+    /// <summary>The format of the result file: Tsv (the default) or Json.</summary>
     public OutputFormat Format { get; init; }
 
-    /// <summary>How many of the greatest entries the result carries, 0 to 10,000; 10 by default.</summary>
+    /// <summary>The number of top entries in the result, 0 to 10,000; 10 by default.</summary>
     public int Top { get; init; } = 10;
 
-    /// <summary>The size aimed at for one map split in bytes, 64 KiB to 1 GiB; 16 MiB by default.</summary>
+    /// <summary>The target size of a map split in bytes, 64 KiB to 1 GiB; 16 MiB by default.</summary>
     public long SplitBytes { get; init; } = 16 << 20;
 
-    /// <summary>How many reduce partitions there are, 1 to 1,024; two a silo by default.</summary>
+    /// <summary>The number of reduce partitions, 1 to 1,024; two per silo by default.</summary>
     public int? Partitions { get; init; }
 
     public WordCountOptions ToOptions() => new()

@@ -5,21 +5,21 @@ namespace Cluster.Dashboard.Api;
 
 /// <summary>How to acquire a lock. Other fields are refused: the silos set the length of the lease.</summary>
 /// <param name="RequestId">
-/// A new random UUID for each acquisition. When the answer is lost, repeat the request with the same id: it gets the same lease.
+/// A new random UUID for each acquisition. If the response is lost, retry with the same ID to get the same lease.
 /// </param>
 /// <param name="WaitSeconds">How long to wait for the lock: 0 to 300. With 0, the default, it tries once.</param>
-/// <param name="Owner">What lists of locks call the holder; by default the user.</param>
+/// <param name="Owner">The holder's name in lock listings; by default the user's name.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record AcquireLock(string? RequestId = null, double WaitSeconds = 0, string? Owner = null)
 {
-    /// <exception cref="ArgumentException">It is out of its range.</exception>
+    /// <exception cref="ArgumentException">The wait is out of range.</exception>
     internal TimeSpan Wait() => WaitSeconds is >= 0 and <= 300
         ? TimeSpan.FromSeconds(WaitSeconds)
         : throw new ArgumentException($"waitSeconds is {WaitSeconds}; it must be from 0 to 300.");
 }
 
 /// <summary>The lease to renew or release.</summary>
-/// <param name="Lease">As acquire answered it.</param>
+/// <param name="Lease">The lease ID that acquire returned.</param>
 internal sealed record HeldLease([property: JsonRequired] string Lease);
 
 /// <summary>A lock that the caller holds until waitedSeconds + seconds after it sent the request.</summary>

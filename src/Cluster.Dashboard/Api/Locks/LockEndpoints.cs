@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Locks over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for locks. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class LockEndpoints
 {
     private const int MostListed = 10_000;
@@ -147,7 +147,7 @@ internal static class LockEndpoints
             : TypedResults.Problem($"Nobody holds {name}; nothing was broken.", statusCode: StatusCodes.Status409Conflict);
     }
 
-    /// <summary>Routing leaves %2F as it is but decodes %25, so that only what was sent tells a slash from the text "%2F".</summary>
+    /// <summary>Routing decodes %25 but not %2F, so only the raw target distinguishes a slash from a literal "%2F".</summary>
     private static string NameOf(HttpContext context, string routed)
     {
         var sent = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";

@@ -2,17 +2,17 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>A partition that was made on purpose. Seconds count from its start.</summary>
+/// <summary>A simulated network partition. Times are in seconds from the drill's start.</summary>
 /// <param name="StartedAt">When it began.</param>
 /// <param name="Silos">The silos that took part.</param>
 /// <param name="CutOff">One of the two sides.</param>
-/// <param name="Phase">How far it has come.</param>
-/// <param name="ElapsedSeconds">How long it has gone on, or went on.</param>
-/// <param name="CutSeconds">When the sides were cut off from each other; null before.</param>
-/// <param name="HealedSeconds">When they could reach each other again; null before.</param>
-/// <param name="AgreedSeconds">When all silos first read the same after the healing; null before.</param>
-/// <param name="Problem">Why it ended before its time.</param>
-/// <param name="Samples">The operations that have ended, in the order of their ends.</param>
+/// <param name="Phase">The current phase.</param>
+/// <param name="ElapsedSeconds">The duration so far.</param>
+/// <param name="CutSeconds">When the partition began; null until then.</param>
+/// <param name="HealedSeconds">When the partition healed; null until then.</param>
+/// <param name="AgreedSeconds">When all silos first read the same values after healing; null until then.</param>
+/// <param name="Problem">Why the drill ended early.</param>
+/// <param name="Samples">The completed operations, in order of completion.</param>
 internal sealed record DrillReport(
     DateTimeOffset StartedAt,
     IReadOnlyList<string> Silos,
@@ -35,12 +35,12 @@ internal sealed record DrillReport(
 
     /// <summary>One operation of the drill.</summary>
     /// <param name="AtSeconds">When it began.</param>
-    /// <param name="Silo">The silo that it was asked of.</param>
-    /// <param name="Level">What it promised.</param>
-    /// <param name="IsRead">Whether it read; otherwise it wrote.</param>
-    /// <param name="Outcome">What became of it.</param>
-    /// <param name="TookSeconds">How long that took.</param>
-    /// <param name="Value">What was read or written.</param>
+    /// <param name="Silo">The silo that received it.</param>
+    /// <param name="Level">The consistency level.</param>
+    /// <param name="IsRead">True for a read, false for a write.</param>
+    /// <param name="Outcome">The operation's outcome.</param>
+    /// <param name="TookSeconds">The operation's duration.</param>
+    /// <param name="Value">The value read or written.</param>
     internal sealed record Sample(
         double AtSeconds, string Silo, ConsistencyKind Level, bool IsRead, PartitionOutcome Outcome, double TookSeconds, string? Value);
 }

@@ -3,12 +3,12 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>What to write to a register under a new lease.</summary>
+/// <summary>A request to write a register under a new lease.</summary>
 /// <param name="Value">The text to write.</param>
 /// <param name="Seconds">How long the register outlasts the last renewal: 1 to 3,600, 10 by default.</param>
 internal sealed record LeaseRegister([property: JsonRequired] string Value, double? Seconds = null)
 {
-    /// <exception cref="ArgumentException">It is out of its range.</exception>
+    /// <exception cref="ArgumentException">The duration is out of range.</exception>
     internal TimeSpan? Duration => Seconds switch
     {
         null => null,

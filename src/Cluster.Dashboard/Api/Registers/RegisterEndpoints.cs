@@ -9,10 +9,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>
-/// Registers over HTTP: values of all types are shown, texts are written; what is wrong with a request is said by
-/// <see cref="ProblemHandler"/>.
-/// </summary>
+/// <summary>The HTTP endpoints for registers, which read any type and write strings. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static partial class RegisterEndpoints
 {
     public const string SessionHeader = "Register-Session";
@@ -184,7 +181,7 @@ internal static partial class RegisterEndpoints
         }
     }
 
-    /// <summary>That the reader goes is how a watch ends.</summary>
+    /// <summary>Treats a client disconnect as the normal end of a watch.</summary>
     private static async ValueTask<bool> NextAsync<T>(IAsyncEnumerator<T> values, CancellationToken cancellationToken)
     {
         try
@@ -249,7 +246,7 @@ internal static partial class RegisterEndpoints
         }
     }
 
-    /// <summary>The version that a compare-and-set expects; null when the request is for none.</summary>
+    /// <summary>Returns the version that a compare-and-set expects, or null for an unconditional request.</summary>
     private static RegisterVersion? Expected(HttpContext context) =>
         (context.Request.Headers.IfMatch, context.Request.Headers.IfNoneMatch) switch
         {
@@ -289,7 +286,7 @@ internal static partial class RegisterEndpoints
 
     private static StringValues ETag(RegisterVersion version) => $"\"{version}\"";
 
-    /// <summary>Routing leaves %2F as it is but decodes %25, so that only what was sent tells a slash from the text "%2F".</summary>
+    /// <summary>Routing decodes %25 but not %2F, so only the raw target distinguishes a slash from a literal "%2F".</summary>
     private static string NameOf(HttpContext context, string routed)
     {
         var sent = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";

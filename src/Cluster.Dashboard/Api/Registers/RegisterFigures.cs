@@ -2,9 +2,9 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>What each level of consistency has cost and how stale it was. Quantiles are right to within 42 %.</summary>
+/// <summary>The latency and staleness of each consistency level. Quantiles are accurate to within 42%.</summary>
 /// <param name="Levels">One for each level, for reads and for writes.</param>
-/// <param name="Owed">Registers that are owed to replicas that could not be reached.</param>
+/// <param name="Owed">The number of registers that still have to be sent to unreachable replicas.</param>
 internal sealed record RegisterFigures(IReadOnlyList<RegisterFigures.Use> Levels, int Owed)
 {
     public static RegisterFigures From(RegisterStatistics statistics) => new(
@@ -18,14 +18,14 @@ internal sealed record RegisterFigures(IReadOnlyList<RegisterFigures.Use> Levels
     private static double? Seconds(DurationHistogram durations, double part) => durations.Quantile(part)?.TotalSeconds;
 
     /// <summary>Reads or writes of one level.</summary>
-    /// <param name="Level">What they promised.</param>
-    /// <param name="IsRead">Whether they read.</param>
-    /// <param name="Count">How many were carried out.</param>
-    /// <param name="Failed">How many were not, or nobody knows.</param>
-    /// <param name="MedianSeconds">The median of the time that a silo took.</param>
-    /// <param name="P99Seconds">99 of 100 took no longer.</param>
-    /// <param name="MedianStaleSeconds">The median of how old what was read may have been.</param>
-    /// <param name="P99StaleSeconds">99 of 100 were no older.</param>
+    /// <param name="Level">The consistency level.</param>
+    /// <param name="IsRead">True for reads, false for writes.</param>
+    /// <param name="Count">The number of completed operations.</param>
+    /// <param name="Failed">The number of operations that failed or have an unknown outcome.</param>
+    /// <param name="MedianSeconds">The median latency on the silo.</param>
+    /// <param name="P99Seconds">The 99th percentile of the latency.</param>
+    /// <param name="MedianStaleSeconds">The median staleness bound of reads.</param>
+    /// <param name="P99StaleSeconds">The 99th percentile of the staleness bound.</param>
     internal sealed record Use(
         ConsistencyKind Level, bool IsRead, long Count, long Failed, double? MedianSeconds, double? P99Seconds, double? MedianStaleSeconds,
         double? P99StaleSeconds);

@@ -3,13 +3,13 @@ using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Levels of consistency as texts.</summary>
+/// <summary>Parses consistency levels.</summary>
 internal static class RegisterLevels
 {
     public const string Session = "session";
 
-    /// <summary>The level, and with a session the session, which is new when none was given.</summary>
-    /// <exception cref="ArgumentException">The text is no level, or says another than session though there is one.</exception>
+    /// <summary>Returns the level. For the session level, also returns the given session or a new one.</summary>
+    /// <exception cref="ArgumentException">The level is invalid, or a session was given for another level.</exception>
     public static (ConsistencyLevel Level, RegisterSession? Session) Parse(string text, RegisterSession? session)
     {
         if (text.Equals(Session, StringComparison.OrdinalIgnoreCase))

@@ -2,14 +2,14 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>What to write to a register.</summary>
+/// <summary>A request to write a register.</summary>
 /// <param name="Value">The text to write.</param>
-/// <param name="TimeToLiveSeconds">How long the value lasts; null for ever.</param>
+/// <param name="TimeToLiveSeconds">The time until the value expires; null for no expiry.</param>
 internal sealed record WriteRegister([property: JsonRequired] string Value, double? TimeToLiveSeconds = null)
 {
     private const double Longest = 1e9;
 
-    /// <exception cref="ArgumentException">It is out of its range.</exception>
+    /// <exception cref="ArgumentException">The time to live is out of range.</exception>
     internal TimeSpan? TimeToLive => TimeToLiveSeconds switch
     {
         null => null,

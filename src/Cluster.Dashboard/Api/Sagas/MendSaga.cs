@@ -3,10 +3,10 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>What an operator does to a saga.</summary>
-/// <param name="Reason">Why.</param>
-/// <param name="Step">The step.</param>
-/// <param name="By">Who.</param>
+/// <summary>An operator's intervention in a saga.</summary>
+/// <param name="Reason">The reason, which is stored with the saga.</param>
+/// <param name="Step">The step's name.</param>
+/// <param name="By">The operator's name.</param>
 internal sealed record MendSaga(
     [property: JsonRequired, Description("Why; kept with the saga.")] string Reason,
     [property: Description("The step. Needed to skip; to retry, all that wait by default.")] string? Step = null,

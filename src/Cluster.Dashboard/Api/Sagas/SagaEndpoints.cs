@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Sagas over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for sagas. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class SagaEndpoints
 {
     private const int MostListed = 1000;

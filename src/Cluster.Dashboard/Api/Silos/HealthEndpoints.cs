@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>The cluster's health over HTTP, as the dashboard last saw it; asking costs the cluster nothing.</summary>
+/// <summary>The HTTP endpoint for the cluster's health. It uses the last reading, and puts no load on the cluster.</summary>
 internal static class HealthEndpoints
 {
     public static void MapHealth(this IEndpointRouteBuilder api) =>
@@ -16,7 +16,7 @@ internal static class HealthEndpoints
         return TypedResults.Ok(new ClusterHealth(
             glance.Health.ToString(),
             [.. glance.Problems.Select(view.OfProblem)],
-            // What was active when they were last read says nothing once none answers.
+            // The last known count is meaningless once no silo responds.
             glance.Health == Health.Unhealthy ? 0 : glance.ActiveSilos.Count(),
             glance.RunningJobs.Count(),
             glance.ReadAt));

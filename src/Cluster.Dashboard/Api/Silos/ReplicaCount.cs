@@ -2,6 +2,6 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>How many replicas a group is to have.</summary>
-/// <param name="Count">The number wanted.</param>
+/// <summary>A request to scale a group.</summary>
+/// <param name="Count">The desired number of replicas.</param>
 internal sealed record ReplicaCount([property: JsonRequired] int Count);

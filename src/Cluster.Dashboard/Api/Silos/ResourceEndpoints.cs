@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>The AppHost's resources over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for the AppHost's resources. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class ResourceEndpoints
 {
     public static void MapResources(this IEndpointRouteBuilder api)

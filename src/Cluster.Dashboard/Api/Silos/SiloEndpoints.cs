@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>The silos over HTTP.</summary>
+/// <summary>The HTTP endpoints for silos.</summary>
 internal static class SiloEndpoints
 {
     public static void MapSilos(this IEndpointRouteBuilder api)

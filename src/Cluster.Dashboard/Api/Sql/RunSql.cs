@@ -7,22 +7,22 @@ namespace Cluster.Dashboard.Api;
 internal sealed record RunSql
 {
     /// <summary>
-    /// The query, in DuckDB's SQL, with $name where a value belongs. Files, folders and globs stand in single quotes where tables do.
+    /// The query in DuckDB's SQL, with $name for parameters. A file, folder or glob in single quotes can be used as a table.
     /// </summary>
     public required string Query { get; init; }
 
     /// <summary>
-    /// The values by name, without the $. Null, true and false, numbers, texts and lists of these; they never become part of the SQL text.
+    /// The parameters by name, without the $: null, booleans, numbers, strings and lists of these. They never become part of the SQL text.
     /// </summary>
     public IReadOnlyDictionary<string, JsonElement> Parameters { get; init; } = new Dictionary<string, JsonElement>();
 
-    /// <summary>How many rows to give at most; all by default.</summary>
+    /// <summary>The maximum number of rows to return; unlimited by default.</summary>
     public int? MaxRows { get; init; }
 
     /// <summary>Whether the text may be a statement that writes, such as CREATE TABLE or INSERT; false by default.</summary>
     public bool Write { get; init; }
 
-    /// <exception cref="ArgumentException">It cannot be run as it is.</exception>
+    /// <exception cref="ArgumentException">The request is invalid.</exception>
     public SqlQuery ToQuery(string? folder)
     {
         if (string.IsNullOrWhiteSpace(Query))
@@ -55,7 +55,7 @@ internal sealed record RunSql
             $"parameters.{name} is an object; it must be null, true, false, a number, a string or a list of these."),
     };
 
-    /// <summary>JSON has one type of number, and a list in SQL has one type of element: 1 beside 2.5 is 1.0.</summary>
+    /// <summary>A SQL list has one element type, so a JSON list that mixes 1 and 2.5 becomes a list of doubles.</summary>
     private static List<object?> List(List<object?> items) =>
         items.Exists(item => item is double) ? items.ConvertAll(item => item is long whole ? (double)whole : item) : items;
 }

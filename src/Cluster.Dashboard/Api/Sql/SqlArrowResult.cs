@@ -18,7 +18,7 @@ internal sealed class SqlArrowResult(SqlArrowTable table) : IResult
         }
         catch (OperationCanceledException) when (httpContext.RequestAborted.IsCancellationRequested)
         {
-            // The reader has gone.
+            // The client disconnected.
         }
     }
 }

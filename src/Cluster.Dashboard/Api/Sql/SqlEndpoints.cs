@@ -5,10 +5,10 @@ using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>SQL over HTTP; what is wrong with a request or a query is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoint for SQL. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class SqlEndpoints
 {
-    // A POST even for queries: addresses are logged on their way, and a query may have secrets.
+    // Even queries use POST, because URLs are logged in transit and a query may contain secrets.
     public static void MapSql(this IEndpointRouteBuilder api) => api.MapPost("/sql", RunAsync).WithTags("SQL").WithName("RunSql")
         .WithSummary(
             "Run a query, whose rows come as JSON lines, CSV or Arrow, or a statement that writes. It is canceled when the caller leaves")
@@ -55,7 +55,7 @@ internal static class SqlEndpoints
             : new SqlRowsResult(await cluster.Client.Sql.QueryAsync(query, cancellationToken), csv);
     }
 
-    /// <summary>The type of content that the caller prefers; JSON when it does not say.</summary>
+    /// <summary>Returns the supported content type that the caller prefers, or null, which means JSON.</summary>
     private static string? Accepted(HttpRequest http)
     {
         string[] known = [SqlRowsResult.Csv, SqlArrowResult.ContentType, NdJson<object>.ContentType, "application/json", "*/*"];

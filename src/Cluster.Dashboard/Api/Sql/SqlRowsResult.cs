@@ -6,14 +6,12 @@ using Cluster.Sql;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>
-/// The rows of a query, written no faster than they are read: beside the result's own bytes only a few rows are in memory.
-/// </summary>
+/// <summary>Streams a query's rows with back-pressure. Only the raw result and a few formatted rows are in memory.</summary>
 internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
 {
     public const string Csv = "text/csv";
 
-    /// <summary>Tells whether <see cref="RunSql.MaxRows"/> has cut rows off.</summary>
+    /// <summary>The header that reports whether <see cref="RunSql.MaxRows"/> truncated the result.</summary>
     public const string MoreRows = "Sql-More-Rows";
 
     /// <summary>How the silos ran the query: the reason and the silos, as JSON in ASCII.</summary>
@@ -24,10 +22,10 @@ internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
 
     private const int FlushBytes = 64 << 10;
 
-    // Columns that JSON cannot have are refused here, while an error can still be the answer.
+    // Reject columns that JSON cannot represent here, while an error response is still possible.
     private readonly IEnumerable<string> _lines = csv?.Lines(table) ?? SqlJson.Lines(table);
 
-    /// <summary>Says what else there is to say about a result, whatever its format.</summary>
+    /// <summary>Writes the result headers that all formats share.</summary>
     public static void WriteHeaders(HttpResponse response, bool isCut, SqlPlan? plan, IReadOnlyList<string> warnings)
     {
         response.Headers[MoreRows] = isCut ? "true" : "false";
@@ -66,7 +64,7 @@ internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The reader has gone.
+            // The client disconnected.
         }
     }
 }

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>Transactions over HTTP; what is wrong with a request is said by <see cref="ProblemHandler"/>.</summary>
+/// <summary>The HTTP endpoints for transactions. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class TransactionEndpoints
 {
     private const int MostListed = 10_000;

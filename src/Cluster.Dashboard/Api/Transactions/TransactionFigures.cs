@@ -2,16 +2,16 @@ using Cluster.Transactions;
 
 namespace Cluster.Dashboard.Api;
 
-/// <summary>How transactions go, since the silos started.</summary>
+/// <summary>Transaction statistics since the silos started.</summary>
 /// <param name="Committed">Transactions that have committed.</param>
 /// <param name="Aborted">Attempts that were aborted, by cause.</param>
-/// <param name="Unknown">Transactions whose caller was told that they are in doubt.</param>
-/// <param name="MedianSeconds">How long half of those that committed took at most; null when there were none.</param>
-/// <param name="SecondsAt99Percent">How long 99 of 100 took at most.</param>
-/// <param name="Active">Now: at how many participants transactions are active.</param>
-/// <param name="Waiting">Now: at how many participants a transaction waits for a lock.</param>
-/// <param name="Prepared">Now: promises to commit that are not decided yet.</param>
-/// <param name="InDoubt">Now: of these, those whose participant asks the others.</param>
+/// <param name="Unknown">Transactions that were reported to their caller as in doubt.</param>
+/// <param name="MedianSeconds">The median latency of committed transactions; null if there were none.</param>
+/// <param name="SecondsAt99Percent">The 99th percentile of that latency.</param>
+/// <param name="Active">The current number of participants with an active transaction.</param>
+/// <param name="Waiting">The current number of participants at which a transaction is waiting for a lock.</param>
+/// <param name="Prepared">The current number of prepared votes that await a decision.</param>
+/// <param name="InDoubt">The prepared votes whose participant is asking the others for the outcome.</param>
 internal sealed record TransactionFigures(
     long Committed,
     IReadOnlyDictionary<string, long> Aborted,

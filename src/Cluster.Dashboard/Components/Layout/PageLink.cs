@@ -3,12 +3,12 @@ using MudBlazor;
 
 namespace Cluster.Dashboard.Components.Layout;
 
-/// <summary>One of the dashboard's pages, as the navigation has it.</summary>
-/// <param name="Href">Below the dashboard's address.</param>
+/// <summary>An entry in the dashboard's navigation.</summary>
+/// <param name="Href">The URL, relative to the dashboard's base address.</param>
 /// <param name="Icon">Its icon.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="IsInBar">Whether it stands in a phone's bar, which has room for four names; the others stand in the bar's menu.</param>
-/// <param name="Role">The role that the page takes, or null.</param>
+/// <param name="IsInBar">Whether it appears in the mobile bar, which fits four entries. The others are in the bar's menu.</param>
+/// <param name="Role">The role that the page requires, or null.</param>
 internal sealed record PageLink(string Href, string Icon, string Name, bool IsInBar = false, string? Role = null)
 {
     public static readonly IReadOnlyList<PageLink> All =

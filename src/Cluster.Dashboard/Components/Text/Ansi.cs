@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Takes the colours of a terminal out of a line.</summary>
+/// <summary>Removes ANSI escape sequences from a line.</summary>
 internal static partial class Ansi
 {
     public static string Strip(string line) => line.Contains('\e') ? Sequence().Replace(line, "") : line;

@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.WebUtilities;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>The names under which a page's address carries its filters.</summary>
+/// <summary>The query parameter names of a page's filters.</summary>
 internal static class FilterNames
 {
     public const string Search = "search";
@@ -11,9 +11,7 @@ internal static class FilterNames
     public const string Kind = "kind";
     public const string Since = "since";
 
-    /// <summary>
-    /// The page's address with one filter changed. The same filters always give the same address, in whatever order they were chosen.
-    /// </summary>
+    /// <summary>Returns the page's URL with one filter changed. The URL does not depend on the order in which filters were set.</summary>
     public static string WithFilter(this NavigationManager navigation, string name, string? value, string? from = null)
     {
         var present = QueryHelpers.ParseQuery(new Uri(from ?? navigation.Uri).Query);
@@ -22,7 +20,7 @@ internal static class FilterNames
         return navigation.GetUriWithQueryParameters(navigation.WithoutFilters(), filters);
     }
 
-    /// <summary>The page's address without its filters.</summary>
+    /// <summary>Returns the page's URL without its filters.</summary>
     public static string WithoutFilters(this NavigationManager navigation) =>
         navigation.GetUriWithQueryParameters(
             new Dictionary<string, object?> { [Search] = null, [State] = null, [Kind] = null, [Since] = null });

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Figures as people read them.</summary>
+/// <summary>Formats values for display.</summary>
 internal static class Format
 {
     private static readonly string[] Units = ["B", "kB", "MB", "GB", "TB", "PB"];
@@ -12,7 +12,7 @@ internal static class Format
     /// <summary>A count with its noun: 1 item, 1,024 items.</summary>
     public static string Count(long value, string noun) => $"{Count(value)} {noun}{(value == 1 ? "" : "s")}";
 
-    /// <summary>What a job yielded, in the terms of its kind.</summary>
+    /// <summary>Summarizes a job's result in the units of its kind.</summary>
     public static string Result(string kind, JobResult result) => kind switch
     {
         JobKinds.WordCount => $"{Count(result.Total, "word")}, {Count(result.Distinct)} different",
@@ -58,10 +58,10 @@ internal static class Format
         var past => $"{(int)past.TotalDays} d ago",
     };
 
-    /// <summary>A moment for a tooltip, in UTC: the server does not know the reader's time zone.</summary>
+    /// <summary>Formats a time for a tooltip in UTC, because the server does not know the user's time zone.</summary>
     public static string Moment(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    /// <summary>The end of a long identity, which is where identities that were made one after the other differ.</summary>
+    /// <summary>Shortens a long ID to its end, where consecutive IDs differ.</summary>
     public static string ShortId(string id) => id.Length <= 16 ? id : $"…{id[^8..]}";
 
     public static string Inputs(IReadOnlyList<string> paths) => paths switch

@@ -2,7 +2,7 @@ using Cluster.Locks;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Locks in words.</summary>
+/// <summary>Display text for locks.</summary>
 internal static class LockWords
 {
     public static string Mode(LockMode mode, int permits) => mode switch

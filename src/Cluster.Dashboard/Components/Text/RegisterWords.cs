@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Registers in words.</summary>
+/// <summary>Display text for registers.</summary>
 internal static class RegisterWords
 {
     public static string Level(ConsistencyKind level) => level switch
@@ -28,7 +28,7 @@ internal static class RegisterWords
         _ => Format.Duration(duration),
     };
 
-    /// <summary>How a replica stands, in a word or two.</summary>
+    /// <summary>Returns a short label for a replica's state.</summary>
     public static string Standing(RegisterReplicaStatus replica) => replica switch
     {
         { IsReachable: false } => "not reached",

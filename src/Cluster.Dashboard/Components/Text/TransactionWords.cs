@@ -2,7 +2,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Dashboard.Components;
 
-/// <summary>Transactions in words.</summary>
+/// <summary>Display text for transactions.</summary>
 internal static class TransactionWords
 {
     public static string State(TransactionStatus status) => status switch
@@ -31,7 +31,7 @@ internal static class TransactionWords
         _ => "overtaken by another commit",
     };
 
-    /// <summary>What happened, for the reader who points at it.</summary>
+    /// <summary>Returns an event's tooltip.</summary>
     public static string Event(TransactionEvent seen) => seen.Kind switch
     {
         TransactionEventKind.Begun when seen.Declared > 0 => $"the attempt began: a batch of {seen.Declared} declared transaction(s)",
@@ -48,7 +48,7 @@ internal static class TransactionWords
         _ => "the outcome was not known in time",
     };
 
-    /// <summary>The grain's type and key without what Orleans puts around them.</summary>
+    /// <summary>Shortens a long participant name by eliding its middle.</summary>
     public static string Grain(string participant) => participant.Length <= 28 ? participant : $"{participant[..12]}…{participant[^15..]}";
 
     private static bool IsWaiting(TransactionStatus status) =>

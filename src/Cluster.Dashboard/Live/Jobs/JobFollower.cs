@@ -1,6 +1,6 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Follows one job with its partitions to its end, through the death of any silo.</summary>
+/// <summary>Watches a job and its partitions until it finishes, across silo crashes.</summary>
 internal sealed partial class JobFollower : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -25,7 +25,7 @@ internal sealed partial class JobFollower : IDisposable
 
     public Reading<JobStatus> Current => _status.Current;
 
-    /// <summary>How many pages look; guarded by <see cref="JobSubscriptions"/>.</summary>
+    /// <summary>The number of subscribed pages. Guarded by <see cref="JobSubscriptions"/>.</summary>
     public int Followers { get; set; }
 
     public void Start() => _ = FollowAsync(_stop.Token);
@@ -49,7 +49,7 @@ internal sealed partial class JobFollower : IDisposable
             }
             catch (JobNotFoundException e)
             {
-                // Waiting does not bring it back.
+                // A retry would not find the job either.
                 _status.Fail(e.Message);
                 return;
             }

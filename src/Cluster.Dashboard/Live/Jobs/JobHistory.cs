@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>How many bytes each running job had handled, over its stages, at the moments it was looked at.</summary>
+/// <summary>Samples of the bytes that each running job has processed, summed over its stages.</summary>
 internal sealed class JobHistory
 {
     /// <summary>Five minutes at two samples a second.</summary>
@@ -18,8 +18,8 @@ internal sealed class JobHistory
             _samples.AddOrUpdate(
                 job.Id,
                 static (_, seen) => [seen],
-                // Work that died with its silo is taken back and done again, and a job that moves to another silo counts anew at first.
-                // Only what goes beyond the most that was reached is progress; else the recovery would show as a burst of speed.
+                // The count drops when a silo's work is lost, or when the job moves to another silo. Keep the high-water mark, so that
+                // recovery does not appear as a throughput spike.
                 static (_, samples, seen) =>
                     (samples.Count < Capacity ? samples : samples.RemoveAt(0)).Add((seen.At, Math.Max(seen.Bytes, samples[^1].Bytes))),
                 (At: at, Bytes: job.Stages.Sum(stage => stage.Bytes)));

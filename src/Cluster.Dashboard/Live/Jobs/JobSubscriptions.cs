@@ -1,12 +1,12 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Follows jobs that pages show: one stream for each job, shared by all pages on it, ended with the last of them.</summary>
+/// <summary>Shares one watch per job among the pages that show it. The watch ends when the last page unsubscribes.</summary>
 internal sealed class JobSubscriptions(ClusterConnection cluster, TimeProvider time, ILoggerFactory loggers) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, JobFollower> _followers = new(StringComparer.Ordinal);
 
-    /// <summary>Follows a job until <paramref name="changed"/> is taken back with <see cref="Unsubscribe"/>.</summary>
+    /// <summary>Watches a job until <paramref name="changed"/> is passed to <see cref="Unsubscribe"/>.</summary>
     public JobFollower Subscribe(string jobId, Action changed)
     {
         lock (_gate)

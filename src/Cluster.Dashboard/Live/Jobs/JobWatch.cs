@@ -1,6 +1,6 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Reads the list of jobs: twice a second while one runs, every two seconds otherwise, and at once when asked to.</summary>
+/// <summary>Reads the job list twice a second while a job is running, every two seconds otherwise, and on request.</summary>
 internal sealed partial class JobWatch(
     ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<JobWatch> logger) : BackgroundService
 {
@@ -9,7 +9,7 @@ internal sealed partial class JobWatch(
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(2);
     private readonly SemaphoreSlim _refresh = new(0, 1);
 
-    /// <summary>Reads the list now, for who has just started or cancelled a job.</summary>
+    /// <summary>Reads the list now, for a caller that has just started or canceled a job.</summary>
     public void Refresh()
     {
         if (_refresh.CurrentCount == 0)

@@ -3,7 +3,7 @@ using Cluster.Locks;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The last minutes of the use of locks, for as long as somebody has looked. One writer; any number of readers.</summary>
+/// <summary>Recent lock usage, sampled while polling is active. One writer; any number of readers.</summary>
 internal sealed class LockHistory
 {
     /// <summary>Three minutes at a sample a second.</summary>
@@ -27,14 +27,14 @@ internal sealed class LockHistory
         _last = (at, statistics);
     }
 
-    /// <summary>Forgets what was before: nobody looked for a while, and a rate over that gap would be of no moment.</summary>
+    /// <summary>Clears the history when polling stops, because a rate across the gap would be meaningless.</summary>
     public void Restart()
     {
         _samples = [];
         _last = null;
     }
 
-    /// <summary>A shard of names that has moved counts anew, and the sum falls: of that second nothing is known.</summary>
+    /// <summary>Returns null if the total fell, which happens when a shard moves and resets its counters.</summary>
     private static double? Rate(long now, long? before, double seconds) =>
         before is { } from && seconds > 0 && now >= from ? (now - from) / seconds : null;
 }

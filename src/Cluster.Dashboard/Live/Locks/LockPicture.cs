@@ -2,10 +2,10 @@ using Cluster.Locks;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The cluster's locks as they were read together.</summary>
-/// <param name="Locks">Those in use, in order of names, at most <see cref="LockWatch.MostListed"/>.</param>
-/// <param name="Statistics">How many there are, and what has happened.</param>
-/// <param name="Waits">Who waits for whom.</param>
+/// <summary>One reading of the cluster's locks.</summary>
+/// <param name="Locks">The locks in use, sorted by name, at most <see cref="LockWatch.MostListed"/>.</param>
+/// <param name="Statistics">The current and cumulative counts.</param>
+/// <param name="Waits">The wait-for relationships.</param>
 /// <param name="Breaks">The audit trail, newest first.</param>
 internal sealed record LockPicture(
     IReadOnlyList<LockStatus> Locks, LockStatistics Statistics, IReadOnlyList<LockWait> Waits, IReadOnlyList<LockBreakRecord> Breaks);

@@ -4,7 +4,7 @@ namespace Cluster.Dashboard.Live;
 internal sealed class LockWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<LockWatch> logger)
     : PollingWatch<LockPicture>(cluster, live.Locks, LockHistory.Capacity, time, logger)
 {
-    /// <summary>How many locks are read.</summary>
+    /// <summary>The maximum number of locks in a reading.</summary>
     public const int MostListed = 1000;
 
     protected override async Task<LockPicture> ReadAsync(ClusterClient client, CancellationToken cancellationToken)

@@ -2,15 +2,15 @@ using Cluster.Locks;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Who waits for whom, and for what lock.</summary>
-/// <param name="Parties">Those who hold or wait, those who wait for nobody first.</param>
-/// <param name="Waits">Who waits for whom.</param>
-/// <param name="LeftOut">Locks with waiters that are not in the picture, because it would be too full.</param>
+/// <summary>A graph of waiters and the holders that block them.</summary>
+/// <param name="Parties">The nodes. Parties that are not waiting come first.</param>
+/// <param name="Waits">The edges.</param>
+/// <param name="LeftOut">The number of contended locks omitted to keep the graph readable.</param>
 public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IReadOnlyList<WaitForGraph.Wait> Waits, int LeftOut)
 {
     private const int MostParties = 16;
 
-    /// <summary>The picture of the locks with the most waiters.</summary>
+    /// <summary>Builds the graph of the locks with the most waiters.</summary>
     public static WaitForGraph Of(IReadOnlyList<LockWait> waits)
     {
         var parties = new HashSet<Party>();
@@ -37,7 +37,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
             leftOut);
     }
 
-    /// <summary>To those who hold it; a reader who is kept out by nobody but a writer before it in the queue waits for that one.</summary>
+    /// <summary>Edges lead to holders. A reader that is blocked only by a writer ahead in the queue gets an edge to that writer.</summary>
     private static IEnumerable<Wait> EdgesOf(LockWait wait)
     {
         var holders = wait.WaitsFor.Where(party => party.Holds).ToList();
@@ -45,7 +45,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
             .Select(holder => new Wait(Party.Of(wait.Waiter), Party.Of(holder), wait.Lock, wait.IsSemaphore, 1, InCircle: false));
     }
 
-    /// <summary>For each party, whom it waits for directly or through others.</summary>
+    /// <summary>Returns the transitive closure of the wait-for relation.</summary>
     private static Dictionary<Party, HashSet<Party>> Reached(IEnumerable<Party> parties, List<Wait> waits)
     {
         var next = waits.ToLookup(w => w.Waiter, w => w.Holder);
@@ -70,23 +70,23 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
             });
     }
 
-    /// <summary>An owner of locks that has a name, or all else in a process.</summary>
-    /// <param name="Id">Tells it from others.</param>
+    /// <summary>A named lock owner, or all unnamed callers in one process.</summary>
+    /// <param name="Id">A unique ID.</param>
     /// <param name="Label">The name of the owner, or the process.</param>
     /// <param name="Client">The process.</param>
     public sealed record Party(string Id, string Label, string Client)
     {
-        /// <summary>The node that somebody is part of.</summary>
+        /// <summary>Returns the node that a holder or waiter belongs to.</summary>
         public static Party Of(LockParty party) =>
             party.Owner is { } owner ? new Party(party.Id, owner, party.Client) : new Party(party.Client, party.Client, party.Client);
     }
 
-    /// <summary>One who waits for another.</summary>
-    /// <param name="Waiter">Who waits.</param>
-    /// <param name="Holder">Who holds.</param>
+    /// <summary>An edge of the graph.</summary>
+    /// <param name="Waiter">The waiting party.</param>
+    /// <param name="Holder">The blocking party.</param>
     /// <param name="Lock">The name of the lock.</param>
     /// <param name="IsSemaphore">Whether it is a semaphore.</param>
-    /// <param name="Count">How many callers of the waiter wait.</param>
-    /// <param name="InCircle">The holder waits in turn, itself or through others, for the waiter.</param>
+    /// <param name="Count">The number of waiting callers in the party.</param>
+    /// <param name="InCircle">Whether the edge is in a cycle: the holder waits for the waiter, directly or indirectly.</param>
     public sealed record Wait(Party Waiter, Party Holder, string Lock, bool IsSemaphore, int Count, bool InCircle);
 }

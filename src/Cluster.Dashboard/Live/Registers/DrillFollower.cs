@@ -2,19 +2,19 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Puts together what is told of a drill piece by piece. For one reader at a time.</summary>
+/// <summary>Assembles a drill from incremental responses. Not thread-safe.</summary>
 internal sealed class DrillFollower
 {
     private readonly List<PartitionSample> _samples = [];
     private PartitionDrill? _drill;
 
-    /// <summary>Asks for what is not known yet.</summary>
+    /// <summary>Fetches only the new samples, and returns the whole drill.</summary>
     public async Task<PartitionDrill?> ReadAsync(ClusterRegisters registers, CancellationToken cancellationToken)
     {
         var told = await registers.PartitionDrillAsync(_samples.Count, cancellationToken);
         if (told is not null && _drill is not null && told.StartedAt != _drill.StartedAt)
         {
-            // Another drill: what was left out belongs to it.
+            // A new drill has started, so the skipped samples are needed too.
             _samples.Clear();
             told = await registers.PartitionDrillAsync(0, cancellationToken);
         }

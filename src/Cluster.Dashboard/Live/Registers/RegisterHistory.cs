@@ -3,7 +3,7 @@ using Cluster.Registers;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The last minutes of the use of registers, for as long as somebody has looked. One writer; any number of readers.</summary>
+/// <summary>Recent register usage, sampled while polling is active. One writer; any number of readers.</summary>
 internal sealed class RegisterHistory
 {
     /// <summary>Three minutes at a sample a second.</summary>
@@ -26,7 +26,7 @@ internal sealed class RegisterHistory
         _last = (at, statistics);
     }
 
-    /// <summary>Forgets what was before: nobody looked for a while.</summary>
+    /// <summary>Clears the history when polling stops.</summary>
     public void Restart()
     {
         _samples = [];

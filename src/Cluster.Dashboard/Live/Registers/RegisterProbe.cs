@@ -3,8 +3,7 @@ using Cluster.Registers;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// One operation of each level, read and write, so that an idle cluster shows what each costs. Failures are counted by the silos; here they
-/// are nobody's loss.
+/// Writes and reads once at each consistency level, so that an idle cluster shows latencies. Ignores failures, which the silos count.
 /// </summary>
 internal sealed class RegisterProbe
 {

@@ -6,7 +6,7 @@ namespace Cluster.Dashboard.Live;
 internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<RegisterWatch> logger)
     : PollingWatch<RegisterPicture>(cluster, live.Registers, RegisterHistory.Capacity, time, logger)
 {
-    /// <summary>How many registers are read.</summary>
+    /// <summary>The maximum number of registers in a reading.</summary>
     public const int MostListed = 500;
 
     private readonly DrillFollower _drill = new();
@@ -14,7 +14,7 @@ internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, T
     private readonly Subscribers _probers = new();
     private Task _probing = Task.CompletedTask;
 
-    /// <summary>A drill is followed more closely.</summary>
+    /// <summary>Polls twice as often during a drill.</summary>
     protected override TimeSpan Pause => live.Registers.Current.Value?.Drill is { Phase: not PartitionPhase.Ended } ? Period / 2 : Period;
 
     /// <summary>Tries each consistency level once a second until the result is disposed.</summary>

@@ -2,6 +2,5 @@ using Cluster.Sagas;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>What the cluster knows of sagas in general; a page looks for the sagas themselves.</summary>
-/// <param name="Kinds">What can be started.</param>
+/// <summary>The kinds of saga that can be started. Each page searches for individual sagas itself.</summary>
 internal sealed record SagaPicture(IReadOnlyList<SagaKind> Kinds);

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// The dashboard serves with and without a cluster; without one it is degraded, and says why. For its first seconds it is not ready
-/// instead, so that whoever waits for it finds it connected. An AppHost starts it beside the silos, so there it waits as long as they take.
+/// Reports an unreachable cluster as degraded, because the dashboard still serves. The check fails for the first seconds instead, so that
+/// readiness implies a connection. An AppHost starts the dashboard with the silos, so there it fails until one responds.
 /// </summary>
 internal sealed class ClusterHealthCheck(LiveState live, ClusterConnection cluster, IConfiguration configuration) : IHealthCheck
 {

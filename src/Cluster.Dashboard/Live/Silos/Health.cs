@@ -1,6 +1,6 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>How the cluster is, in one word.</summary>
+/// <summary>The cluster's overall health.</summary>
 internal enum Health
 {
     /// <summary>Nothing has been read yet.</summary>
@@ -9,7 +9,7 @@ internal enum Health
     /// <summary>Silos are active and nothing is wrong.</summary>
     Healthy,
 
-    /// <summary>The cluster serves, and something is wrong.</summary>
+    /// <summary>The cluster is serving, but has a problem.</summary>
     Degraded,
 
     /// <summary>No silo can be reached.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Follows the AppHost's resources and comes back by itself when the connection is lost.</summary>
+/// <summary>Watches the AppHost's resources, and reconnects when the connection is lost.</summary>
 internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, TimeProvider time, ILogger<ResourceWatch> logger)
     : BackgroundService
 {

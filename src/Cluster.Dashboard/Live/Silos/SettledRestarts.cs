@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// How often each resource had been restarted when it last stood still, running or ended. One that starts with more restarts than that has
-/// died; with as many, somebody started it.
+/// Each resource's restart count when it was last running or exited. A starting resource with a higher count has crashed. One with the same
+/// count was started on request.
 /// </summary>
 internal sealed class SettledRestarts
 {

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The last minutes of each silo's figures, by the silo's name, so that a chart goes on through a restart.</summary>
+/// <summary>Recent metrics of each silo. They are keyed by name, so that a chart continues across a restart.</summary>
 internal sealed class SiloHistory
 {
     /// <summary>Three minutes at one sample in two seconds.</summary>

@@ -1,4 +1,4 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>One silo's figures at one moment; a figure that was not told is null.</summary>
+/// <summary>One sample of a silo's metrics. Unreported metrics are null.</summary>
 internal readonly record struct SiloSample(DateTimeOffset At, int? Activations, double? CpuPercent, long? MemoryBytes);

@@ -1,8 +1,8 @@
 namespace Cluster.Dashboard.Live;
 
 /// <summary>
-/// Runs as many silos as the load asks for, through the engine that started this dashboard. <c>Cluster:Dashboard:Scaling</c> gives the
-/// range, such as <c>3..6</c>; without it nothing is scaled.
+/// Scales the silos with the load, through the engine that started this dashboard. <c>Cluster:Dashboard:Scaling</c> enables this and sets
+/// the range, such as <c>3..6</c>.
 /// </summary>
 internal sealed partial class SiloScaler : BackgroundService
 {
@@ -17,7 +17,7 @@ internal sealed partial class SiloScaler : BackgroundService
     private readonly TimeProvider _time;
     private readonly ILogger<SiloScaler> _logger;
 
-    /// <exception cref="ClusterException">The range is none, or there is nothing to scale with.</exception>
+    /// <exception cref="ClusterException">The range is invalid, or no AppHost started this dashboard.</exception>
     public SiloScaler(
         IConfiguration configuration, LocalEngine engine, ClusterConnection cluster, TimeProvider time, ILogger<SiloScaler> logger)
     {
@@ -64,7 +64,7 @@ internal sealed partial class SiloScaler : BackgroundService
             }
             catch (Exception e) when (e is ClusterException or ControlException)
             {
-                // The cluster or its engine is away for a moment, or for good: the pages say so.
+                // The cluster or its engine is unreachable, which the pages already report.
                 LogLeft(e.Message);
             }
         }

@@ -1,12 +1,12 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Reads the silos every two seconds and keeps their last minutes.</summary>
+/// <summary>Reads the silos every two seconds and records their history.</summary>
 internal sealed partial class SiloWatch(
     ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<SiloWatch> logger) : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    /// <summary>A reader is told that nobody answers well before a call as such would give up.</summary>
+    /// <summary>Pages report an unresponsive cluster well before the call itself would time out.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -28,7 +28,7 @@ internal sealed partial class SiloWatch(
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                // Whatever the client reports, the page says so and the next round tries again: a dashboard outlives its cluster.
+                // Show any error and retry at the next tick, because the dashboard must survive a cluster outage.
                 if (live.Silos.Current.Problem is null)
                 {
                     LogLost(e);

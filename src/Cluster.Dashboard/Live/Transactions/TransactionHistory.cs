@@ -4,7 +4,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>The last minutes of transactions, for as long as somebody has looked. One writer; any number of readers.</summary>
+/// <summary>Recent transaction statistics, sampled while polling is active. One writer; any number of readers.</summary>
 internal sealed class TransactionHistory
 {
     /// <summary>Three minutes at a sample a second.</summary>
@@ -19,7 +19,7 @@ internal sealed class TransactionHistory
     {
         if (_last is { } last && at > last.At)
         {
-            // A silo that has gone takes what it has counted with it, and the sums fall: of that second nothing is known.
+            // The totals fall when a silo leaves with its counters, so that interval's rates are unknown.
             var seconds = (at - last.At).TotalSeconds;
             var isKnown = statistics.Committed >= last.Statistics.Committed && statistics.AllAborted >= last.Statistics.AllAborted;
             var sample = new TransactionSample(
@@ -33,7 +33,7 @@ internal sealed class TransactionHistory
         _last = (at, statistics);
     }
 
-    /// <summary>Forgets what was before: nobody looked for a while.</summary>
+    /// <summary>Clears the history when polling stops.</summary>
     public void Restart()
     {
         _samples = [];

@@ -2,5 +2,5 @@ using Cluster.Transactions;
 
 namespace Cluster.Dashboard.Live;
 
-/// <summary>How the cluster's transactions go; a page looks for the transactions themselves.</summary>
+/// <summary>The cluster's transaction statistics. Each page searches for individual transactions itself.</summary>
 internal sealed record TransactionPicture(TransactionStatistics Statistics);
