@@ -3,9 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>
-/// Logs that a stream has lost events to idleness or has set some aside: at once, and then once a minute while it goes on.
-/// </summary>
+/// <summary>Logs that a stream has lost events to idleness or set events aside: immediately, then at most once a minute.</summary>
 internal sealed class LossLog(StoredStream stream, StreamServices services)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);

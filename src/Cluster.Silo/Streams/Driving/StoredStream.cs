@@ -6,12 +6,12 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>What is durable of a stream.</summary>
+/// <summary>The durable state of a stream.</summary>
 internal sealed record StoredStream(StreamPlan Plan, DateTimeOffset StartedAt, StreamRecord Record);
 
 /// <summary>
-/// A stream's document in the grain storage. Every write is ETag-checked, so of two drivers only one goes on. It does not belong to the
-/// grain's scheduler, as the driver does not.
+/// A stream's document in grain storage. Every write checks the ETag, so only one of two drivers can continue. Like the driver, this class
+/// does not depend on the grain's scheduler.
 /// </summary>
 internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeProvider time, ILogger logger)
 {
@@ -28,8 +28,8 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     }
 
     /// <summary>
-    /// Writes the document, again and again while the storage fails. False when another driver has written. A write that failed may have
-    /// taken effect: the next one then finds another ETag, and reading tells whether the document is this driver's own.
+    /// Writes the document, retrying while the storage fails. Returns false if another driver has written. A failed write may have taken
+    /// effect. The retry then gets an ETag conflict, and reads the document to check whether this driver wrote it.
     /// </summary>
     public async Task<bool> WriteAsync(StoredStream next, CancellationToken cancellationToken)
     {

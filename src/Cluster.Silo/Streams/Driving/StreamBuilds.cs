@@ -4,7 +4,7 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>All streams that are not forgotten: a stopped one needs its code for its views and for pushed events.</summary>
+/// <summary>Lists the builds that streams use. A stopped stream still needs its code for views and pushed events.</summary>
 internal sealed class StreamBuilds(IGrainFactory grains, StreamServices services) : IBuildUsers
 {
     public async Task<string?[]> ListAssembliesAsync(CancellationToken cancellationToken)
@@ -12,7 +12,7 @@ internal sealed class StreamBuilds(IGrainFactory grains, StreamServices services
         var names = await grains.GetGrain<IStreamIndexGrain>(0).ListAsync(cancellationToken);
         return await Task.WhenAll(names.Select(async name =>
         {
-            // The storage decides, not the grain: a stale activation would name an earlier build.
+            // Read the storage instead of asking the grain, because a stale activation would report an earlier build.
             var storage = new StreamStorage(
                 grains.GetGrain<IStreamGrain>(name).GetGrainId(), services.Storage, services.Time, services.Logger);
             return (await storage.ReadAsync())?.Plan.Assembly;

@@ -12,8 +12,7 @@ using Orleans.Concurrency;
 namespace Cluster.Silo.Streams.Driving;
 
 /// <summary>
-/// Has the driver of one stream while it runs. Should there be two activations for a moment, the one that stores a record first goes on,
-/// and the silos refuse the other.
+/// Hosts the driver of one stream. If two activations exist briefly, the first to store a record continues, and the silos reject the other.
 /// </summary>
 [Reentrant]
 [GrainType("stream")]
@@ -45,7 +44,7 @@ internal sealed class StreamGrain(
         _stream = await _storage.ReadAsync();
         if (_stream is not null && await DescribeAsync(_stream.Plan) is var plan && plan != _stream.Plan)
         {
-            // Stored at once: without uploads, the next build replaces the only copy of these types.
+            // Store the description now. Without uploads, the next build replaces the only copy of these types.
             var described = _stream with { Plan = plan };
             _stream = await _storage.WriteAsync(described, cancellationToken) ? described : await _storage.ReadAsync();
         }
@@ -207,7 +206,7 @@ internal sealed class StreamGrain(
     {
         if (Current?.Record is { } record && !IsRunning)
         {
-            // The record's ETag shows that no other activation runs the stream. Slots go before it, so that a crash leaves none.
+            // The ETag check proves that no other activation runs the stream. Drop slots before the record, so that a crash leaks none.
             await _driving;
             await SaveAsync(Current);
             var left = await cleanup.RunAsync(_stream!.Plan, null, _stopping.Token);
@@ -218,7 +217,7 @@ internal sealed class StreamGrain(
             await services.Documents(Name, _stopping.Token).DeleteAsync(documents);
         }
 
-        // A client repeats a slow call and takes either response, so the repeat must report this too.
+        // A client hedges a slow call and accepts either response, so the duplicate call must report this too.
         if (_stream is null && _leftBehind is not null)
         {
             throw new ClusterException($"The stream {Name} is forgotten. {_leftBehind}");
@@ -241,16 +240,14 @@ internal sealed class StreamGrain(
     private Task AlterAsync(Func<StreamRecord, StreamRecord> alter, bool runs) =>
         AlterAsync(stream => stream with { Record = alter(runs ? stream.Record with { Phase = StreamPhase.Running } : stream.Record) });
 
-    /// <summary>
-    /// Changes the stream between two drivers. The first is ended as a crash would end it, so the stream is never stored as stopped.
-    /// </summary>
+    /// <summary>Aborts the driver, changes the stream and starts a new driver. The stream is not stored as stopped in between.</summary>
     private async Task AlterAsync(Func<StoredStream, StoredStream> alter)
     {
         await (_aborting?.CancelAsync() ?? Task.CompletedTask);
         await _driving;
         try
         {
-            // The driver may have been ended in the middle of a write.
+            // Reread the stream, because the driver may have been aborted during a write.
             await SaveAsync(alter(await _storage.ReadAsync() ?? throw Conflict()));
         }
         catch
@@ -265,7 +262,7 @@ internal sealed class StreamGrain(
         }
     }
 
-    /// <summary>Stops the old build, and returns the stream as the new one goes on with it.</summary>
+    /// <summary>Stops the old build, and returns the stream migrated to the new one.</summary>
     private async Task<StoredStream> UpgradeAsync(StreamPlan plan, StreamPiece[] mayDrop)
     {
         StreamServices.ThrowIfUnreadable(_stream!.Plan);
@@ -310,7 +307,7 @@ internal sealed class StreamGrain(
         }
         catch (Exception e) when (e is not OrleansException)
         {
-            // The build is gone or broken, which a run reports. The stream must still be stopped, forgotten or upgraded.
+            // The build is missing or broken, which a run reports. It must remain possible to stop, forget or upgrade the stream.
             services.Logger.NotDescribed(e, Name);
             return plan;
         }
@@ -321,7 +318,7 @@ internal sealed class StreamGrain(
     /// </summary>
     private Task StartStopTimeout() => Task.Delay(LongestWait, services.Time);
 
-    /// <summary>Asks the driver to stop, and waits until the timeout. A driver that is stuck is ended as a crash would end it.</summary>
+    /// <summary>Asks the driver to stop, and waits until the timeout. Aborts a driver that is stuck.</summary>
     private async Task TryStopAsync(Task timeout)
     {
         if (!IsRunning || _cluster is not { } cluster)
@@ -350,7 +347,7 @@ internal sealed class StreamGrain(
         return new ClusterException($"The stream {Name} was changed by another call at the same time. Try again.");
     }
 
-    /// <summary>Finds out before a stream starts whether a silo can run it.</summary>
+    /// <summary>Verifies that this silo can run the stream before it starts.</summary>
     private async Task<StreamCode> CheckAsync(StreamPlan plan)
     {
         try
@@ -375,14 +372,13 @@ internal sealed class StreamGrain(
         }
         catch (Exception e) when (e is not AccessDeniedException)
         {
-            // Not hidden: the caller gets it.
             throw new ArgumentException($"The stream cannot run on the silos: {e.Message}");
         }
     }
 
     private void Drive(StoredStream stream)
     {
-        // Cancelling ends what the driver before still watches.
+        // Cancel the previous driver's membership watch.
         _aborting?.Cancel();
         _aborting?.Dispose();
         _aborting = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
@@ -391,22 +387,22 @@ internal sealed class StreamGrain(
         _driving = DriveAsync(_cluster, _aborting.Token);
     }
 
-    /// <summary>Drives until the stream has ended, or another activation has it. Does not throw.</summary>
+    /// <summary>Runs the driver until the stream ends or another activation takes over. Does not throw.</summary>
     private async Task DriveAsync(StreamSilos cluster, CancellationToken ending)
     {
         try
         {
-            // The core of streams takes no grain's scheduler.
+            // The stream engine runs off the grain's scheduler.
             await Task.Run(cluster.DriveAsync, ending);
         }
         catch (Exception) when (ending.IsCancellationRequested)
         {
-            // The driver was told to end; the record says where the next one goes on.
+            // The driver was canceled. The next one resumes from the stored record.
             return;
         }
         catch (Exception e)
         {
-            // Not hidden: it is logged, and the stream is not over. The watch of the silos activates it again, and the next driver goes on.
+            // The stream has not ended. StreamWatch reactivates the grain, which starts a new driver.
             services.Logger.DrivingFailed(e, Name);
         }
 

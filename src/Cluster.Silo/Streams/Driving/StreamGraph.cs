@@ -17,7 +17,7 @@ internal sealed class StreamGraph
     private readonly ReadingMeter[] _sinkMeters;
     private readonly List<int> _stages = [];
 
-    // The sources and then the stages. The sinks count for themselves.
+    // The counts of the sources, followed by those of the stages. The sinks keep their own counts.
     private readonly long[] _counts;
     private IReadOnlyList<EpochReport> _committed = [];
     private StreamOperator[] _lastEpoch;
@@ -75,7 +75,7 @@ internal sealed class StreamGraph
         }
     }
 
-    /// <summary>The operators as they are now.</summary>
+    /// <summary>Returns the operators with their current statistics.</summary>
     /// <param name="awaited">The tasks that silos have named as the reason for an overdue epoch.</param>
     public StreamOperator[] Describe(int[] awaited)
     {

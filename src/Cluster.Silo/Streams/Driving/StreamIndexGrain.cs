@@ -20,7 +20,7 @@ internal sealed class StreamIndexGrain([PersistentState("streams", "Default")] I
 
     public Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) => Task.FromResult(Names);
 
-    /// <summary>A write that meets another activation's is redone upon what that one wrote.</summary>
+    /// <summary>Applies a change. After a conflict with another activation, reloads the list and retries.</summary>
     private async Task ChangeAsync(Func<IReadOnlyList<string>, string[]?> change, CancellationToken cancellationToken)
     {
         while (change(Names) is { } names)
@@ -37,7 +37,7 @@ internal sealed class StreamIndexGrain([PersistentState("streams", "Default")] I
             }
             catch
             {
-                // What was not stored is not to be listed.
+                // Reload, so that the list does not show a change that was not stored.
                 await storage.ReadStateAsync(cancellationToken);
                 throw;
             }

@@ -7,7 +7,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>The cluster as the driver of a stream needs it.</summary>
+/// <summary>Connects a stream's driver to the silos, the storage, the sources and the sinks.</summary>
 internal sealed class StreamSilos(
     StoredStream stream, StreamStorage storage, StreamServices services, IClusterMembershipService membership, CancellationToken stopping)
         : IStreamSilos
@@ -31,13 +31,12 @@ internal sealed class StreamSilos(
     private bool _isNewRun;
     private long _ending;
 
-    /// <summary>The stream as it is now.</summary>
     public StreamRecord Record => _driver?.Record ?? stream.Record;
 
-    /// <summary>What keeps the stream from going on, or null.</summary>
+    /// <summary>The reason why the stream cannot make progress, or null.</summary>
     public string? Problem => _problem?.Message ?? Trouble?.Problem ?? Troubled?.Problem;
 
-    /// <summary>The event behind <see cref="Problem"/>, if there is one.</summary>
+    /// <summary>The event that caused <see cref="Problem"/>, if any.</summary>
     public HeldEvent? Held => _problem is not null ? (_problem as HeldException)?.Held
         : Trouble is { } trouble ? trouble.Held
         : Troubled?.Held;
@@ -63,7 +62,7 @@ internal sealed class StreamSilos(
 
     private EpochReport? Troubled => Reports.Where(report => report.Problem is not null).MaxBy(report => report.Held is not null);
 
-    /// <summary>Stops the stream behind its next epoch.</summary>
+    /// <summary>Stops the stream after its next epoch.</summary>
     public void Stop() => _stop.TrySetResult();
 
     /// <summary>Drives the stream until it ends or another driver has taken over.</summary>
@@ -119,7 +118,7 @@ internal sealed class StreamSilos(
         {
             if (await _documents.FindAsync(name) is not { } found)
             {
-                // Deleted by a driver that has published it.
+                // Another driver has published the results and deleted the document.
                 return (true, null);
             }
 
@@ -158,10 +157,10 @@ internal sealed class StreamSilos(
         _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
 
-        // The first epoch of a run is short, so that results go on soon after a silo has died.
+        // The first epoch of a run is short, so that results resume quickly after a crash.
         var pause = Task.Delay(Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause : Pace, services.Time, stopping);
 
-        // A silo that leaves is a reason to go on at once, but not again and again while there is no other.
+        // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));
         stopping.ThrowIfCancellationRequested();
         (_isNewRun, _ending) = (false, services.Time.GetTimestamp());
@@ -178,7 +177,7 @@ internal sealed class StreamSilos(
         }
     }
 
-    /// <summary>Calls a silo until it has an answer. Null when the silo is gone.</summary>
+    /// <summary>Polls a silo until its operation completes. Returns null if the silo is gone.</summary>
     private async Task<HostAnswer?> AskAsync(string silo, Func<IStreamHost, Task<HostAnswer>> call)
     {
         var address = SiloAddress.FromParsableString(silo);
@@ -206,12 +205,12 @@ internal sealed class StreamSilos(
         }
         catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
         {
-            // Not hidden: logged. The silo reads on in vain until it ends or the stream starts again.
+            // The silo keeps reading, without committing, until it exits or the stream restarts.
             services.Logger.SiloDoesNotAnswer(e, stream.Plan.Name, silo);
         }
     }
 
-    /// <summary>Does what others may refuse for a while, such as a database that is down. Until it is done, the stream says why.</summary>
+    /// <summary>Retries an operation until it succeeds, for example while a database is down. The status shows the error.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
         for (var pause = Pause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
@@ -224,7 +223,6 @@ internal sealed class StreamSilos(
             }
             catch (Exception e) when (!stopping.IsCancellationRequested)
             {
-                // Not hidden: logged, and the stream shows it.
                 _problem = e;
                 services.Logger.Waiting(e, stream.Plan.Name);
             }

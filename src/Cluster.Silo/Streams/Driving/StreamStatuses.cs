@@ -4,7 +4,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>Makes a stream's status of its record and of the silos' last reports.</summary>
+/// <summary>Builds a stream's status from its record and the silos' latest reports.</summary>
 internal static class StreamStatuses
 {
     /// <param name="stream">The stream, with its present record.</param>
@@ -54,7 +54,7 @@ internal static class StreamStatuses
         };
     }
 
-    /// <summary>The losses that the user may not expect, in words.</summary>
+    /// <summary>Returns warnings about lost events that the user may not expect.</summary>
     public static IEnumerable<string> Losses(EventCounts counts)
     {
         if (counts.LateByIdleness > 0)

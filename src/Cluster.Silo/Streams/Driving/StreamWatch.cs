@@ -5,7 +5,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Driving;
 
-/// <summary>Sees to it that every stream that runs has a driver, and frees what this silo keeps of forgotten ones.</summary>
+/// <summary>Ensures that every running stream has a driver, and frees this silo's resources for forgotten streams.</summary>
 internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipService membership, StreamServices services, EventKeeper keeper)
     : DriverWatch<string>(membership, services.Time)
 {
@@ -15,7 +15,7 @@ internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipServic
         services.KeepOnly(names);
         foreach (var logs in keeper.Logs().GroupBy(log => log.Split('/')[0]))
         {
-            // The storage decides, not the grain: a stale activation would cost acknowledged events.
+            // Read the storage instead of asking the grain, because a stale response would delete acknowledged events.
             var stored = await new StreamStorage(
                 grains.GetGrain<IStreamGrain>(logs.Key).GetGrainId(), services.Storage, services.Time, services.Logger)
                 .ReadAsync();

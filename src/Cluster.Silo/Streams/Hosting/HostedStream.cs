@@ -3,13 +3,13 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Hosting;
 
-/// <summary>A stream on this silo: reads its parts of the sources as fast as the others take the pairs, and sends these.</summary>
+/// <summary>Runs a stream on this silo. Reads its source parts as fast as back-pressure allows, and sends pairs to the others.</summary>
 internal sealed class HostedStream : IAsyncDisposable
 {
-    /// <summary>How many events are read at once.</summary>
+    /// <summary>The maximum number of events per read.</summary>
     private const int ReadLimit = 4096;
 
-    /// <summary>How many messages for each edge a call takes along.</summary>
+    /// <summary>The maximum number of messages per edge in one call.</summary>
     private const int MessageLimit = 4;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
@@ -23,7 +23,7 @@ internal sealed class HostedStream : IAsyncDisposable
     private readonly Task _reading;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <exception cref="Exception">The pipeline cannot be made on this silo.</exception>
+    /// <exception cref="Exception">The pipeline cannot be created on this silo.</exception>
     public HostedStream(StreamPlan plan, StreamCode code, StreamServices services)
     {
         Plan = plan;
@@ -36,7 +36,7 @@ internal sealed class HostedStream : IAsyncDisposable
             Woken = Changed,
         };
 
-        // Not on the host's scheduler: others call it while this silo reads.
+        // Read off the host's scheduler, which must stay free for calls from other silos.
         _reading = Task.Run(ReadAsync);
     }
 
@@ -134,7 +134,7 @@ internal sealed class HostedStream : IAsyncDisposable
             var most = 0;
             for (var (turn, parts) = (0, _member.PartCount); turn < parts && _member.HasRoom; turn++)
             {
-                // The parts take turns even if each read uses up all room.
+                // Rotate through the parts, even if every read triggers back-pressure.
                 var part = next % parts;
                 next = (part + 1) % parts;
                 if (failures.TryGetValue(part, out var failure) && _services.Time.GetElapsedTime(failure.At) < PauseAfterFailure)
@@ -148,7 +148,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
-                    // The stream's status shows it for as long as it lasts; the log has it once.
+                    // Log each error only once. The stream's status shows it for as long as it lasts.
                     if (failure.Message != e.Message)
                     {
                         _services.Logger.Waiting(e, Plan.Name);
@@ -158,7 +158,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 }
             }
 
-            // Behind a backlog, pairs wait to be folded with more.
+            // While there is a backlog, keep buffering so that more pairs are folded before they are sent.
             if (most < ReadLimit || !_member.HasRoom)
             {
                 _member.Flush();
@@ -169,7 +169,7 @@ internal sealed class HostedStream : IAsyncDisposable
             {
                 pause = ShortestPause;
 
-                // A source that never waits would keep this thread from the pool for good.
+                // Otherwise a source that always completes synchronously would never release this pool thread.
                 await Task.Yield();
                 continue;
             }
@@ -213,7 +213,7 @@ internal sealed class HostedStream : IAsyncDisposable
             }
             catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
             {
-                // Not hidden: if the silo is gone, the driver begins a run without it.
+                // Retry. If the silo is gone, the driver starts a run without it.
                 _services.Logger.SiloDoesNotAnswer(e, Plan.Name, silo);
             }
 

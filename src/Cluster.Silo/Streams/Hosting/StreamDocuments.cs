@@ -5,8 +5,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Streams.Hosting;
 
 /// <summary>
-/// A stream's documents in the grain storage that all silos share. Each is a state of its own, under the stream's name and its own. What
-/// the storage refuses is tried again until the stream stops.
+/// A stream's documents in the shared grain storage. Each is a separate grain state, keyed by the names of the stream and the document.
+/// Failed reads and writes are retried until the stream stops.
 /// </summary>
 internal sealed class StreamDocuments(string stream, IGrainStorage storage, TimeProvider time, ILogger logger, CancellationToken stopping)
     : IStreamDocuments
@@ -66,7 +66,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
         return content;
     });
 
-    /// <summary>Deletes documents. One that cannot be deleted now stays: it takes room and does no harm.</summary>
+    /// <summary>Deletes documents. A document that cannot be deleted is left in place, which only wastes space.</summary>
     public async Task DeleteAsync(IEnumerable<string> names)
     {
         foreach (var name in names)
@@ -99,7 +99,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
         }
         catch (InconsistentStateException)
         {
-            // An attempt that failed has taken effect.
+            // An earlier attempt took effect although it reported a failure.
             state = await ReadStateAsync(name);
             state.State = content;
             await storage.WriteStateAsync(StateName, IdOf(name), state);

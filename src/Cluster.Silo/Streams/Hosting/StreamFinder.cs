@@ -4,7 +4,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Hosting;
 
-/// <summary>Finds streams and views by name, also while the silo of a stream's driver dies.</summary>
+/// <summary>Finds streams and views by name, and retries if the silo of a stream's driver crashes.</summary>
 internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);

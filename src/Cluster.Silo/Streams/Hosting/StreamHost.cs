@@ -23,7 +23,7 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         StreamCode code;
         try
         {
-            // Before the streams are looked at, since other calls interleave. The driver asks again after an OrleansException.
+            // Load the code before reading _streams, because other calls interleave. The driver retries after an OrleansException.
             code = await services.CodeOfAsync(plan);
         }
         catch (Exception e) when (e is not OrleansException)
@@ -88,14 +88,14 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         }
     }
 
-    /// <summary>Passes a failure to the driver, and the stream shows it.</summary>
+    /// <summary>Reports a failure to the driver, which shows it in the stream's status.</summary>
     private HostAnswer Failed(StreamPlan plan, Exception failure)
     {
         services.Logger.PipelineFailed(failure, plan.Name);
         return new HostAnswer(true, new ShareAnswer(false, failure.Message));
     }
 
-    /// <summary>A call is not to take longer than callers wait: it is made again, and meets the same work.</summary>
+    /// <summary>Responds before the caller times out. The caller then polls again and waits for the same work.</summary>
     private async Task<HostAnswer> WaitAsync<T>(Task<T> work, Func<T, HostAnswer> answer)
     {
         await Task.WhenAny(work, Task.Delay(LongestWait, services.Time));

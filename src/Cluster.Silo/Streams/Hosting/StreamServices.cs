@@ -18,7 +18,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Streams.Hosting;
 
-/// <summary>What the streams of a silo share.</summary>
+/// <summary>The services that a silo's streams share.</summary>
 internal sealed class StreamServices(
     IServiceProvider provider,
     SiloCalls<IStreamHost> hosts,
@@ -37,7 +37,7 @@ internal sealed class StreamServices(
 
     public ILogger Logger { get; } = logger;
 
-    /// <summary>Looked up when a stream needs it: a silo without storage says at its start what to do, and has to get that far.</summary>
+    /// <summary>Resolved lazily, so that a silo without storage reaches the startup check that explains how to configure it.</summary>
     public IGrainStorage Storage => provider.GetRequiredKeyedService<IGrainStorage>("Default");
 
     public SqlPipelines SqlPipelines => provider.GetRequiredService<SqlPipelines>();
@@ -46,7 +46,7 @@ internal sealed class StreamServices(
 
     public IConnections Connections(StreamPlan plan) => new StreamConnections(plan, provider);
 
-    /// <summary>A stream's pipeline. The silo keeps it, so the stream goes on after its assembly was replaced by the next build.</summary>
+    /// <summary>Gets a stream's pipeline. It is cached, so the stream keeps running after a new build replaces its assembly.</summary>
     /// <inheritdoc cref="LoadAsync" path="/exception"/>
     public async Task<StreamCode> CodeOfAsync(StreamPlan plan)
     {
@@ -59,7 +59,7 @@ internal sealed class StreamServices(
         return _loaded.AddOrUpdate(plan.Name, loaded, (_, other) => other.Revision == plan.Revision ? other : loaded).Code;
     }
 
-    /// <summary>Checks that the cluster has what a pipeline calls.</summary>
+    /// <summary>Checks that the targets of a pipeline's calls exist in the cluster.</summary>
     public Task CheckCallsAsync(StreamCode code, CancellationToken cancellationToken) => Task.WhenAll(
         code.Calls.Select(call => call.CheckAsync(new StreamCall(provider.GetRequiredService<ClusterClient>(), cancellationToken))));
 

@@ -9,7 +9,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>How long silos that begin a new run are waited for.</summary>
+    /// <summary>How long to wait for silos that are starting a new run, before falling back to the storage.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     /// <summary>The rows of a view; null when there is no such view.</summary>
@@ -76,7 +76,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         return parts.Length == 0 || parts.Any(part => part is null) ? null : [.. parts.OfType<ViewRows>()];
     }
 
-    /// <summary>Loads the state of one silo at a time. Null when the stream has gone on and deleted a document.</summary>
+    /// <summary>Loads the state of one silo at a time. Returns null if the stream has advanced and deleted a document.</summary>
     private async Task<List<ViewRows>?> ReadStoredAsync(StreamLocation stream, int view, CancellationToken cancellationToken)
     {
         var (code, documents) = (await services.CodeOfAsync(stream.Plan), services.Documents(stream.Plan.Name, cancellationToken));

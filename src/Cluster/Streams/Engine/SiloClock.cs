@@ -1,15 +1,15 @@
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// How far event time is on a silo. Inputs hold the watermark back until they are idle. When all are idle, the latest of them counts.
+/// A silo's progress in event time. Inputs hold back the watermark until they are idle. If all are idle, the latest clock applies.
 /// </summary>
-/// <param name="IsHeld">Whether a part has had no event yet, and is not idle: its events may be of any time.</param>
-/// <param name="Active">The least clock of the parts that are not idle, or null.</param>
-/// <param name="Idle">The greatest clock of the idle parts, or null.</param>
+/// <param name="IsHeld">Whether a part has had no event yet and is not idle. Its events may have any timestamp.</param>
+/// <param name="Active">The earliest clock of the parts that are not idle, or null.</param>
+/// <param name="Idle">The latest clock of the idle parts, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.SiloClock")]
 internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [property: Id(1)] long? Active, [property: Id(2)] long? Idle)
 {
-    /// <summary>The clocks of inputs that are not idle and are spread over all silos. The greatest time of each counts.</summary>
+    /// <summary>The clocks of active inputs that are spread over all silos. For each, the latest time of any silo applies.</summary>
     [Id(3)]
     public Dictionary<int, long>? Shared { get; init; }
 
@@ -17,7 +17,7 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
     [Id(4)]
     public long? ConfirmedAt { get; init; }
 
-    /// <summary>The watermark after the silos have reported.</summary>
+    /// <summary>Computes the next watermark from the clocks that the silos reported.</summary>
     public static long Next(long watermark, IReadOnlyCollection<SiloClock> clocks)
     {
         var shared = clocks.SelectMany(clock => clock.Shared ?? []).GroupBy(input => input.Key, input => (long?)input.Value);
@@ -28,7 +28,7 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
     public SiloClock WithShared(int input, long time) =>
         this with { Shared = new(Shared ?? []) { [input] = Math.Max(time, Shared?.GetValueOrDefault(input) ?? 0) } };
 
-    /// <summary>The clock with other times. The function must keep their order.</summary>
+    /// <summary>Maps the clock's times with a function, which must preserve their order.</summary>
     public SiloClock Select(Func<long, long> map) => this with
     {
         Active = Active is { } active ? map(active) : null,
@@ -37,9 +37,9 @@ internal readonly record struct SiloClock([property: Id(0)] bool IsHeld, [proper
     };
 }
 
-/// <summary>Up to where the windows of a stream have closed, in ticks.</summary>
+/// <summary>The times up to which a stream's windows have closed, in ticks.</summary>
 /// <param name="All">The watermark that all operators have reached.</param>
-/// <param name="Slots">Those of single operators, by their slots; null if all have one time.</param>
+/// <param name="Slots">The watermarks of individual operators by slot, or null if all share one timeline.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.Watermarks")]
 internal sealed record Watermarks([property: Id(0)] long All, [property: Id(1)] Dictionary<int, long>? Slots)
 {

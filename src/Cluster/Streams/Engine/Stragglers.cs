@@ -4,8 +4,8 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// Events of sessions that came after the clock of their input had passed their time. They wait in the key's state until no event that is
-/// still to come can change the verdict, so it does not depend on timing.
+/// Session events that arrive after their input's clock has passed their timestamp. They wait in the key's state until no future event can
+/// change whether they are late, so the result does not depend on timing.
 /// </summary>
 internal static class Stragglers
 {
@@ -13,7 +13,7 @@ internal static class Stragglers
     public static TimeWindow WindowOf(long time, DateTimeKind kind, long clock) => new(time, clock + 1, kind);
 
     /// <summary>
-    /// The watermark at which a window is first looked at. For a straggler that is at most a gap after its time: its clock may be wrong.
+    /// The watermark at which a window is first checked. A straggler is due at most one gap after its time, as its clock may be wrong.
     /// </summary>
     public static long DueOf(in TimeWindow window, long gap) => window.Merges ? window.End : Math.Min(window.End, window.Start + gap);
 
@@ -31,7 +31,7 @@ internal static class Stragglers
     public static ReadOnlySpan<byte> NameOf(IGatheringNode node, in TimeWindow window, ReadOnlySpan<byte> key) =>
         key[..(window.HasRows ? NameLength(key) : node.PlaceLength(key))];
 
-    /// <summary>Whether only idleness made the event late, and its bytes if that was kept.</summary>
+    /// <summary>Returns the event's bytes, if they were kept, and whether only idleness made the event late.</summary>
     public static ReadOnlySpan<byte> RowOf(ReadOnlySpan<byte> key, out bool isByIdleness)
     {
         isByIdleness = key[NameLength(key)] == 1;

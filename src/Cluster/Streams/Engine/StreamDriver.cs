@@ -2,19 +2,19 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>What a driver needs of the cluster. A call to a silo is repeated until it is answered or the silo is gone.</summary>
+/// <summary>The driver's interface to the cluster. A call to a silo is retried until the silo responds or leaves.</summary>
 internal interface IStreamSilos
 {
-    /// <summary>The silos that are there now, in a fixed order.</summary>
+    /// <summary>The active silos, in a stable order.</summary>
     IReadOnlyList<string> Active { get; }
 
-    /// <summary>Whether the stream is to stop behind the next epoch.</summary>
+    /// <summary>Whether the stream should stop after the next epoch.</summary>
     bool IsStopping { get; }
 
     /// <summary>Stores the record. False when another driver has stored one since.</summary>
     Task<bool> SaveAsync(StreamRecord record);
 
-    /// <summary>Deletes documents that nothing needs. Failures are not the driver's business.</summary>
+    /// <summary>Deletes obsolete documents on a best-effort basis.</summary>
     Task DeleteAsync(IReadOnlyList<string> documents);
 
     /// <summary>The parts of all sources, without positions.</summary>
@@ -23,40 +23,37 @@ internal interface IStreamSilos
     /// <summary>The last epoch that the sinks have, from this stream or an earlier one of its name; or 0.</summary>
     Task<long> LastPublishedAsync();
 
-    /// <summary>Hands a record's results or dead letters to the sinks, again and again until they have them or refuse some.</summary>
+    /// <summary>Publishes a record's results or dead letters. Retries until the sinks accept them all or reject some.</summary>
     /// <returns>Whether another driver has taken over, and the results to set aside before the next attempt.</returns>
     Task<(bool IsReplaced, Refusal? Refusal)> PublishAsync(StreamRecord record, bool letters);
 
-    /// <summary>Begins a run on a silo. It is not open when the silo is gone, or follows a later run.</summary>
+    /// <summary>Starts a run on a silo. The run is not opened if the silo is gone or has joined a later run.</summary>
     Task<ShareAnswer> OpenAsync(string silo, StreamShare share);
 
     /// <summary>Ends an epoch on a silo. Null when the silo is gone, or is not in the run.</summary>
     Task<EpochReport?> EndAsync(string silo, EpochEnd end);
 
-    /// <summary>Ends when one of these silos is gone.</summary>
+    /// <summary>Completes when one of the given silos leaves the cluster.</summary>
     Task LeftAsync(IReadOnlyList<string> silos);
 
-    /// <summary>Waits until the next epoch is to end, or something else is to be done.</summary>
+    /// <summary>Waits until the next epoch should end, a silo leaves or a stop is requested.</summary>
     Task PaceAsync();
 }
 
 /// <summary>
-/// Drives a stream from epoch to epoch. The order is what makes each event count once: all silos have stored the epoch; the record is
-/// stored, which commits it; the results are published; the next epoch ends. Whatever goes wrong on the way, the silos go back to the last
-/// committed epoch, in a new run.
+/// Drives a stream from epoch to epoch. Exactly-once processing relies on this order: all silos store the epoch, the driver commits it by
+/// storing the record, the results are published, and only then the next epoch ends. After any failure, a new run starts and the silos roll
+/// back to the last committed epoch.
 /// </summary>
-/// <param name="record">The record as it was read.</param>
-/// <param name="silos">The cluster.</param>
-/// <param name="rules">The rules.</param>
 internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, StreamRules rules)
 {
-    /// <summary>After so many attempts that broke off in the same place, the stream fails.</summary>
+    /// <summary>The stream fails after this many failed runs without sufficient progress.</summary>
     public const int MostFailures = 4;
 
-    /// <summary>After so many epochs an attempt has got on.</summary>
+    /// <summary>A run that completes this many epochs resets the failure count.</summary>
     private const int EpochsOfSuccess = 10;
 
-    /// <summary>A silo may still hold its state of the sinks' last epoch, and must not take that for the stored state.</summary>
+    /// <summary>The epochs to skip after a restore, so that no silo mistakes the state in its memory for the stored state.</summary>
     private const long EpochsPastSinks = 1_000_000;
 
     private readonly HashSet<string> _assigned = [];
@@ -69,10 +66,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private WatermarkGate _watermarkGate = new();
     private int _epochs;
 
-    /// <summary>The stream as it is now. Epochs in which nothing happened are not stored.</summary>
+    /// <summary>The current record. It can be ahead of the stored one, because empty epochs are not stored.</summary>
     public StreamRecord Record { get; private set; } = record;
 
-    /// <summary>What the silos reported of the last epoch.</summary>
+    /// <summary>The silos' reports for the last epoch.</summary>
     public IReadOnlyList<EpochReport> Reports { get; private set; } = [];
 
     /// <summary>Drives until the stream has stopped or failed, or another driver has taken over.</summary>
@@ -84,7 +81,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
     }
 
-    /// <summary>Begins a run: all silos go back to the last committed epoch.</summary>
+    /// <summary>Starts a run, in which all silos roll back to the last committed epoch.</summary>
     private async Task<Next> BeginAsync()
     {
         string[] active = [.. silos.Active];
@@ -103,7 +100,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
         await silos.DeleteAsync(abandoned).ConfigureAwait(false);
 
-        // The driver before may have committed the epoch and died.
+        // The previous driver may have crashed between committing the epoch and publishing it.
         if (rules.PublishesAnew && !await PublishAsync().ConfigureAwait(false))
         {
             return Next.End;
@@ -150,8 +147,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     }
 
     /// <summary>
-    /// After a restore the record is older than what the sinks have, and they would drop each new epoch up to their last one. The stream
-    /// goes on above it. A driver that merely was replaced finds the same, and cannot save.
+    /// After a restore, the sinks are ahead of the record and would drop new epochs as duplicates. The stream therefore skips past their
+    /// last epoch. A replaced driver also finds the sinks ahead, but its write fails.
     /// </summary>
     private async Task<bool> PassSinksAsync()
     {
@@ -179,7 +176,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
         for (var waiting = answers.ToList(); waiting.Count > 0;)
         {
-            // Without one silo, even if it has answered, the others may wait for its marks in vain.
+            // If a silo leaves, even after it has responded, the others may wait forever for its markers.
             if (await Task.WhenAny([_left, .. waiting]).ConfigureAwait(false) is not Task<EpochReport?> answered)
             {
                 return Next.Run;
@@ -203,7 +200,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             await silos.PublishAsync(next, letters: false).ConfigureAwait(false);
         }
 
-        // The first empty epoch is stored to say that the results before it are published.
+        // The first empty epoch is stored, to record that the previous results are published.
         if (reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0 && !isStopping)
         {
             Record = next;
@@ -224,7 +221,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         return Next.End;
     }
 
-    /// <summary>Counts a failure of the pipeline. One too many ends the stream at its last epoch.</summary>
+    /// <summary>Counts a pipeline failure. At the limit, the stream fails at its last committed epoch.</summary>
     private async Task<Next> FailAsync(string error, HeldEvent? held = null)
     {
         var failures = Record.Failures + 1;
@@ -241,8 +238,8 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     }
 
     /// <summary>
-    /// Publishes the results, and then the dead letters. The record is stored in between: a driver that was replaced may find the results
-    /// published, and does not know which of them its successor has set aside.
+    /// Publishes the results, and then the dead letters. Storing the record in between fences out a replaced driver. Such a driver may find
+    /// the results already published, and would not know which of them its successor has set aside.
     /// </summary>
     private async Task<bool> PublishAsync()
     {
@@ -255,7 +252,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             || (await SaveAsync(Record).ConfigureAwait(false) && await PublishAsync(letters: true).ConfigureAwait(false)));
     }
 
-    /// <summary>What a sink refuses is stored before the sink gets the rest, since it will not refuse an epoch that it has.</summary>
+    /// <summary>Stores a sink's rejections before publishing the rest. A sink does not repeat them for an epoch that it has.</summary>
     private async Task<bool> PublishAsync(bool letters)
     {
         while (true)
@@ -285,12 +282,12 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         return true;
     }
 
-    /// <summary>The parts that no silo reads yet, for each silo those that it is to read.</summary>
+    /// <summary>Distributes the unassigned parts over the silos, and returns each silo's new parts.</summary>
     private async Task<AssignedPart[][]> NewPartsAsync()
     {
         var parts = Record.Silos.Select(_ => new List<AssignedPart>()).ToArray();
 
-        // A part that is no longer found may have an end that nobody has read, as a log has that was rotated while the stream stood.
+        // A part that is no longer listed may have unread events, for example a log that was rotated while the stream was stopped.
         foreach (var part in (await silos.FindPartsAsync().ConfigureAwait(false)).Concat(Record.Parts.Keys.Select(AssignedPart.Of)))
         {
             if (_assigned.Add(part.Key))

@@ -2,7 +2,7 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>Documents in a storage that all silos share. A name is written once.</summary>
+/// <summary>Documents in the storage that all silos share. Each name is written only once.</summary>
 internal interface IStreamDocuments
 {
     Task WriteAsync(string name, byte[] content);
@@ -14,8 +14,8 @@ internal interface IStreamDocuments
 }
 
 /// <summary>
-/// A silo's share of a stream, from run to run. When a run begins, it goes back to the committed epoch in place, and reads from the shared
-/// storage only the state that it lacks. Calls may come at once and more than once, but for <see cref="ReadAsync"/>.
+/// A silo's share of a stream, across runs. When a run starts, the member rolls back to the committed epoch in memory, and loads only the
+/// missing state from the shared storage. Calls may be concurrent or duplicated, except for <see cref="ReadAsync"/>.
 /// </summary>
 internal sealed class StreamMember(
     StreamCode code, IConnections connections, IStreamDocuments documents, Func<long> clock, StreamRules rules) : IAsyncDisposable
@@ -25,10 +25,10 @@ internal sealed class StreamMember(
     private readonly IReadOnlyList<EventInput> _inputs = [.. code.Sources.Select(source => source.Open(connections))];
     private Attempt? _attempt;
 
-    /// <summary>Called when asynchronous work of an operator may have made messages or room.</summary>
+    /// <summary>Called when an operator's asynchronous work may have produced messages or relieved back-pressure.</summary>
     public Action? Woken { get; init; }
 
-    /// <summary>What the silo is to do in the run that it takes part in; null when there is none.</summary>
+    /// <summary>The silo's assignment in the current run, or null if it is in no run.</summary>
     public StreamShare? Share
     {
         get
@@ -40,7 +40,7 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>How many parts of sources the silo reads.</summary>
+    /// <summary>The number of source parts that the silo reads.</summary>
     public int PartCount
     {
         get
@@ -52,7 +52,7 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>Whether the silo may read: it is in a run, and the others take its pairs.</summary>
+    /// <summary>Whether the silo may read: it is in a run and under no back-pressure.</summary>
     public bool HasRoom
     {
         get
@@ -64,10 +64,10 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>The tasks that the silo waits for. Read without the gate, which a slow function of the user's may hold.</summary>
+    /// <summary>The tasks that the silo is waiting for. Read without the lock, which a slow user function may hold.</summary>
     public int[] Awaited => _attempt?.Worker?.Awaited ?? [];
 
-    /// <summary>What an operator waits for. Null if none does, or if the tasks are too busy to be asked.</summary>
+    /// <summary>Returns why an operator is blocked. Returns null if none is, or if the lock is not available in time.</summary>
     public OperatorTrouble? FindTrouble()
     {
         if (!_gate.TryEnter(TimeSpan.FromSeconds(1)))
@@ -87,7 +87,7 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>Tasks that complete when a part has new events, of the parts that can tell.</summary>
+    /// <summary>Tasks that complete when a part has new events, for the parts that support notification.</summary>
     public IReadOnlyList<Task> Arrivals()
     {
         using (Enter())
@@ -119,7 +119,7 @@ internal sealed class StreamMember(
     public Task<IReadOnlyList<AssignedPart>> FindPartsAsync(CancellationToken cancellationToken) =>
         EventInput.FindPartsAsync(_inputs, cancellationToken);
 
-    /// <summary>Begins a run. False when the silo follows a later one.</summary>
+    /// <summary>Starts a run. Returns false if the silo has joined a later run.</summary>
     public Task<bool> OpenAsync(StreamShare share)
     {
         Attempt? before;
@@ -141,7 +141,7 @@ internal sealed class StreamMember(
         return OpenAsync(attempt, before);
     }
 
-    /// <summary>Ends an epoch, and yields the report once all of it is stored. Null when the silo is not in the run.</summary>
+    /// <summary>Ends an epoch, and returns the report once the epoch is stored. Returns null if the silo is not in the run.</summary>
     public Task<EpochReport?> EndAsync(EpochEnd end)
     {
         Attempt attempt;
@@ -183,12 +183,12 @@ internal sealed class StreamMember(
     }
 
     /// <summary>
-    /// Reads on in one of the silo's parts, and hands what was read to the tasks. Yields how many events there were. Never called twice at
-    /// once. What the source throws is in the next report, too; the next call tries again.
+    /// Reads the next events of one part, passes them to the tasks, and returns their number. Must not be called concurrently. An exception
+    /// from the source also appears in the next report, and the next call retries.
     /// </summary>
-    /// <param name="index">Which part, less than <see cref="PartCount"/>.</param>
-    /// <param name="limit">How many events at most.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <param name="index">The index of the part, less than <see cref="PartCount"/>.</param>
+    /// <param name="limit">The maximum number of events.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
     public async Task<int> ReadAsync(int index, int limit, CancellationToken cancellationToken)
     {
         PartInput part;
@@ -235,10 +235,10 @@ internal sealed class StreamMember(
         return taken;
     }
 
-    /// <summary>Sends what was held back to be sent with more.</summary>
+    /// <summary>Sends the pairs that were buffered for batching.</summary>
     public void Flush() => Work(_attempt, worker => worker.Flush());
 
-    /// <summary>The messages for a silo of the run that it has not taken.</summary>
+    /// <summary>Returns the unacknowledged messages for another silo of the run.</summary>
     public IReadOnlyList<StreamMessage> MessagesTo(int silo, int limit)
     {
         using (Enter())
@@ -247,10 +247,7 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>A silo has answered to messages.</summary>
-    /// <param name="run">The run that they belonged to.</param>
-    /// <param name="silo">The silo.</param>
-    /// <param name="next">For each edge the message that is to come next.</param>
+    /// <summary>Handles a silo's acknowledgment, which has the next expected message number for each edge.</summary>
     public void Taken(long run, int silo, IReadOnlyDictionary<int, long> next) => Work(_attempt, worker =>
     {
         foreach (var (edge, number) in _attempt!.Share.Run == run ? next : new Dictionary<int, long>())
@@ -259,9 +256,7 @@ internal sealed class StreamMember(
         }
     });
 
-    /// <summary>
-    /// Takes messages. Yields, for each edge, the number of the message that is to come next; nothing when the silo is not in their run.
-    /// </summary>
+    /// <summary>Receives messages, and returns the next expected number for each edge. Ignores messages of other runs.</summary>
     public Dictionary<int, long> Receive(IReadOnlyList<StreamMessage> messages)
     {
         var next = new Dictionary<int, long>();
@@ -326,7 +321,7 @@ internal sealed class StreamMember(
         bool IsOwn(int group) => share.Owners[group] == share.Index;
         bool IsKept(int group) => IsOwn(group) && before!.Share.Owners[group] == before.Share.Index;
 
-        // After a run without this silo, an epoch of the same number may be another one.
+        // If this silo missed a run, the same epoch number may refer to different state.
         var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1
             && worker.States.All(state => state is not OperatorState && state.CanGoBackTo(share.Epoch))
             ? worker.States
@@ -354,7 +349,7 @@ internal sealed class StreamMember(
     }
 
     /// <summary>
-    /// Takes the gate in turn. Without the turnstile, the reading loop would take it again before a caller that waits has woken up.
+    /// Acquires the lock fairly. Without the turnstile, the read loop would reacquire it before a waiting thread wakes up.
     /// </summary>
     private Lock.Scope Enter()
     {
@@ -407,7 +402,7 @@ internal sealed class StreamMember(
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            // Not hidden: it is in the report.
+            // The report carries the error to the driver.
             Fail(attempt, e);
         }
 
@@ -477,7 +472,7 @@ internal sealed class StreamMember(
         Signal(attempt);
     }
 
-    /// <summary>Runs what may call the user's functions.</summary>
+    /// <summary>Runs an action that may call the user's functions, and records its exception.</summary>
     private static void Try(Attempt attempt, Action act)
     {
         try
@@ -486,7 +481,7 @@ internal sealed class StreamMember(
         }
         catch (Exception e)
         {
-            // Not hidden: the driver gets it with the next report.
+            // The next report carries the error to the driver.
             attempt.Error ??= e;
         }
     }
@@ -498,7 +493,7 @@ internal sealed class StreamMember(
     }
 
     /// <summary>
-    /// Lets the report go on when the epoch is complete, or never will be. Not under the lock: what waits goes on from here.
+    /// Unblocks the report when the epoch has completed or can no longer complete. Call outside the lock: continuations run inline.
     /// </summary>
     private void Signal(Attempt attempt)
     {
@@ -532,7 +527,7 @@ internal sealed class StreamMember(
         }
     }
 
-    /// <summary>The silo's part in one run.</summary>
+    /// <summary>The silo's state for one run.</summary>
     private sealed class Attempt(StreamShare share, List<PartInput> parts, ReadingMeter meter) : IAsyncDisposable
     {
         private readonly Dictionary<string, PartPosition> _reported = share.Parts.Where(part => part.Position is not null)
@@ -550,24 +545,24 @@ internal sealed class StreamMember(
 
         public StreamWorker? Worker { get; set; }
 
-        /// <summary>What a function has thrown: the attempt is over.</summary>
+        /// <summary>The exception that ended this run on the silo, or null.</summary>
         public Exception? Error { get; set; }
 
         public TaskCompletionSource<bool> Opening { get; } = new();
 
-        /// <summary>The epoch that ends or has ended last.</summary>
+        /// <summary>The latest epoch that the driver asked to end.</summary>
         public long Ending { get; set; } = -1;
 
         public TaskCompletionSource<EpochReport?> Report { get; set; } = new();
 
-        /// <summary>Has what the silo knows of the epoch once all tasks have ended it; null when they never will.</summary>
+        /// <summary>Completes with the sealed epoch once all tasks have ended it, or with null if they never will.</summary>
         public TaskCompletionSource<SealedEpoch?> Ended { get; set; } = new();
 
         public bool IsReading { get; set; }
 
         public bool IsClosed { get; set; }
 
-        /// <summary>How far the parts have been read that were read since the last epoch.</summary>
+        /// <summary>Returns the positions of the parts that have advanced since the last epoch.</summary>
         public Dictionary<string, PartPosition> TakePositions()
         {
             // The driver ends an epoch only after it has committed the one before.

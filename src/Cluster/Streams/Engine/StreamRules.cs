@@ -1,11 +1,11 @@
 namespace Cluster.Streams.Protocol;
 
-/// <summary>The rules that make streams exactly once. Tests break them one by one, to see that the simulation finds it.</summary>
+/// <summary>The rules for exactly-once processing. Tests disable each in turn to verify that the simulation detects the fault.</summary>
 internal partial class StreamRules
 {
     public static StreamRules Standard { get; } = new();
 
-    /// <summary>Whether what a silo has sent of the next epoch waits until the others have ended this one.</summary>
+    /// <summary>Whether a task buffers a silo's messages for the next epoch until all silos have ended the current one.</summary>
     public virtual bool Aligns => true;
 
     /// <summary>Whether messages and reports of earlier runs are refused.</summary>
@@ -14,9 +14,9 @@ internal partial class StreamRules
     /// <summary>Whether results wait until their epoch is committed.</summary>
     public virtual bool CommitsFirst => true;
 
-    /// <summary>Whether a driver that takes over publishes the last epoch once more.</summary>
+    /// <summary>Whether a driver that takes over republishes the last epoch.</summary>
     public virtual bool PublishesAnew => true;
 
-    /// <summary>Whether views hide what is not committed.</summary>
+    /// <summary>Whether views hide uncommitted changes.</summary>
     public virtual bool ViewsCommitted => true;
 }

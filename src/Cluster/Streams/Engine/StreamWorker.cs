@@ -3,26 +3,26 @@ using Cluster.Streams.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// A silo's tasks in one run of a stream. Task 0 reads; when an epoch ends, it sends a mark behind its pairs. Each other task has an epoch
-/// of its own: it holds back what belongs to the next one until it has the marks from all silos. Then it closes windows, writes down what
-/// has changed, and sends the mark on. For one thread at a time.
+/// A silo's tasks in one run of a stream. Task 0 reads, and sends a marker after its pairs when an epoch ends. Every other task tracks its
+/// own epoch, and buffers messages for the next one until it has the markers of all silos. It then closes windows, serializes its changes
+/// and forwards the marker. Not thread-safe.
 /// </summary>
 internal sealed class StreamWorker
 {
-    /// <summary>How many messages a way takes that cannot be worked on yet.</summary>
+    /// <summary>The number of queued messages at which a channel (one edge between two silos) applies back-pressure.</summary>
     private const int MostHeld = 8;
 
-    /// <summary>While events keep coming, a silo folds so many bytes of pairs before it sends them.</summary>
+    /// <summary>While events keep arriving, a silo folds up to this many bytes of pairs before it sends them.</summary>
     private const long FoldedBytes = 32 << 20;
 
-    /// <summary>Changes are not written together before they have so many bytes.</summary>
+    /// <summary>The minimum total size of the deltas before their size triggers a full snapshot.</summary>
     private const long LeastChanges = 256 << 10;
 
-    /// <summary>How many documents with changes there are at most behind one that has all.</summary>
+    /// <summary>The maximum number of delta documents after a full snapshot.</summary>
     private const int MostChanges = 200;
 
     /// <summary>
-    /// How many bytes of pairs and results a silo makes of its events in one epoch. It bounds memory while the driver waits for a sink.
+    /// The maximum size of the pairs and results that a silo produces per epoch. It bounds memory while the driver waits for a sink.
     /// </summary>
     private const long EpochBytes = 64 << 20;
 
@@ -40,21 +40,21 @@ internal sealed class StreamWorker
     private readonly ReadingMeter[] _meters;
     private readonly SqlState? _sql;
 
-    /// <summary>How many edges there are: those of the pipeline, and then one for the <see cref="SqlExchange"/> of a SQL stream.</summary>
+    /// <summary>The number of edges: the pipeline's, plus one for the <see cref="SqlExchange"/> of a SQL stream.</summary>
     private readonly int _edges;
 
     private long[] _sourceEvents;
     private long _events;
     private long _sentBytes;
 
-    // What has changed is written each epoch, and all there is when the changes have come to as much.
+    // Each epoch writes a delta. Once the deltas are larger than the last full snapshot, the next epoch writes a new snapshot.
     private bool _isWholeNext;
     private long _wholeBytes;
     private long _changedBytes;
     private int _changes;
 
     /// <param name="code">The pipeline.</param>
-    /// <param name="run">What the silo is to do.</param>
+    /// <param name="run">The run, with the silo's assignment.</param>
     /// <param name="states">The state of each task but the first, as of the share's epoch.</param>
     /// <param name="clock">The silo's clock, in ticks.</param>
     public StreamWorker(StreamCode code, StreamRun run, IReadOnlyList<KeyedState> states, Func<long> clock)
@@ -69,7 +69,7 @@ internal sealed class StreamWorker
         _meters = [.. Enumerable.Range(0, code.Tasks).Select(_ => new ReadingMeter(clock))];
         _sourceEvents = new long[code.Sources.Count];
 
-        // A silo whose groups are others than before begins with all that it has.
+        // A silo whose key groups have changed starts with a full snapshot.
         var own = share.Owners.Index().Where(group => group.Item == share.Index).Select(group => group.Index);
         _isWholeNext = !share.State.Any(stored => stored.Silo == share.Silos[share.Index] && stored.Groups.SequenceEqual(own));
         _isWholeNext |= share.Rewound is not null || share.Rebuilds;
@@ -121,10 +121,10 @@ internal sealed class StreamWorker
     /// <summary>The epoch that is being read.</summary>
     public long Epoch => _epochs[0];
 
-    /// <summary>The tasks that the silo waits for right now. Any thread may ask.</summary>
+    /// <summary>The tasks that the silo is currently waiting for. Safe to read from any thread.</summary>
     public int[] Awaited => [.. Enumerable.Range(0, _meters.Length).Where(task => _meters[task].IsBlocked)];
 
-    /// <summary>Whether others take pairs as fast as this silo reads. If not, it should wait with reading.</summary>
+    /// <summary>Whether the silo may read more events. False under back-pressure.</summary>
     public bool HasRoom
     {
         get
@@ -157,7 +157,7 @@ internal sealed class StreamWorker
         }
     }
 
-    /// <summary>Takes the events that were read of a part. Yields how many.</summary>
+    /// <summary>Processes the events that were read from a part, and returns their number.</summary>
     public int Take(PartInput part, long now)
     {
         _flows[0].Stamper?.BeginRead(_events);
@@ -169,7 +169,7 @@ internal sealed class StreamWorker
         return taken;
     }
 
-    /// <summary>Sends the pairs that are waiting, however few.</summary>
+    /// <summary>Sends all buffered pairs.</summary>
     public void Flush()
     {
         for (var task = 0; task < _code.Tasks; task++)
@@ -179,7 +179,7 @@ internal sealed class StreamWorker
         }
     }
 
-    /// <summary>Lets the tasks do what they can.</summary>
+    /// <summary>Runs the tasks until none can make progress.</summary>
     public void Work()
     {
         for (var hasWorked = true; hasWorked;)
@@ -188,7 +188,7 @@ internal sealed class StreamWorker
         }
     }
 
-    /// <summary>Ends the epoch that is being read. A second time it does nothing.</summary>
+    /// <summary>Ends the epoch that is being read. Idempotent.</summary>
     public void End(long epoch, Watermarks watermarks)
     {
         if (epoch != _epochs[0])
@@ -207,10 +207,10 @@ internal sealed class StreamWorker
         Work();
     }
 
-    /// <summary>The epoch if all tasks have ended it.</summary>
+    /// <summary>Returns the epoch if all tasks have ended it, otherwise null.</summary>
     public SealedEpoch? Sealed(long epoch) => _sealed.GetValueOrDefault(epoch) is { } found && found.Tasks == _code.Tasks ? found : null;
 
-    /// <summary>Forgets what was needed to report the epochs up to one that is committed.</summary>
+    /// <summary>Discards the report data of all epochs up to a committed one.</summary>
     public void Commit(long epoch)
     {
         foreach (var old in _sealed.Keys.TakeWhile(sealedEpoch => sealedEpoch <= epoch).ToList())
@@ -219,7 +219,7 @@ internal sealed class StreamWorker
         }
     }
 
-    /// <summary>The messages for another silo that it has not taken, in their order on each way.</summary>
+    /// <summary>Returns the unacknowledged messages for another silo, in order within each edge.</summary>
     public IReadOnlyList<StreamMessage> MessagesTo(int silo, int limit)
     {
         var messages = new List<StreamMessage>();
@@ -231,7 +231,7 @@ internal sealed class StreamWorker
         return messages;
     }
 
-    /// <summary>A silo has taken the messages before a number on a way.</summary>
+    /// <summary>Drops the messages on an edge that a silo has acknowledged.</summary>
     public void Taken(int silo, int edge, long next)
     {
         while (_outbound[silo, edge].TryPeek(out var first) && first.Number < next)
@@ -241,8 +241,8 @@ internal sealed class StreamWorker
     }
 
     /// <summary>
-    /// Takes a message, unless one before it is missing or too many are waiting. Yields the number of the message that is to come next on
-    /// its way: its sender repeats from there.
+    /// Accepts a message if it is the next in sequence and the queue has room. Returns the next expected number on its channel. The sender
+    /// retransmits from that number.
     /// </summary>
     public long Receive(StreamMessage message)
     {
@@ -263,7 +263,7 @@ internal sealed class StreamWorker
         hasWorked |= _sql is not null && Relay(_sql.Exchange);
         for (var task = 1; task < _code.Tasks; task++)
         {
-            // The tasks share one thread with reading, so the silo waits for a task while that works.
+            // The tasks share one thread with reading, so a task's processing time counts as back-pressure.
             _meters[task].Note(isBlocked: true);
             var own = States[task - 1] as OperatorState;
             own?.Poll();
@@ -315,7 +315,7 @@ internal sealed class StreamWorker
         return hasWorked;
     }
 
-    /// <summary>Folds what a silo has sent of the task's epoch.</summary>
+    /// <summary>Folds one silo's messages for the task's current epoch.</summary>
     private bool Fold(int task, Inbound inbound)
     {
         var hasWorked = false;
@@ -391,7 +391,7 @@ internal sealed class StreamWorker
         var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.TakesBack ? new PairBlockWriter() : null);
         state.Close(CloseOf(task).Watermark, results, earlier);
 
-        // Groups that are made anew get all running groups, in place of the changes.
+        // Downstream groups that are being rebuilt receive all running groups instead of only the changes.
         var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.TakesBack);
         flow.Drain(earlier?.Take() ?? [], sign: -1, regroupSign: rebuilds ? 0 : -1);
         flow.Drain(results?.Take() ?? [], sign: 1, regroupSign: rebuilds ? 0 : 1);
@@ -399,7 +399,7 @@ internal sealed class StreamWorker
         Pass(task);
     }
 
-    /// <summary>A task has ended its epoch: it sends what is left, and the mark behind it.</summary>
+    /// <summary>Ends a task's epoch: sends its remaining pairs followed by the marker, and seals its state.</summary>
     private void Pass(int task)
     {
         var ended = SealedOf(_epochs[task]);
@@ -490,25 +490,25 @@ internal sealed class StreamWorker
         return found;
     }
 
-    /// <summary>What has come on the way from one silo.</summary>
+    /// <summary>The receiving end of one edge from one silo.</summary>
     private sealed class Inbound
     {
         public Queue<StreamMessage> Waiting { get; } = [];
 
         public long Next { get; set; }
 
-        /// <summary>The mark of the task's epoch, once it is here.</summary>
+        /// <summary>The marker of the task's current epoch, once it has arrived.</summary>
         public StreamMessage? Marked { get; set; }
     }
 }
 
-/// <summary>All that an epoch has changed on a silo, for the shared storage.</summary>
+/// <summary>An epoch's state changes and results on one silo, ready to be stored.</summary>
 internal sealed class SealedEpoch(int states)
 {
     /// <summary>How many tasks have ended the epoch.</summary>
     public int Tasks { get; set; }
 
-    /// <summary>Whether all state was written, not only what has changed.</summary>
+    /// <summary>Whether the state is a full snapshot rather than a delta.</summary>
     public bool IsWhole { get; set; }
 
     /// <summary>The state of each task but the first.</summary>
@@ -528,7 +528,7 @@ internal sealed class SealedEpoch(int states)
     /// <summary>The sections with the results and their stamps.</summary>
     public List<(int Slot, byte[] Bytes)> Results { get; } = [];
 
-    /// <summary>Known before any task but the first ends the epoch, since each waits for a mark of its own silo.</summary>
+    /// <summary>Set before any task but the first ends the epoch, because each waits for a marker from its own silo.</summary>
     public Watermarks Watermarks { get; set; } = new(0, null);
 
     public long Events { get; set; }

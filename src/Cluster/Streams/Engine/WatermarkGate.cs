@@ -6,7 +6,7 @@ namespace Cluster.Streams.Protocol;
 /// </summary>
 internal sealed class WatermarkGate
 {
-    /// <summary>Stands for all operators when they have one time.</summary>
+    /// <summary>The slot that represents all operators when they share one timeline.</summary>
     private const int AllSlots = int.MinValue;
 
     private readonly Dictionary<int, Proposal> _pending = [];

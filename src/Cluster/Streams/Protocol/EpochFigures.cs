@@ -1,6 +1,6 @@
 namespace Cluster.Streams.Protocol;
 
-/// <summary>How a silo read during an epoch, in ticks.</summary>
+/// <summary>A silo's read statistics for one epoch, in ticks.</summary>
 /// <param name="Length">The epoch's length.</param>
 /// <param name="Blocked">How long back-pressure kept the silo from reading.</param>
 /// <param name="Lag">For how long a part has had unread events.</param>
@@ -12,7 +12,7 @@ internal readonly record struct ReadingReport([property: Id(0)] long Length, [pr
     public double PerSecond(long items) => items / new TimeSpan(Length).TotalSeconds;
 }
 
-/// <summary>What a task did during an epoch on one silo.</summary>
+/// <summary>A task's statistics for one epoch on one silo.</summary>
 /// <param name="Items">The events that the silo read, or the pairs that it made for the task.</param>
 /// <param name="Entries">The entries of the task's state.</param>
 /// <param name="Delay">The ticks from the end of the epoch until the task had sealed it.</param>
@@ -21,7 +21,7 @@ internal readonly record struct ReadingReport([property: Id(0)] long Length, [pr
 internal readonly record struct StageReport(
     [property: Id(0)] long Items, [property: Id(1)] long Entries, [property: Id(2)] long Delay, [property: Id(3)] double BackPressure);
 
-/// <summary>Measures from epoch to epoch how long a stream is blocked: in reading, or by one task or sink.</summary>
+/// <summary>Measures how long reading, a task or a sink is blocked during each epoch.</summary>
 internal sealed class ReadingMeter(Func<long> clock)
 {
     private long _began = clock();
@@ -48,7 +48,7 @@ internal sealed class ReadingMeter(Func<long> clock)
     }
 }
 
-/// <summary>The events that are in no result, by the reason.</summary>
+/// <summary>Counts the events that contributed to no result, by reason.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EventCounts")]
 internal readonly record struct EventCounts(
     [property: Id(0)] long Late,

@@ -4,9 +4,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>
-/// Keys are in 256 groups, and each silo has some of these. What is stored says the group, so the function that gives it never changes.
-/// </summary>
+/// <summary>Hashes keys into 256 groups and assigns these to silos. Groups are persisted, so the hash must never change.</summary>
 internal static class KeyGroups
 {
     public const int Count = 256;
@@ -14,12 +12,10 @@ internal static class KeyGroups
     /// <summary>The group of a pair's key, without its window.</summary>
     public static int Of(IGatheringNode node, ReadOnlySpan<byte> key) => Of(key[..node.PlaceLength(key)]);
 
-    /// <summary>The group of the part of a key that says where it belongs.</summary>
+    /// <summary>The group of a key's partitioning prefix.</summary>
     public static int Of(ReadOnlySpan<byte> name) => (int)(Hash(name) % Count);
 
-    /// <summary>Gives each silo its share. Silos keep what they have as far as the shares are equal then.</summary>
-    /// <param name="before">The groups that silos had.</param>
-    /// <param name="silos">The silos that there are now.</param>
+    /// <summary>Distributes the groups evenly over the silos. Each silo keeps as many of its previous groups as its share allows.</summary>
     public static IReadOnlyList<IReadOnlyList<int>> Share(
         IReadOnlyDictionary<string, IReadOnlyList<int>> before, IReadOnlyList<string> silos)
     {
@@ -57,7 +53,7 @@ internal static class KeyGroups
     private static int SizeOf(int index, int silos) => (Count / silos) + (index < Count % silos ? 1 : 0);
 }
 
-/// <summary>Compares keys by their bytes, and finds them by spans.</summary>
+/// <summary>Compares keys by their bytes, and supports lookups by span.</summary>
 internal sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static KeyComparer Instance { get; } = new();

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// Matches the pieces of a new build with those of a stream. A piece that could continue several old ones continues none.
+/// Matches a new build's pieces with those of the existing stream. A piece with an ambiguous match continues no old piece.
 /// </summary>
 internal sealed class PlanChange
 {
@@ -141,7 +141,7 @@ internal sealed class PlanChange
             return old.Form == piece.Form;
         }
 
-        // An operator may gain or lose its name, but a name that both builds have decides alone. A view's rows may move to another.
+        // An operator may gain or lose its name, but a name in both builds determines the match. A view's rows may move to another view.
         var isFree = piece.Name?.StartsWith(StreamPiece.ViewPrefix, StringComparison.Ordinal) == true
             || ((old.Name is null || piece.Name is null)
                 && !_next.Pieces.Any(other => HaveOneName(old, other)) && !_before.Pieces.Any(other => HaveOneName(other, piece)));

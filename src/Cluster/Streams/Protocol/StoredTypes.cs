@@ -28,7 +28,7 @@ internal static class StoredTypes
     public static bool HasEnum(StreamPiece piece) =>
         Read(piece.Shapes).Values.Any(shape => shape.Parts.Any(part => part.Values is not null));
 
-    /// <summary>Whether two builds would write a piece's values alike, as far as their types are described.</summary>
+    /// <summary>Whether two builds serialize a piece's values identically, according to their type descriptions.</summary>
     public static bool AreSame(StreamPiece old, StreamPiece next) =>
         Compare(Read(old.Shapes), next).Values.All(change => (change.Difference ?? change.Carried) is null);
 

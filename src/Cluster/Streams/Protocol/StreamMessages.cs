@@ -4,14 +4,15 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>How far a part of a source has been read.</summary>
+/// <summary>The read position in one part of a source.</summary>
 /// <param name="Position">The reader's position.</param>
-/// <param name="Clock">The latest time of its events less the lateness, in ticks; null when there was none. Of several clocks, the
-/// least.</param>
+/// <param name="Clock">
+/// The latest event time minus the allowed lateness, in ticks, or null before the first event. The minimum if there are several clocks.
+/// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.PartPosition")]
 internal sealed record PartPosition([property: Id(0)] string Position, [property: Id(1)] long? Clock)
 {
-    /// <summary>All its clocks, with spaces between, if it has several.</summary>
+    /// <summary>All clocks of the part, separated by spaces, if it has more than one.</summary>
     [Id(2), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Clocks { get; init; }
 }
@@ -19,7 +20,7 @@ internal sealed record PartPosition([property: Id(0)] string Position, [property
 /// <summary>A part of a source for a silo to read.</summary>
 /// <param name="Source">The source's number in the pipeline.</param>
 /// <param name="Name">The name that the source gave it.</param>
-/// <param name="Position">Where to go on.</param>
+/// <param name="Position">The position to resume from, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.AssignedPart")]
 internal sealed record AssignedPart([property: Id(0)] int Source, [property: Id(1)] string Name, [property: Id(2)] PartPosition? Position)
 {
@@ -33,22 +34,22 @@ internal sealed record AssignedPart([property: Id(0)] int Source, [property: Id(
     }
 }
 
-/// <summary>State of some key groups in the shared storage: documents, each with what came after the one before.</summary>
+/// <summary>The stored state of one silo's key groups: a sequence of documents, each a delta on the previous ones.</summary>
 /// <param name="Silo">The silo that wrote them.</param>
 /// <param name="Groups">The key groups.</param>
-/// <param name="Documents">Their names.</param>
+/// <param name="Documents">The names of the documents, oldest first.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StoredGroups")]
 internal sealed record StoredGroups([property: Id(0)] string Silo, [property: Id(1)] int[] Groups, [property: Id(2)] string[] Documents);
 
-/// <summary>What a silo is to do in a run of a stream.</summary>
+/// <summary>A silo's assignment in one run of a stream.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.Share")]
 internal sealed record StreamShare
 {
-    /// <summary>The run's number. What belongs to an earlier run counts no more.</summary>
+    /// <summary>The run's number. Messages from earlier runs are ignored.</summary>
     [Id(0)]
     public required long Run { get; init; }
 
-    /// <summary>The silo's number among those of the run.</summary>
+    /// <summary>The silo's index among the silos of the run.</summary>
     [Id(1)]
     public required int Index { get; init; }
 
@@ -56,18 +57,18 @@ internal sealed record StreamShare
     [Id(2)]
     public required string[] Silos { get; init; }
 
-    /// <summary>The silo's number for each key group.</summary>
+    /// <summary>The index of the owning silo for each key group.</summary>
     [Id(3)]
     public required int[] Owners { get; init; }
 
-    /// <summary>The committed epoch to go on from.</summary>
+    /// <summary>The committed epoch to resume from.</summary>
     [Id(4)]
     public required long Epoch { get; init; }
 
     [Id(5)]
     public required long Watermark { get; init; }
 
-    /// <summary>Where the state stands that the silo may need.</summary>
+    /// <summary>The location of the stored state that the silo may need to load.</summary>
     [Id(6)]
     public required StoredGroups[] State { get; init; }
 
@@ -82,7 +83,7 @@ internal sealed record StreamShare
     [Id(9)]
     public Watermarks? Rewound { get; init; }
 
-    /// <summary>Whether the first epoch makes the groups of running groups anew.</summary>
+    /// <summary>Whether the first epoch rebuilds the groups that aggregate running groups.</summary>
     [Id(10)]
     public bool Rebuilds { get; init; }
 
@@ -105,8 +106,8 @@ internal sealed record StreamShare
 /// <param name="Epoch">The epoch's number. The one before is committed and published.</param>
 /// <param name="Watermark">Windows that end here or before close with the epoch.</param>
 /// <param name="NewParts">Parts of sources to read from now on.</param>
-/// <param name="Document">What the names of the silo's documents begin with.</param>
-/// <param name="SlotWatermarks">The watermarks of single operators.</param>
+/// <param name="Document">The prefix for the names of the silo's documents.</param>
+/// <param name="SlotWatermarks">The watermarks of individual operators.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochEnd")]
 internal sealed record EpochEnd(
     [property: Id(0)] long Run,
@@ -121,9 +122,9 @@ internal sealed record EpochEnd(
     public int[]? Loading { get; init; }
 }
 
-/// <summary>A silo's answer to the beginning of a run.</summary>
-/// <param name="IsOpen">Whether it takes part.</param>
-/// <param name="Error">Why the pipeline cannot run there.</param>
+/// <summary>A silo's response to the start of a run.</summary>
+/// <param name="IsOpen">Whether the silo has joined the run.</param>
+/// <param name="Error">The reason why the pipeline cannot run on the silo, or null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ShareAnswer")]
 internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(1)] string? Error = null)
 {
@@ -132,7 +133,7 @@ internal sealed record ShareAnswer([property: Id(0)] bool IsOpen, [property: Id(
     public bool CanKeepOrder { get; init; }
 }
 
-/// <summary>A silo has all of an epoch in the shared storage.</summary>
+/// <summary>A silo's confirmation that it has written its part of an epoch to the shared storage.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.EpochReport")]
 internal sealed record EpochReport
 {
@@ -146,7 +147,7 @@ internal sealed record EpochReport
     [Id(2)]
     public string? State { get; init; }
 
-    /// <summary>Whether the document has all state of the silo's groups, so that earlier ones are not needed.</summary>
+    /// <summary>Whether the document is a full snapshot of the silo's groups, which makes earlier documents obsolete.</summary>
     [Id(3)]
     public bool IsWhole { get; init; }
 
@@ -154,7 +155,7 @@ internal sealed record EpochReport
     [Id(4)]
     public string? Results { get; init; }
 
-    /// <summary>The parts of sources that were read on.</summary>
+    /// <summary>The new positions of the source parts that have advanced.</summary>
     [Id(5)]
     public required IReadOnlyDictionary<string, PartPosition> Parts { get; init; }
 
@@ -169,11 +170,11 @@ internal sealed record EpochReport
     [Id(8)]
     public long Late { get; init; }
 
-    /// <summary>Why the pipeline has failed on the silo; the rest says nothing then.</summary>
+    /// <summary>The reason why the pipeline failed on the silo. If set, the epoch cannot be committed.</summary>
     [Id(9)]
     public string? Error { get; init; }
 
-    /// <summary>What keeps the silo from reading on, or null.</summary>
+    /// <summary>The reason why the silo cannot continue reading, or null.</summary>
     [Id(10)]
     public string? Problem { get; init; }
 
@@ -188,15 +189,15 @@ internal sealed record EpochReport
     [Id(13)]
     public Dictionary<int, SiloClock>? Clocks { get; init; }
 
-    /// <summary>The events that are in no result. Earlier releases give <see cref="Late"/> alone.</summary>
+    /// <summary>The events that contributed to no result. Earlier releases report only <see cref="Late"/>.</summary>
     [Id(14)]
     public EventCounts Counts { get; init; }
 
-    /// <summary>The event behind <see cref="Error"/> or <see cref="Problem"/>, if there is one.</summary>
+    /// <summary>The event that caused <see cref="Error"/> or <see cref="Problem"/>, if any.</summary>
     [Id(15)]
     public HeldEvent? Held { get; init; }
 
-    /// <summary>Says which silent input holds event time back, if one does.</summary>
+    /// <summary>Describes the silent input that holds back event time, if any.</summary>
     [Id(16)]
     public string? Silence { get; init; }
 
@@ -216,18 +217,18 @@ internal sealed record EpochReport
     [Id(21)]
     public long[]? SourceEvents { get; init; }
 
-    /// <summary>Whether nothing has happened that must be stored.</summary>
+    /// <summary>Whether the epoch has nothing to store.</summary>
     public bool IsEmpty => State is null && Results is null && !IsWhole && Parts.Count == 0;
 }
 
-/// <summary>Pairs for the keys of another silo, or the mark that ends an epoch.</summary>
+/// <summary>Pairs for another silo's keys, or the marker that ends an epoch.</summary>
 /// <param name="Run">The run.</param>
 /// <param name="From">The sending silo's number.</param>
 /// <param name="Edge">The edge's number.</param>
-/// <param name="Number">The message's number on its way, from 0 on.</param>
+/// <param name="Number">The sequence number on this edge between the two silos, starting at 0.</param>
 /// <param name="Epoch">The epoch that it belongs to.</param>
-/// <param name="Pairs">The pairs; null in a mark.</param>
-/// <param name="Watermark">In a mark, the watermark that the epoch ends with.</param>
+/// <param name="Pairs">The pairs, or null in a marker.</param>
+/// <param name="Watermark">In a marker, the watermark that the epoch ends with.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamMessage")]
 internal sealed record StreamMessage(
     [property: Id(0)] long Run,
@@ -242,19 +243,19 @@ internal sealed record StreamMessage(
     [Id(7)]
     public byte[]? Stamps { get; init; }
 
-    /// <summary>In a mark of a SQL stream, whether the sender asks for a <see cref="SqlShuffle"/>.</summary>
+    /// <summary>In a marker of a SQL stream, whether the sender requests a <see cref="SqlShuffle"/>.</summary>
     [Id(8)]
     public bool Shuffles { get; init; }
 }
 
-/// <summary>Where a stream's state is at its last committed epoch.</summary>
-/// <param name="Plan">What the stream runs.</param>
+/// <summary>The location of a stream's state as of its last committed epoch.</summary>
+/// <param name="Plan">The stream's definition.</param>
 /// <param name="Run">The run.</param>
 /// <param name="Epoch">The epoch.</param>
 /// <param name="Watermark">The watermark that it ended with.</param>
 /// <param name="Silos">The silos that have the state in memory; none when the stream does not run.</param>
 /// <param name="State">The state in the shared storage.</param>
-/// <param name="Closed">Up to where the windows in that state have closed.</param>
+/// <param name="Closed">The times up to which the windows in that state have closed.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamLocation")]
 internal sealed record StreamLocation(
     [property: Id(0)] StreamPlan Plan,
@@ -284,6 +285,6 @@ internal sealed record ViewRows([property: Id(0)] string Columns, [property: Id(
     }
 }
 
-/// <summary>Why an operator cannot finish an epoch, and the event behind it if that can be skipped.</summary>
+/// <summary>The reason why an operator cannot finish an epoch, and the offending event if it can be skipped.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.OperatorTrouble")]
 internal sealed record OperatorTrouble([property: Id(0)] string Problem, [property: Id(1)] HeldEvent? Held);

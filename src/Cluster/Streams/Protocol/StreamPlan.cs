@@ -1,20 +1,20 @@
 namespace Cluster.Streams.Protocol;
 
-/// <summary>What a stream runs.</summary>
+/// <summary>The definition of a stream.</summary>
 /// <param name="Name">The stream's name.</param>
 /// <param name="Pipeline">The pipeline.</param>
-/// <param name="Assembly">Its uploaded build, or the file of the first assembly that it needs; null without code of the user's.</param>
+/// <param name="Assembly">The uploaded build, or the file of the first required assembly. Null if there is no user code.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPlan")]
 internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1)] string Pipeline, [property: Id(2)] string? Assembly)
 {
     private const string Root = "\"Root\":{\"Operator\":\"outputs\"";
     private const string GuardedRoot = "\"Root\":{\"Operator\":\"outputs of version 0.4\"";
 
-    /// <summary>The sources, operators with state, sinks and views; those of a kind in the order of the pipeline.</summary>
+    /// <summary>The sources, stateful operators, sinks and views. Pieces of the same kind are in pipeline order.</summary>
     [Id(3)]
     public StreamPiece[] Pieces { get; init; } = [];
 
-    /// <summary>Tells the stream from forgotten ones of the same name.</summary>
+    /// <summary>Distinguishes the stream from forgotten streams with the same name.</summary>
     [Id(4)]
     public Guid Life { get; init; }
 
@@ -22,7 +22,7 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     [Id(5)]
     public Guid Revision { get; init; }
 
-    /// <summary>The defaults that the stream was created with, and keeps: 0 if it was stored without this number, else 1.</summary>
+    /// <summary>The version of the defaults that the stream was created with: 0 if it predates this property, otherwise 1.</summary>
     [Id(6)]
     public int Format { get; init; }
 
@@ -45,7 +45,7 @@ internal sealed record StreamPlan([property: Id(0)] string Name, [property: Id(1
     /// <summary>Whether both run the same code. An edit of a referenced assembly changes the upload, and not the pipeline.</summary>
     public bool IsSameBuild(StreamPlan other) => Unguarded() == other.Unguarded() && Assembly == other.Assembly;
 
-    /// <summary>The plan with an operator that silos up to version 0.3 fail to find. They would ignore the layouts of its state.</summary>
+    /// <summary>Renames the root operator so that silos up to version 0.3 reject the plan. They would ignore its state layouts.</summary>
     public StreamPlan Guarded() => this with { Pipeline = Pipeline.Replace(Root, GuardedRoot, StringComparison.Ordinal) };
 
     /// <summary>The pipeline as its build wrote it.</summary>
@@ -69,10 +69,10 @@ internal enum PieceKind
 }
 
 /// <summary>A piece of a stream, described so that another build can be compared with it.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Title">What people call it.</param>
-/// <param name="Form">A hash of what the piece stores, or the layouts of its state; see <see cref="StoredTypes"/>.</param>
-/// <param name="Detail">A hash of what else decides its content: the functions before an operator, the row type of a sink.</param>
+/// <param name="Kind">The kind of piece.</param>
+/// <param name="Title">The display name.</param>
+/// <param name="Form">A hash of the piece's storage format, or the layouts of its state. See <see cref="StoredTypes"/>.</param>
+/// <param name="Detail">A hash of the other inputs to its content: an operator's upstream functions, or a sink's row type.</param>
 /// <param name="Slot">The number that its data is stored under.</param>
 /// <param name="Name">The name of a view, a pushed input or an operator; otherwise null.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.StreamPiece")]
@@ -84,7 +84,7 @@ internal sealed record StreamPiece(
     [property: Id(4)] int Slot,
     [property: Id(5)] string? Name = null)
 {
-    /// <summary>Begins the name of the operator that keeps a view's rows. Users' names have no spaces.</summary>
+    /// <summary>The name prefix of the operator that keeps a view's rows. User-defined names cannot contain spaces.</summary>
     public const string ViewPrefix = "view ";
 
     /// <summary>Whether an upgrade may read this source again from its beginning, because it feeds only tables.</summary>

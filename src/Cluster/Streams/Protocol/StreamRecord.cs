@@ -3,7 +3,6 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>Whether a stream runs.</summary>
 internal enum StreamPhase
 {
     Running,
@@ -12,8 +11,8 @@ internal enum StreamPhase
 }
 
 /// <summary>
-/// A stream as its driver stores it. To write it with a new epoch is to commit that epoch: the positions in the sources, the state, and the
-/// results that are to be published.
+/// The durable state of a stream's driver. Writing it with a new epoch atomically commits that epoch's source positions, state and
+/// unpublished results.
 /// </summary>
 internal sealed record StreamRecord
 {
@@ -23,19 +22,19 @@ internal sealed record StreamRecord
 
     public StreamPhase Phase { get; init; }
 
-    /// <summary>Why it has failed.</summary>
+    /// <summary>The reason for the last failure, or null.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The event behind <see cref="Error"/>, if there is one.</summary>
+    /// <summary>The event that caused <see cref="Error"/>, if any.</summary>
     public HeldEvent? Held { get; init; }
 
     /// <summary>The ids of the last events that were skipped.</summary>
     public string[] Skipped { get; init; } = [];
 
-    /// <summary>How often it broke off without getting on.</summary>
+    /// <summary>The number of failed runs since the stream last made sufficient progress.</summary>
     public int Failures { get; init; }
 
-    /// <summary>Raised whenever the silos begin anew from the last epoch. 0 before the first time.</summary>
+    /// <summary>Incremented whenever the silos restart from the last committed epoch. 0 before the first run.</summary>
     public long Run { get; init; }
 
     /// <summary>The silos of the run.</summary>
@@ -47,24 +46,22 @@ internal sealed record StreamRecord
     /// <summary>Windows that end here or before have closed.</summary>
     public long Watermark { get; init; }
 
-    /// <summary>The watermarks of single operators by their slots, where these are further.</summary>
+    /// <summary>The watermarks of individual operators by slot, which can be ahead of the common one.</summary>
     public Dictionary<int, long>? SlotWatermarks { get; init; }
 
-    /// <summary>
-    /// The watermarks before time was set back. The stored state has windows that closed by them, until it is stored whole.
-    /// </summary>
+    /// <summary>The watermarks before a rewind. Until the next full snapshot, the stored state contains windows that they closed.</summary>
     public Watermarks? Rewound { get; init; }
 
-    /// <summary>Whether the groups of running groups follow from those, by this build. Otherwise the next epoch makes them anew.</summary>
+    /// <summary>Whether this build computed the groups that aggregate running groups. If not, the next epoch rebuilds them.</summary>
     public bool IsRebuilt { get; init; }
 
     [JsonIgnore]
     public Watermarks Watermarks => new(Watermark, SlotWatermarks);
 
-    /// <summary>How far the sources have been read.</summary>
+    /// <summary>The read position of each source part.</summary>
     public IReadOnlyDictionary<string, PartPosition> Parts { get; init; } = new Dictionary<string, PartPosition>();
 
-    /// <summary>Where the state is.</summary>
+    /// <summary>The location of the stored state.</summary>
     public StoredGroups[] State { get; init; } = [];
 
     /// <summary>The documents with the epoch's results.</summary>
@@ -80,27 +77,25 @@ internal sealed record StreamRecord
 
     public long Late { get; init; }
 
-    /// <summary>
-    /// The events that are in no result. Its late ones are in <see cref="Late"/>, with those that earlier releases counted.
-    /// </summary>
+    /// <summary>The events that contributed to no result. <see cref="Late"/> also includes the counts of earlier releases.</summary>
     public EventCounts Counts { get; init; }
 
-    /// <summary>The documents that are needed.</summary>
+    /// <summary>The documents that this record references.</summary>
     [JsonIgnore]
     public IEnumerable<string> Documents => State.SelectMany(stored => stored.Documents).Concat(Results);
 
-    /// <summary>The documents that the silos of the run may have written of an epoch that was not committed.</summary>
+    /// <summary>The documents that the run's silos may have written for an uncommitted epoch.</summary>
     [JsonIgnore]
     public IEnumerable<string> Abandoned =>
         Enumerable.Range(0, Silos.Length).Select(DocumentOf).SelectMany(name => new[] { $"{name}{StateEnding}", $"{name}{ResultsEnding}" });
 
-    /// <summary>What the names of the next documents of a silo begin with.</summary>
+    /// <summary>The name prefix of a silo's next documents.</summary>
     public string DocumentOf(int silo) => $"{Run}.{Epoch + 1}.{silo}";
 
     /// <summary>The record after an epoch that all silos have reported.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <param name="watermarks">The watermarks that it ended with.</param>
-    /// <param name="owners">The silo's number for each key group.</param>
+    /// <param name="owners">The index of the owning silo for each key group.</param>
     /// <param name="reports">The reports in the order of the silos.</param>
     public StreamRecord With(long epoch, Watermarks watermarks, IReadOnlyList<int> owners, IReadOnlyList<EpochReport> reports)
     {
@@ -143,11 +138,11 @@ internal sealed record StreamRecord
         Counts = Counts + new EventCounts { SetAside = refusal.Results.Length, LastSetAside = BadEvents.Shorten(refusal.Last) },
     };
 
-    /// <summary>The record of a stream that sets an event aside when it meets it.</summary>
+    /// <summary>Returns a record in which the event is marked to be set aside.</summary>
     public StreamRecord Skipping(HeldEvent held) =>
         this with { Skipped = [.. Skipped.TakeLast(MostSkipped - 1), held.Id], Held = null, Error = null, Failures = 0 };
 
-    /// <summary>The record with no watermark and no clock beyond a time.</summary>
+    /// <summary>Returns a record whose watermarks and clocks are capped at the given time.</summary>
     public StreamRecord RewoundTo(long time) => this with
     {
         Rewound = Rewound ?? Watermarks,
@@ -167,11 +162,11 @@ internal sealed record StreamRecord
     }
 }
 
-/// <summary>A result that a sink cannot take.</summary>
+/// <summary>A result that a sink has rejected.</summary>
 /// <param name="Slot">The sink's slot.</param>
 /// <param name="Index">The result's index among those of its epoch and sink.</param>
 /// <param name="Error">The reason.</param>
 internal sealed record RefusedResult(int Slot, int Index, string Error);
 
-/// <summary>Results that must be set aside before a sink takes their epoch, and the last of them in words.</summary>
+/// <summary>The results that must be set aside before a sink accepts their epoch, and the dead letter of the last one.</summary>
 internal sealed record Refusal(RefusedResult[] Results, DeadLetter Last);

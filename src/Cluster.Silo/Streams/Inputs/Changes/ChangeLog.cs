@@ -33,7 +33,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
 
     public const int MostText = 4_000_000;
 
-    /// <summary>Each batch costs the server a few queries, so changes get this long to gather.</summary>
+    /// <summary>How long changes accumulate into a batch. Each batch costs the server a few queries.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(3);
@@ -167,7 +167,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
 
     private async Task CloseAsync()
     {
-        // A session that is cancelled or broken throws as it ends. The reader has reported the cause, or has no use for it.
+        // A canceled or broken session throws as it ends. The reader has already reported the cause, or does not need it.
         await (_next ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await (_messages?.DisposeAsync().AsTask() ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _connection.DisposeAsync().AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>Some changes, or one bad event.</summary>
+/// <summary>A batch of changes, or one bad event.</summary>
 /// <param name="Changes">The changes.</param>
 /// <param name="Position">The position after them.</param>
 /// <param name="Waiting">Null if the source has caught up.</param>
@@ -11,7 +11,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal sealed record ChangeBatch<T>(
     IReadOnlyList<RowChange<T>> Changes, string Position, string? Waiting = null, DeadLetter? Bad = null, bool NeedsSkip = false)
 {
-    /// <summary>Where else an epoch may end, in order.</summary>
+    /// <summary>The points within the batch at which an epoch may end, in order.</summary>
     public Queue<ChangeCut> Cuts { get; init; } = [];
 
     /// <summary>A timestamp at which the source had no changes beyond this batch. Set if the source has caught up.</summary>
@@ -21,7 +21,7 @@ internal sealed record ChangeBatch<T>(
 /// <summary>The place after the first <paramref name="Count"/> changes of a batch. Few cuts are used, so positions are lazy.</summary>
 internal readonly record struct ChangeCut(int Count, Func<string> Position);
 
-/// <summary>The endless changes of a table, from a position on.</summary>
+/// <summary>The unbounded sequence of a table's changes, starting at a position.</summary>
 internal interface IChangeFeed<T>
 {
     /// <summary>Yields a batch about once a second or more often, even if it is empty.</summary>

@@ -12,14 +12,14 @@ internal sealed class SimulatedEvents : IConnections
     private readonly Dictionary<string, int> _lengths = [];
     private readonly Dictionary<int, object> _sinks = [];
 
-    /// <summary>Whether the producers pause, so that all parts seem to be at their ends.</summary>
+    /// <summary>Whether the producers are paused, so that all parts appear to be caught up.</summary>
     public bool IsPaused { get; set; }
 
-    /// <summary>Whether the parts say that they wait while they pause.</summary>
+    /// <summary>Whether the paused parts report that they are waiting.</summary>
     public bool IsWaiting { get; set; }
 
     /// <summary>
-    /// How often time has passed while the parts waited. A part that was not read meanwhile says at its next read that it waits.
+    /// Counts the clock jumps while the parts were waiting. A part that was not read meanwhile reports the wait at its next read.
     /// </summary>
     public int Waits { get; set; }
 
@@ -27,10 +27,10 @@ internal sealed class SimulatedEvents : IConnections
 
     public IServiceProvider? Services { get; init; }
 
-    /// <summary>Says which results the sinks refuse.</summary>
+    /// <summary>Selects the results that the sinks reject.</summary>
     public Func<object?, bool> Refuses { get; init; } = _ => false;
 
-    /// <summary>Adds a source with some parts.</summary>
+    /// <summary>Adds a source with the given parts.</summary>
     public EventStream<T> Add<T>(params IReadOnlyList<T>[] parts)
     {
         var number = _sources.Count;
@@ -43,14 +43,12 @@ internal sealed class SimulatedEvents : IConnections
         return new(EventNode<T>.Of(new SimulatedSource<T>(number)));
     }
 
-    /// <summary>Whether a record has all events.</summary>
+    /// <summary>Whether the record's positions cover all events.</summary>
     public bool AreRead(StreamRecord record) =>
         _lengths.All(part =>
             part.Value == 0 || record.Parts.GetValueOrDefault(part.Key)?.Position == part.Value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>
-    /// The results of an output: the newest of each place, in the order of time and keys, and then those without a place.
-    /// </summary>
+    /// <summary>An output's results: the latest for each key, ordered by time and key, followed by the results without a key.</summary>
     public IReadOnlyList<T> ResultsOf<T>(int output) => _sinks.TryGetValue(output, out var sink) ? ((KeepingSink<T>)sink).Results : [];
 
     /// <summary>All results of an output, in the order in which its sink received them.</summary>
@@ -167,8 +165,7 @@ internal sealed class SimulatedEvents : IConnections
     }
 }
 
-/// <summary>A source of a simulated stream.</summary>
-/// <param name="Number">Its number.</param>
+/// <summary>A source of a simulated stream, identified by its number.</summary>
 internal sealed record SimulatedSource<T>(int Number) : StreamSource<T>;
 
 /// <summary>Keeps the results of a simulated stream.</summary>

@@ -4,15 +4,15 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Testing;
 
 /// <summary>
-/// Runs a stream in memory, on one thread, with silos and drivers that die or are taken for dead at any point, silos that join,
-/// inputs that pause or wait, and messages that are late, lost and repeated.
-/// What happens next is drawn at random, so one sequence of numbers always gives the same course.
+/// Runs a stream in memory on one thread, with injected faults. Silos and drivers crash or are wrongly declared dead, silos join, inputs
+/// pause or wait, and messages are delayed, lost and duplicated. Every step is chosen at random, so the same random sequence always
+/// produces the same execution.
 /// </summary>
 /// <param name="code">The pipeline.</param>
 /// <param name="events">Its sources and sinks.</param>
-/// <param name="draw">Draws a number below another.</param>
+/// <param name="draw">Returns a random number below its argument.</param>
 /// <param name="rules">The rules.</param>
-/// <param name="isFenced">Whether a driver cannot store a record over that of another.</param>
+/// <param name="isFenced">Whether the storage keeps a driver from overwriting another driver's record.</param>
 internal sealed class StreamSimulation(
     StreamCode code, SimulatedEvents events, Func<int, int> draw, StreamRules rules, bool isFenced = true)
 {
@@ -36,34 +36,34 @@ internal sealed class StreamSimulation(
     private int _lastTrouble;
     private int _version;
 
-    /// <summary>How many silos there are before any trouble.</summary>
+    /// <summary>The initial number of silos.</summary>
     public int FirstSilos { get; init; } = 3;
 
     /// <summary>Selects, by name, the silos that act as those of release 0.3.0, which write no stamps.</summary>
     public Func<string, bool> IsOlder { get; init; } = _ => false;
 
-    /// <summary>The average number of steps between two troubles.</summary>
+    /// <summary>The average number of steps between two faults.</summary>
     public int StepsPerTrouble { get; init; } = 60;
 
-    /// <summary>Whether one more trouble may come while the last windows close. Views may then be unreadable after the run.</summary>
+    /// <summary>Whether one more fault may occur while the last windows close. Views may then be unreadable after the run.</summary>
     public bool TroublesTheEnd { get; init; }
 
     /// <summary>How many steps have run.</summary>
     public int Steps { get; private set; }
 
-    /// <summary>How many troubles came after state had been committed.</summary>
+    /// <summary>The number of faults that occurred after state had been committed.</summary>
     public int Recoveries { get; private set; }
 
     /// <summary>The record as it is stored.</summary>
     public StreamRecord Record { get; private set; } = new();
 
-    /// <summary>How many silos and drivers have died or were taken for dead.</summary>
+    /// <summary>The number of silos and drivers that have crashed or were declared dead.</summary>
     public int Deaths { get; private set; }
 
     /// <summary>Runs the stream until all events are read and all windows have closed.</summary>
-    /// <param name="troubles">How often something goes wrong or is changed on the way.</param>
+    /// <param name="troubles">The number of faults and membership changes to inject.</param>
     /// <param name="observe">Called after each step while events are read.</param>
-    /// <exception cref="InvalidOperationException">The stream has failed, or does not get on.</exception>
+    /// <exception cref="InvalidOperationException">The stream has failed, or makes no progress.</exception>
     public void Run(int troubles, Action? observe = null)
     {
         events.TimerClock ??= DateTime.UnixEpoch.Ticks;
@@ -111,7 +111,7 @@ internal sealed class StreamSimulation(
         return parts.Contains(null) ? null : (Record, [.. parts.SelectMany(rows => rows!.Lines)]);
     }
 
-    /// <summary>Lets the inputs pause and go on. While they say that they wait, any time may pass.</summary>
+    /// <summary>Pauses and resumes the inputs at random. While they report that they are waiting, any amount of time may pass.</summary>
     private void Pause()
     {
         if (_draw(events.IsPaused ? 80 : 200) == 0)
@@ -136,7 +136,7 @@ internal sealed class StreamSimulation(
 
         if (_driving.IsCompleted)
         {
-            // An older driver has stored a record since this one read it. The silos see to it that there is always one.
+            // An older driver has stored a record since this one read it. A real cluster would start a new driver too.
             _driving.GetAwaiter().GetResult();
             StartDriver();
         }
@@ -165,7 +165,7 @@ internal sealed class StreamSimulation(
         }
     }
 
-    /// <summary>Brings messages from one silo to another. They may be lost, late, or come once more.</summary>
+    /// <summary>Delivers messages from one silo to another. They may be lost, delayed or duplicated.</summary>
     private void Send(SimulatedSilo silo)
     {
         if (silo.Member.Share is not { } share)
@@ -216,7 +216,7 @@ internal sealed class StreamSimulation(
                 AddSilo();
                 return;
             case 1 or 2 when active.Count > 1:
-                // Dead, or only taken for dead: then it goes on for a while.
+                // The silo either crashes, or is wrongly declared dead and keeps running.
                 var silo = active[_draw(active.Count)];
                 silo.IsActive = false;
                 if (_draw(2) == 0)
@@ -226,7 +226,7 @@ internal sealed class StreamSimulation(
 
                 break;
             default:
-                // The old driver is dead, or does not know that there is another.
+                // The old driver either crashes, or keeps running unaware of its successor.
                 _driver.IsDead = _draw(2) == 0;
                 StartDriver();
                 break;
@@ -273,7 +273,7 @@ internal sealed class StreamSimulation(
         }
     }
 
-    /// <summary>The shared storage as one silo reaches it.</summary>
+    /// <summary>One silo's connection to the shared storage.</summary>
     private sealed class Documents(StreamSimulation world, SimulatedSilo silo) : IStreamDocuments
     {
         public Task WriteAsync(string name, byte[] content)
@@ -372,7 +372,7 @@ internal sealed class StreamSimulation(
                 new ShareAnswer(false));
         }
 
-        /// <summary>After the last event, time goes to its end.</summary>
+        /// <summary>After the last event, advances event time to its maximum so that all windows close.</summary>
         public async Task<EpochReport?> EndAsync(string silo, EpochEnd end) =>
             await Ask(silo, member => member.EndAsync(end), null).ConfigureAwait(false) is var report && report is not null && world._isOver
                 ? report with { Clock = new SiloClock(false, End, null), Clocks = null }
@@ -399,7 +399,7 @@ internal sealed class StreamSimulation(
             return left.Task;
         }
 
-        /// <summary>Does something to the storage or the sinks. The driver may die before it learns of it.</summary>
+        /// <summary>Runs an operation on the storage or the sinks. The driver may crash before it receives the result.</summary>
         private Task<T> Call<T>(Func<T> act)
         {
             var answer = new TaskCompletionSource<T>();
@@ -430,7 +430,7 @@ internal sealed class StreamSimulation(
                 : (true, null);
         }
 
-        /// <summary>Calls a silo, again while an answer is lost, until the silo is taken for dead.</summary>
+        /// <summary>Calls a silo, and retries after a lost response until the silo is declared dead.</summary>
         private Task<T> Ask<T>(string name, Func<StreamMember, Task<T>> call, T ifGone)
         {
             var answer = new TaskCompletionSource<T>();

@@ -15,7 +15,7 @@ internal sealed class KeyedPanes(int group)
 
     public int Group { get; } = group;
 
-    /// <summary>The epoch, as the state counts them, in which this was changed last.</summary>
+    /// <summary>The value of the state's own epoch counter when this key last changed.</summary>
     public long Layer { get; set; }
 
     public bool IsEmpty => !All.Any();
@@ -56,7 +56,7 @@ internal sealed class KeyedPanes(int group)
     public bool IsDue(long gap, long watermark) => DueTimes(gap).Any(due => due <= watermark);
 
     /// <summary>
-    /// Removes the sessions that have ended and the stragglers that are late. Reports the ends of sessions that others join.
+    /// Removes and returns the ended sessions and the late stragglers. Reports the end of each session that a straggler joins.
     /// </summary>
     public List<Pane> TakeEnded(IGatheringNode node, long gap, long watermark, Action<long> noteEnd)
     {
@@ -70,7 +70,7 @@ internal sealed class KeyedPanes(int group)
             var open = around.FindAll(pane => pane.Window.End > clock);
             if (!isRecent && open.Count == 0 && around.Exists(pane => pane.Window.End > watermark))
             {
-                // Its session may yet last until its clock.
+                // The straggler's session may still extend to its clock.
                 continue;
             }
 
@@ -92,7 +92,7 @@ internal sealed class KeyedPanes(int group)
         return ended;
     }
 
-    /// <summary>Folds a pair into its window. Gives the window when it is new or its end has moved.</summary>
+    /// <summary>Folds a pair into its window. Returns the window if it is new or its end has moved.</summary>
     public TimeWindow? Fold(IGatheringNode node, TimeWindow window, ReadOnlySpan<byte> key, long value)
     {
         if ((window.Merges ? _panes.Find(pane => pane.Window == window) : _stragglers?.GetValueOrDefault(window)) is { } found)
@@ -132,7 +132,7 @@ internal sealed class KeyedPanes(int group)
     }
 }
 
-/// <summary>The folded pairs of one key in one window, in the order of their bytes.</summary>
+/// <summary>The folded pairs of one key in one window, sorted by their key bytes.</summary>
 internal sealed class Pane(TimeWindow window)
 {
     private List<KeyValuePair<byte[], long>> _pairs = [];

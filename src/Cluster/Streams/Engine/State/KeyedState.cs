@@ -12,7 +12,7 @@ internal abstract class KeyedState(long epoch)
 {
     private long _oldest = epoch;
 
-    /// <summary>How many entries there are.</summary>
+    /// <summary>The number of entries.</summary>
     public abstract long Count { get; }
 
     /// <summary>The last sealed epoch.</summary>
@@ -37,20 +37,20 @@ internal abstract class KeyedState(long epoch)
     /// <param name="earlier">Receives the pairs that those running groups had before the epoch. Null when nothing follows changes.</param>
     public abstract void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier);
 
-    /// <summary>Returns what a view shows, as of an epoch that the state can go back to, or as it is now.</summary>
+    /// <summary>Returns the pairs for a view, as of an epoch that the state can roll back to. Null selects the current state.</summary>
     public virtual byte[] Snapshot(long? epoch) => throw new NotSupportedException("No view shows this kind of state.");
 
-    /// <summary>Ends an epoch. Returns what it has changed, or the whole state.</summary>
+    /// <summary>Ends an epoch. Returns its serialized changes, or the whole state.</summary>
     public byte[] Seal(long epoch, bool isWhole)
     {
         (_oldest, Sealed) = (Sealed, epoch);
         return SealChanges(isWhole);
     }
 
-    /// <summary>Loads some key groups of what <see cref="Seal"/> returned, without the windows that had closed by a watermark.</summary>
+    /// <summary>Loads the selected key groups from the output of <see cref="Seal"/>, except windows that the watermark closed.</summary>
     public abstract void Load(byte[] stored, Func<int, bool> isOwn, long watermark);
 
-    /// <summary>Undoes all that came after an epoch, and drops the key groups that the silo no longer owns.</summary>
+    /// <summary>Rolls back to an epoch, and drops the key groups that the silo no longer owns.</summary>
     public void GoBackTo(long epoch, Func<int, bool> isOwn)
     {
         Undo(epoch, isOwn);

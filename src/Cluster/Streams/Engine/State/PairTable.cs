@@ -7,7 +7,7 @@ namespace Cluster.Streams.Protocol;
 
 /// <summary>
 /// A hash table from byte keys to numbers, without an object for each entry. Entries keep the index that they were added with, so undo logs
-/// can refer to them. For one thread at a time.
+/// can refer to them. Not thread-safe.
 /// </summary>
 internal sealed class PairTable
 {
@@ -20,7 +20,7 @@ internal sealed class PairTable
 
     public int Count { get; private set; }
 
-    /// <summary>Whether the table outgrows the cache, so that <see cref="Prefetch(PairBatch)"/> pays.</summary>
+    /// <summary>Whether the table exceeds the CPU cache, so that <see cref="Prefetch(PairBatch)"/> is worthwhile.</summary>
     public bool IsLarge => _entries.Length > 1 << 15;
 
     /// <summary>The size of all keys and values.</summary>
@@ -28,7 +28,7 @@ internal sealed class PairTable
 
     public ref long ValueOf(int index) => ref _entries[index].Value;
 
-    /// <summary>A number for the owner to mark an entry with; 0 at first.</summary>
+    /// <summary>A tag that the table's owner can set on an entry. Initially 0.</summary>
     public ref int StampOf(int index) => ref _entries[index].Stamp;
 
     public ReadOnlySpan<byte> KeyOf(int index) => _keys.Written.Slice(_entries[index].Offset, _entries[index].Length);
@@ -46,9 +46,7 @@ internal sealed class PairTable
     /// <summary>Returns the index of a key, or -1.</summary>
     public int Find(ReadOnlySpan<byte> key) => Find(key, DigestOf(key));
 
-    /// <summary>
-    /// Brings the entries of a batch into the cache. The processor waits for these loads together, where look-ups would wait one by one.
-    /// </summary>
+    /// <summary>Loads a batch's entries into the CPU cache. These loads overlap, whereas lookups would stall one at a time.</summary>
     public void Prefetch(PairBatch batch)
     {
         Span<ulong> digests = stackalloc ulong[batch.Count];
@@ -100,7 +98,7 @@ internal sealed class PairTable
         (Count, _keys.Length) = (0, 0);
     }
 
-    /// <summary>A short key itself, which saves a look at its bytes; the hash of a longer one.</summary>
+    /// <summary>Packs a short key into a word, which avoids comparing its bytes. Hashes a longer key.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static ulong DigestOf(ReadOnlySpan<byte> key) => key.Length switch
     {

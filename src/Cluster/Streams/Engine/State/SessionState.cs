@@ -2,9 +2,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>
-/// The state of session windows, which grow and merge: for each key its sessions, and for each of these the folded pairs.
-/// </summary>
+/// <summary>The state of session windows, which grow and merge. Each key has its sessions, and each session its folded pairs.</summary>
 internal sealed class SessionState : KeyedState
 {
     private readonly IGatheringNode _node;
@@ -12,8 +10,8 @@ internal sealed class SessionState : KeyedState
     private readonly Dictionary<byte[], KeyedPanes> _keys = new(KeyComparer.Instance);
     private readonly Dictionary<byte[], KeyedPanes>.AlternateLookup<ReadOnlySpan<byte>> _lookup;
 
-    // The keys by the ends of their windows. A window may have been undone or have grown since: whoever closes windows looks at the key
-    // itself.
+    // The keys by the end times of their windows. An entry is stale if its window has grown or was rolled back, so Close checks the key's
+    // current state.
     private readonly SortedDictionary<long, List<byte[]>> _ends = [];
     private Dictionary<byte[], KeyedPanes?> _sealed = [];
     private Dictionary<byte[], KeyedPanes?> _old = new(KeyComparer.Instance);
@@ -99,8 +97,8 @@ internal sealed class SessionState : KeyedState
         {
             foreach (var (name, old) in _old)
             {
-                // A key that is gone is written without windows, and with its group: only who has the group takes it out. One that came and
-                // went within the epoch was never written.
+                // A removed key is written as a tombstone without windows. It includes the key group, because only the group's owner
+                // applies it. A key that was added and removed within the epoch needs no tombstone.
                 if ((_keys.GetValueOrDefault(name) ?? (old is null ? null : new KeyedPanes(old.Group))) is { } panes)
                 {
                     Write(to, name, panes);
@@ -194,7 +192,7 @@ internal sealed class SessionState : KeyedState
     }
 }
 
-/// <summary>A window of a key that has closed.</summary>
+/// <summary>A closed window of one key.</summary>
 internal sealed record ClosedWindow(byte[] Name, Pane Pane) : IComparable<ClosedWindow>
 {
     public int CompareTo(ClosedWindow? other)

@@ -3,8 +3,8 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Protocol;
 
 /// <summary>
-/// The documents of a stream: sections of bytes, each under the slot of its operator or sink. Slots outlive upgrades, so a new build reads
-/// the old one's documents.
+/// The format of a stream's documents: byte sections, each tagged with the slot of its operator or sink. Slots are stable across upgrades,
+/// so a new build can read the old build's documents.
 /// </summary>
 internal static class StoredSections
 {
@@ -56,7 +56,7 @@ internal static class StoredSections
         }
     }
 
-    /// <summary>Loads some key groups of a silo's documents into the states of some slots.</summary>
+    /// <summary>Loads the given key groups from a silo's documents into the states of the given slots.</summary>
     public static async Task LoadAsync(
         IStreamDocuments documents, StoredGroups stored, IEnumerable<(int Slot, KeyedState State)> states, HashSet<int> groups,
         Watermarks closed)

@@ -3,19 +3,19 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>A span of event time in ticks, from its start up to its end. It stands before the key of each pair.</summary>
+/// <summary>A half-open interval of event time, in ticks. It prefixes the key of each pair.</summary>
 /// <param name="Start">The first tick.</param>
 /// <param name="End">The tick after the last one.</param>
 /// <param name="Kind">The kind of the events' times.</param>
-/// <param name="Merges">Whether it is a session, which grows together with those of its key that it overlaps.</param>
-/// <param name="HasRows">Whether its pairs are the events themselves, of <see cref="Stragglers"/>.</param>
-/// <param name="Use">What its pairs are for.</param>
+/// <param name="Merges">Whether it is a session, which merges with overlapping sessions of the same key.</param>
+/// <param name="HasRows">Whether its pairs hold the original events of <see cref="Stragglers"/>.</param>
+/// <param name="Use">The purpose of its pairs.</param>
 /// <param name="IsRemoved">Whether its stored pairs remove the earlier ones with their keys.</param>
 internal readonly record struct TimeWindow(
     long Start, long End, DateTimeKind Kind = DateTimeKind.Unspecified, bool Merges = false, bool HasRows = false,
     PairUse Use = PairUse.Results, bool IsRemoved = false)
 {
-    /// <summary>How many bytes a window has.</summary>
+    /// <summary>The serialized size of a window.</summary>
     public const int Bytes = 1 + (2 * sizeof(long));
 
     private const byte MergesFlag = 4;
@@ -23,7 +23,7 @@ internal readonly record struct TimeWindow(
     private const byte RemovedFlag = 16;
     private const int UseShift = 5;
 
-    /// <summary>For what is counted without end. It never closes; each epoch yields what has changed in it.</summary>
+    /// <summary>The window of running groups. It never closes, and each epoch emits its changes.</summary>
     public static TimeWindow Forever { get; } = new(0, long.MaxValue);
 
     public bool IsForever => End == long.MaxValue;
@@ -54,7 +54,7 @@ internal readonly record struct TimeWindow(
 
     public bool Overlaps(TimeWindow other) => Start < other.End && other.Start < End;
 
-    /// <summary>The window that covers both. Times without a kind count as UTC beside others.</summary>
+    /// <summary>Returns the window that covers both. If their time kinds differ, the result is UTC.</summary>
     public TimeWindow With(TimeWindow other) => this with
     {
         Start = Math.Min(Start, other.Start),
@@ -63,16 +63,16 @@ internal readonly record struct TimeWindow(
     };
 }
 
-/// <summary>What the pairs of a window are for. The numbers are stored.</summary>
+/// <summary>The purpose of a window's pairs. The numeric values are persisted.</summary>
 internal enum PairUse : byte
 {
-    /// <summary>The operator's results are made of them.</summary>
+    /// <summary>The pairs from which the operator computes its results.</summary>
     Results = 0,
 
     /// <summary>All changing rows that a top ranks.</summary>
     Candidates = 1,
 
-    /// <summary>What expiring groups received in a step of event time; see <see cref="GroupExpiry"/>.</summary>
+    /// <summary>The updates to expiring groups during one step of event time. See <see cref="GroupExpiry"/>.</summary>
     Step = 2,
 
     /// <summary>When each expiring group last had an event, in event time.</summary>

@@ -15,8 +15,8 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     private const int Removed = 1;
     private PairTable _pairs = new();
 
-    // A running group with aggregates has several pairs, as a top has. They are chained: the group has its last pair's index plus one, and
-    // each pair that of the one before.
+    // A top, or a running group with aggregates, has several pairs, which form a linked list. The group stores its last pair's index plus
+    // one, and each pair links to the previous one in the same way.
     private PairTable? _groups = node is ITopNode || (window is { IsForever: true, Use: PairUse.Results } && !node.Sums) ? new() : null;
     private List<int> _earlier = [];
     private UndoLog _open = new();
@@ -63,7 +63,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     /// <summary>The pairs that the open epoch has changed, removed or added.</summary>
     public int[] Changed()
     {
-        // Where much has changed, a walk through the table is faster than the jumps of the undo log.
+        // If many pairs have changed, scanning the table is faster than the undo log's random access.
         var old = _open.Old.Count > Count / 8 ? Enumerable.Range(0, _open.Count).Where(IsLogged) : _open.Old.Select(one => one.Index);
         var added = Enumerable.Range(_open.Count, Count - _open.Count);
         return old.Concat(_removed == 0 ? added : added.Where(Has)).ToArray();
@@ -122,11 +122,11 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     }
 
     /// <summary>
-    /// Frees the removed pairs that the open epoch's undo log does not need, if that pays. <see cref="Seal"/> must follow, since the other
-    /// log keeps the old indexes.
+    /// Frees the removed pairs that the open epoch's undo log does not need, if that is worthwhile. <see cref="Seal"/> must follow, because
+    /// the other log still has the old indexes.
     /// </summary>
-    /// <param name="isWhole">Whether the epoch walks through all pairs anyway.</param>
-    /// <param name="takesBack">Whether a pair whose value is zero is as good as none.</param>
+    /// <param name="isWhole">Whether the epoch scans all pairs anyway.</param>
+    /// <param name="takesBack">Whether pairs can be retracted, so that a pair with the value zero can be dropped.</param>
     public void Compact(bool isWhole, bool takesBack)
     {
         if (isWhole ? _removed == 0 && !takesBack : _removed <= Count / 2)
@@ -210,7 +210,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     }
 
     /// <summary>
-    /// Writes all pairs as they were before the open epoch, before the sealed one, or are now. The pairs of a running group are together.
+    /// Writes all pairs, optionally as of before the open or the sealed epoch. The pairs of a running group are adjacent.
     /// </summary>
     public void WriteGroups(PairBlockWriter to, bool undoesOpen, bool undoesSealed)
     {
@@ -246,7 +246,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         }
     }
 
-    /// <summary>Returns whether that changes the pair.</summary>
+    /// <summary>Returns whether the flag changed.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool SetRemoved(int index, bool isRemoved)
     {
@@ -273,7 +273,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         return index;
     }
 
-    /// <summary>Some pairs of some groups, sorted within each group.</summary>
+    /// <summary>Returns the matching pairs of the given groups, sorted within each group.</summary>
     private int[] PairsOf(IEnumerable<int> groups, Func<int, bool> isWanted)
     {
         var indexes = new List<int>();
@@ -310,7 +310,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         /// <summary>How many pairs there were when the epoch began.</summary>
         public int Count { get; set; }
 
-        /// <summary>The values before the epoch of those that it changed.</summary>
+        /// <summary>The previous values of the pairs that the epoch changed.</summary>
         public List<(int Index, bool Existed, long Value)> Old { get; } = [];
 
         public int Undo(long?[] values)

@@ -15,16 +15,16 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     private readonly TopSettings? _top = (node as ITopNode)?.Settings;
     private readonly GroupExpiry? _expiry = ExpirySettings.Of((Node)node) is { } settings ? new(settings) : null;
 
-    // The windows that the last sealed epoch closed. Going back before it opens them again.
+    // The windows that the last sealed epoch closed. Rolling back that epoch reopens them.
     private List<WindowPairs> _closed = [];
 
     // The tables that Rebuild has replaced, with the epoch that they belong to.
     private (long Epoch, List<WindowPairs> Tables)? _replaced;
 
-    /// <summary>Whether pairs are taken back. A pair whose value is zero is then as good as none.</summary>
+    /// <summary>Whether pairs can be retracted. A pair with the value zero then counts as absent.</summary>
     public bool TakesBack { get; set; }
 
-    /// <summary>The run that the state works in. Null while it is only read.</summary>
+    /// <summary>The current run, or null if the state is only being read.</summary>
     public StreamRun? Run { get; set; }
 
     public override long Count => _open.Values.Sum(window => (long)window.Count);
@@ -82,7 +82,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         }
     });
 
-    /// <summary>Returns the pairs of all results as of an epoch that the state can go back to, or as they are now.</summary>
+    /// <summary>Returns the result pairs as of an epoch that the state can roll back to. Null selects the current state.</summary>
     public override byte[] Snapshot(long? epoch) => Snapshot(epoch, HasResults);
 
     protected override byte[] SealChanges(bool isWhole)
@@ -143,7 +143,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         return block.Take();
     }
 
-    /// <summary>Fills the batch with a block's pairs by their windows, but for closed windows and other silos' key groups.</summary>
+    /// <summary>Processes a block in batches of one window each. Skips closed windows and other silos' key groups.</summary>
     private void InBatches(byte[] block, Func<int, bool>? isOwn, long watermark, Action<TimeWindow> take)
     {
         TimeWindow window = default;
