@@ -62,8 +62,8 @@ public static class ClusterSiloBuilderExtensions
             options.Configure(configure);
         }
 
-        // A silo says hundreds of things when it starts. First rules: those of the program for the same categories win. What Polly repeats
-        // in vain is thrown.
+        // Orleans logs hundreds of lines at startup, and Polly throws anyway when its retries run out. These rules go first, so that the
+        // application's rules for the same categories take precedence.
         services.AddOptions<LoggerFilterOptions>().Configure(logging =>
         {
             logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null));
@@ -90,7 +90,7 @@ public static class ClusterSiloBuilderExtensions
 
         if (string.IsNullOrEmpty(builder.Configuration["UseTestClusterMembership"]))
         {
-            // Orleans' TestCluster, which sets this key, brings its own clustering only where it finds none.
+            // Orleans' TestCluster, which sets this key, adds its own clustering only if none is registered.
             services.TryAddSingleton<IMembershipTable>(_ => throw new OrleansConfigurationException(NoClustering));
         }
 
@@ -137,10 +137,10 @@ public static class ClusterSiloBuilderExtensions
             membership.NumVotesForDeathDeclaration = own.Value.Votes;
             membership.NumProbedSilos = ProbedSilos;
 
-            // Gossip spreads changes at once; the table is read again at this pace for what gossip lost.
+            // Gossip spreads changes immediately. The periodic refresh covers lost gossip.
             membership.TableRefreshTimeout = TimeSpan.FromSeconds(10);
 
-            // When all silos have died together, those that start again wait for the dead ones until three of these are missed.
+            // After all silos crash together, restarted silos wait until the dead ones have missed three of these heartbeats.
             membership.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(10);
         });
         builder.Services.Complete<ClusterMembershipOptions>((membership, provider) =>
@@ -180,7 +180,7 @@ public static class ClusterSiloBuilderExtensions
         builder.Services.AddSingleton<ISiloFiguresClient, SiloFiguresClient>();
     }
 
-    /// <summary>Narrows the bounds that the program left unset around our probe time-out. Orleans refuses one outside its bounds.</summary>
+    /// <summary>Narrows the bounds that the application left unset around our probe timeout. Orleans rejects one out of bounds.</summary>
     private static void BoundProbes(ClusterMembershipOptions membership, TimeSpan own)
     {
         if (membership.ProbeTimeout != own)
@@ -188,7 +188,7 @@ public static class ClusterSiloBuilderExtensions
             return;
         }
 
-        // A bound that nobody has set follows the time-out.
+        // An unset bound follows the timeout, so changing the timeout reveals which bounds are set.
         var (min, max) = (membership.MinProbeTimeout, membership.MaxProbeTimeout);
         membership.ProbeTimeout = own * 2;
         var (hasMin, hasMax) = (membership.MinProbeTimeout == min, membership.MaxProbeTimeout == max);

@@ -9,8 +9,8 @@ using Orleans.Runtime;
 namespace Cluster.Silo;
 
 /// <summary>
-/// Keeps an outage from flooding the log: each failed call has Orleans, its retries and the caller log a stack trace. Of the entries that
-/// only say that a silo, a quorum or a database is away, each kind passes once a minute, with a count. The others are lowered to Debug.
+/// Keeps an outage from flooding the log, since Orleans, its retries and the caller each log a stack trace per failed call. Each kind of
+/// entry about an unavailable silo, quorum or database is logged once a minute, with a count. Repeats are lowered to Debug.
 /// </summary>
 internal sealed class OutageLog([FromKeyedServices(typeof(OutageLog))] ILoggerFactory inner, TimeProvider time) : ILoggerFactory
 {
@@ -22,7 +22,7 @@ internal sealed class OutageLog([FromKeyedServices(typeof(OutageLog))] ILoggerFa
 
     private readonly ConcurrentDictionary<string, Logger> _loggers = new(StringComparer.Ordinal);
 
-    /// <summary>A program with a logger factory of its own making keeps it as it is.</summary>
+    /// <summary>Wraps the standard logger factory. A custom factory is left unchanged.</summary>
     public static void AddTo(IServiceCollection services)
     {
         if (services.LastOrDefault(service => service.ServiceType == typeof(ILoggerFactory) && !service.IsKeyedService) is { } standard
@@ -43,7 +43,7 @@ internal sealed class OutageLog([FromKeyedServices(typeof(OutageLog))] ILoggerFa
 
     public void Dispose()
     {
-        // The container, which made the inner one, disposes it.
+        // The container owns and disposes the inner factory.
     }
 
     private static bool IsOutage(Exception? failure) => failure

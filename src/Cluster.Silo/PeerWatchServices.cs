@@ -5,7 +5,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Silo;
 
-/// <summary>Adds what lets a majority of silos live on when the network is cut.</summary>
+/// <summary>Adds the services that let a majority of silos survive a network partition.</summary>
 internal static class PeerWatchServices
 {
     public static void AddPeerWatch(this IServiceCollection services)
@@ -23,7 +23,7 @@ internal static class PeerWatchServices
         services.AddOptions<SiloConnectionOptions>().PostConfigure<IncarnationCheck>(
             (connections, check) => connections.ConfigureSiloOutboundConnection(check.Enforce));
 
-        // Orleans waits a second between attempts, which would add to every heal.
+        // Orleans' default delay of one second would slow the recovery from every partition.
         services.AddDefaults<ConnectionOptions, IServiceProvider>(
             (connections, _) => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250));
         GuardedMembershipTable.AddTo(services);

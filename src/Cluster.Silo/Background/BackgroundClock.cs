@@ -2,7 +2,7 @@ namespace Cluster.Silo;
 
 /// <summary>
 /// Times a silo's periodic work. Work that is due together shares one timer, because waking a thread costs more than most of the work.
-/// A silo that has seen no change or failure for a while is quiet, and polls less. Safe for use by many threads at once.
+/// A silo that has seen no change or failure for a while is quiet, and polls less often. Thread-safe.
 /// </summary>
 internal sealed class BackgroundClock(TimeProvider time)
 {
@@ -14,7 +14,7 @@ internal sealed class BackgroundClock(TimeProvider time)
     private readonly long _began = time.GetTimestamp();
     private long _alertedAt = time.GetTimestamp();
 
-    /// <summary>Raised when the silo stops being quiet. Handlers return at once.</summary>
+    /// <summary>Raised when the silo stops being quiet. Handlers must not block.</summary>
     public event Action? Alerted;
 
     /// <summary>How many silos are active or joining.</summary>

@@ -3,16 +3,15 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Silo;
 
 /// <summary>
-/// Sees to it that everything in an index that has not ended has a driver. Whenever a silo leaves, when this one starts, and now and then,
-/// it calls what has not ended; a grain whose activation was lost is activated by the call and goes on. Every silo does so, and one is
-/// enough.
+/// Ensures that every unfinished entry of an index has a driver. It calls each driver grain at startup, whenever a silo leaves, and
+/// periodically. The call reactivates a lost grain, which then resumes. Every silo does this, although one would be enough.
 /// </summary>
 internal abstract class DriverWatch<TName>(IClusterMembershipService membership, TimeProvider time) : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether this silo can drive anything. If not, it looks only at its start and when a silo leaves.</summary>
+    /// <summary>Whether this silo can run drivers. If not, it checks only at startup and when a silo leaves.</summary>
     protected virtual bool IsUsed => true;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -28,7 +27,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
                     await Task.Delay(Pause, time, stoppingToken);
                     if (left.IsCompleted)
                     {
-                        // One that keeps failing must not leave the others without a driver.
+                        // An entry that keeps failing must not leave the others without a driver.
                         break;
                     }
                 }
@@ -43,21 +42,21 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The silo ends.
+            // The silo is stopping.
         }
     }
 
-    /// <summary>The names of what has not ended.</summary>
+    /// <summary>Lists the unfinished entries.</summary>
     protected abstract Task<IReadOnlyList<TName>> ListAsync(CancellationToken cancellationToken);
 
-    /// <summary>Calls the grain that drives one of them.</summary>
+    /// <summary>Calls an entry's driver grain.</summary>
     protected abstract Task CallAsync(TName name, CancellationToken cancellationToken);
 
     protected abstract void ListFailed(Exception exception);
 
     protected abstract void CallFailed(Exception exception, TName name);
 
-    /// <summary>Calls all that has not ended and was not reached yet; false when something could not be reached.</summary>
+    /// <summary>Calls the drivers of the unfinished entries not yet reached. Returns false if any call failed.</summary>
     private async Task<bool> ResumeAsync(HashSet<TName> reached, CancellationToken cancellationToken)
     {
         IReadOnlyList<TName> names;
@@ -67,7 +66,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            // Whatever it was (no storage, no silo), it may pass.
+            // Any failure, such as unavailable storage or a lost silo, may be transient.
             ListFailed(e);
             return false;
         }
@@ -92,7 +91,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
         }
     }
 
-    /// <summary>Ends when a silo that was active is so no more.</summary>
+    /// <summary>Completes when a silo stops being active.</summary>
     private async Task LeaveAsync(CancellationToken cancellationToken)
     {
         HashSet<SiloAddress> active = [];

@@ -1,8 +1,8 @@
 namespace Cluster.Silo;
 
 /// <summary>
-/// Decides which peers get a silo's load, by which Orleans places grains. A changed load goes to all. An unchanged one goes to one peer
-/// after the other, which repairs lost reports. Safe for use by many threads at once.
+/// Decides which peers receive a silo's load report, which Orleans uses for placement. A changed load goes to all peers. An unchanged load
+/// goes to one peer per round, which makes up for lost reports. Thread-safe.
 /// </summary>
 internal sealed class LoadReports(BackgroundClock clock)
 {

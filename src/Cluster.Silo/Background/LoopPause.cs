@@ -1,8 +1,8 @@
 namespace Cluster.Silo;
 
 /// <summary>
-/// The pauses of a loop that has something to do now and then: they last until it is told, and never less than a pace, so that what comes
-/// close together is done together. An idle loop wakes nobody up. One waits; telling is safe for many threads at once.
+/// Pauses a background loop until it is signaled, so that an idle loop wakes no thread. Each pause has a minimum length, which batches work
+/// that arrives close together. Supports one waiter. Signaling is thread-safe.
 /// </summary>
 /// <param name="pace">The shortest pause.</param>
 /// <param name="time">The clock.</param>
@@ -11,17 +11,17 @@ internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
     private TaskCompletionSource _signal = NewSignal();
     private int _isTold;
 
-    /// <summary>There is something to do: the pause ends as soon as the pace allows.</summary>
+    /// <summary>Signals pending work. The pause ends once its minimum length has elapsed.</summary>
     public void Tell()
     {
         if (Interlocked.Exchange(ref _isTold, 1) == 0)
             Volatile.Read(ref _signal).TrySetResult();
     }
 
-    /// <summary>Waits until something was told since the last pause ended, or for the longest time; for the pace in any case.</summary>
-    /// <param name="longest">Without being told.</param>
-    /// <param name="stopping">Ends the pause at once, with an exception.</param>
-    /// <returns>Whether it was told.</returns>
+    /// <summary>Waits for a signal since the previous pause, or for the timeout. Always waits at least the minimum pause.</summary>
+    /// <param name="longest">The timeout.</param>
+    /// <param name="stopping">Cancels the wait.</param>
+    /// <returns>Whether the loop was signaled.</returns>
     public async Task<bool> WaitAsync(TimeSpan longest, CancellationToken stopping)
     {
         var began = time.GetTimestamp();
@@ -47,7 +47,7 @@ internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
         if (pace - time.GetElapsedTime(began) is var left && left > TimeSpan.Zero)
             await Task.Delay(left, time, stopping).ConfigureAwait(false);
 
-        // In this order: who tells from now on finds the new signal, or is about to set the old one and its work is seen now.
+        // Order matters: a concurrent signaler either finds the new signal, or sets the old one and has its work handled now.
         Volatile.Write(ref _signal, NewSignal());
         return Interlocked.Exchange(ref _isTold, 0) == 1;
     }

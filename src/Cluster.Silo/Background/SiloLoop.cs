@@ -1,17 +1,17 @@
 namespace Cluster.Silo;
 
 /// <summary>
-/// Work that goes on while a silo is active: begun once it has joined, stopped before it leaves. A hosted service would be stopped
-/// before the silo is, and nobody would hand over. A silo whose loop fails is of no use to others, who go on counting on it: it ends, and
-/// is started anew by whoever started it.
+/// A background loop that starts after the silo joins and stops before it leaves. A hosted service would stop before the silo, too early to
+/// hand over its work. If the loop fails, the silo exits so that its supervisor restarts it, because its peers would otherwise keep relying
+/// on it.
 /// </summary>
-/// <param name="fatal">Ends the silo.</param>
+/// <param name="fatal">Terminates the silo.</param>
 internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private Task _running = Task.CompletedTask;
 
-    /// <summary>The stage of the silo's life in which the loop is begun and stopped.</summary>
+    /// <summary>The lifecycle stage in which the loop starts and stops.</summary>
     protected virtual int Stage => ServiceLifecycleStage.Active;
 
     public virtual void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(GetType().Name, Stage, StartAsync, StopAsync);
@@ -27,7 +27,7 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
         _stopping.Dispose();
     }
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Runs until canceled.</summary>
     protected abstract Task RunAsync(CancellationToken stopping);
 
     private Task StartAsync(CancellationToken cancellationToken)
@@ -47,7 +47,7 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
         }
         catch (IOException) when (_stopping.IsCancellationRequested)
         {
-            // A last write was refused, as when the silo stops for a recovery. The replica has logged it, and the silo ends anyway.
+            // A final write was rejected, as during a stop for recovery. The replica has logged it, and the silo is stopping anyway.
         }
         catch (Exception failure)
         {

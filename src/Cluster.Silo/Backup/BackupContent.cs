@@ -11,8 +11,8 @@ using Cluster.Silo.Storage;
 namespace Cluster.Silo.Backup;
 
 /// <summary>
-/// The records of a <see cref="BackupFile"/>. Each has its length before it, and a length of zero ends them. Kinds and layouts are part of
-/// users' files: new ones get new numbers, and raise <see cref="BackupFile.Format"/>.
+/// The records of a <see cref="BackupFile"/>. Each has a length prefix, and a zero length marks the end. Kinds and layouts are part of the
+/// file format: a new one needs a new number and a higher <see cref="BackupFile.Format"/>.
 /// </summary>
 internal abstract record BackupContent
 {
@@ -25,18 +25,18 @@ internal abstract record BackupContent
         LockShard = 5,
     }
 
-    /// <summary>Whether a register holds something that a user would miss, as opposed to what an idle cluster writes by itself.</summary>
+    /// <summary>Whether a register holds user data, as opposed to the bookkeeping that even an idle cluster writes.</summary>
     public static bool IsData(string name, byte[]? value) =>
         (!ReservedNames.Has(name) || name.StartsWith(ReservedNames.Participants, StringComparison.Ordinal)
             || name.StartsWith(ReservedNames.Sagas, StringComparison.Ordinal))
         && RegisterContent.Of(new Versioned(default, default, value)) is not { Stored: null, Pending: null };
 
-    /// <summary>The same for a row. The platform's rows of format 1 name no owner.</summary>
+    /// <summary>Whether a row holds user data. In format 1, the platform's own rows have no owner.</summary>
     public static bool IsData(GrainRow row) => row.Payload is not null && (row.State, row.Owner?.Split('/')[0]) is not
         (("locks", "lockshard" or null or "") or ("registers", null or "") or ("scaling", "scaling")
             or (_, "cluster-registers" or "registers-mark"));
 
-    /// <summary>Whether a state is a counter, set or map. One that nothing was ever added to looks absent, and is not passed on.</summary>
+    /// <summary>Whether a state is a counter, set or map. One that was never added to looks absent and is not replicated.</summary>
     public static bool IsSpreadByComparison(ConvergentState state) => state.Value is null && state.Digest != ConvergentState.Empty.Digest;
 
     /// <summary>The records of a file whose checksum was verified.</summary>
@@ -99,7 +99,7 @@ internal abstract record BackupContent
         }
     }
 
-    /// <summary>A strong register, with its value as replicas store it. Versions are not kept: a restore gives new ones.</summary>
+    /// <summary>A strong register, with its value as replicas store it. The version is omitted, because a restore assigns one.</summary>
     public sealed record Register(string Name, byte[]? Value) : BackupContent
     {
         public override void Encode(ByteWriter writer)
@@ -110,7 +110,7 @@ internal abstract record BackupContent
         }
     }
 
-    /// <summary>A counter, set or map, or a weaker write that stands over the strong value of its register.</summary>
+    /// <summary>A counter, set or map, or a weaker write that overrides its register's strong value.</summary>
     public sealed record Convergent(int Shard, string Key, ConvergentState State) : BackupContent
     {
         public override void Encode(ByteWriter writer)
@@ -139,7 +139,7 @@ internal abstract record BackupContent
         }
     }
 
-    /// <summary>A copy of the record of a shard of locks, from its row or its register.</summary>
+    /// <summary>A copy of a lock shard's record, from its row or its register.</summary>
     public sealed record LockShard(int Shard, string Json) : BackupContent
     {
         public override void Encode(ByteWriter writer)

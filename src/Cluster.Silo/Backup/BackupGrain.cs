@@ -6,7 +6,7 @@ using Orleans.Placement;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>Keeps one backup or upload between the calls of its client, and ends it when the client falls silent.</summary>
+/// <summary>Holds the state of one backup or upload between client calls, and ends the transfer if the client times out.</summary>
 [GrainType("backup"), Immovable, PreferLocalPlacement]
 internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, MessageLimit limit, TimeProvider time)
     : Grain, IBackupGrain, IDisposable
@@ -92,7 +92,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     private static ClusterException Interrupted() => new(
         $"The transfer was interrupted: its silo has ended, or received nothing for {Patience.TotalSeconds:0} s. Try again.");
 
-    /// <summary>The pipe lets the silo write only a little ahead of what the client has taken, and passes a failure on.</summary>
+    /// <summary>The pipe applies back-pressure from the client, and propagates the writer's failure.</summary>
     private Stream BeginBackup()
     {
         var pipe = new Pipe(new PipeOptions(
@@ -112,7 +112,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
         return true;
     });
 
-    /// <summary>Runs a call off the grain's scheduler, and names failures in a way that every client can read.</summary>
+    /// <summary>Runs a call off the grain scheduler, and wraps failures in an exception that every client can deserialize.</summary>
     private async Task<T> RunAsync<T>(Func<Task<T>> work)
     {
         try

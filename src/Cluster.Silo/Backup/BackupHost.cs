@@ -31,13 +31,13 @@ internal sealed class BackupHost(
 
     public Task<string?> AwaitsAsync(int[] convergent) => Task.Run(async () =>
     {
-        // Not through the service of health checks, which would log each answer.
+        // Bypass the health check service, which would log every result.
         var check = ActivatorUtilities.CreateInstance<RegisterHealthCheck>(services);
         var health = await check.CheckHealthAsync(new HealthCheckContext { Registration = new("registers", check, null, null) });
         if (health.Status != HealthStatus.Healthy)
             return health.Description;
 
-        // They are not part of a transfer, and reach a new replica in many rounds of comparison. None is ever removed.
+        // Convergent states reach a new replica over many comparison rounds, not by transfer. None is ever removed, so count them.
         var behind = Shards.Count(shard => replicas.Members(shard).Contains(local.Name) && CountConvergent(shard) < convergent[shard]);
         return behind == 0 ? null : $"{local.Name} is fetching the counters, sets and maps of {behind} shards.";
     });

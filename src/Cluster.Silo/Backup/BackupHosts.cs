@@ -18,7 +18,7 @@ internal sealed class BackupHosts(
     public IReadOnlyList<ClusterMember> Members =>
         [.. membership.CurrentSnapshot.Members.Values.Where(member => member.Status != SiloStatus.Dead)];
 
-    /// <summary>Reads membership anew.</summary>
+    /// <summary>Refreshes the membership view.</summary>
     public async Task RefreshAsync() => await membership.Refresh();
 
     /// <summary>Asks all members. Returns those that answer, and the names of the others.</summary>
@@ -40,7 +40,7 @@ internal sealed class BackupHosts(
         return ([.. answers.OfType<BackupSilo>()], [.. members.Where((_, index) => answers[index] is null).Select(member => member.Name)]);
     }
 
-    /// <summary>Asks all members, which must all answer: one that missed a restore would go on with the state from before.</summary>
+    /// <summary>Queries all members and requires all to respond, because a silo that missed a restore would keep its old state.</summary>
     /// <exception cref="ClusterException">A silo does not answer, or is of an earlier release.</exception>
     public async Task<IReadOnlyList<BackupSilo>> AskAllAsync()
     {
@@ -52,7 +52,7 @@ internal sealed class BackupHosts(
 
     public static string Join(IEnumerable<string> names) => string.Join(", ", names);
 
-    /// <summary>Failures of the way to another silo.</summary>
+    /// <summary>Whether the exception is a failure to communicate with another silo.</summary>
     public static bool IsLost(Exception failure) => failure is TimeoutException or OrleansException;
 
     private async Task<BackupSilo?> TryAskAsync(ClusterMember member)

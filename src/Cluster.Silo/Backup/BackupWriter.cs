@@ -6,7 +6,7 @@ using Cluster.Silo.Registers.Layout;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>Writes a <see cref="BackupFile"/> to a stream, and counts what goes into it.</summary>
+/// <summary>Writes a <see cref="BackupFile"/> to a stream, and counts its records for the summary.</summary>
 internal sealed class BackupWriter : IDisposable
 {
     private const int FlushBytes = 256 << 10;

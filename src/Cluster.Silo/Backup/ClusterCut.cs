@@ -1,9 +1,9 @@
 namespace Cluster.Silo.Backup;
 
 /// <summary>
-/// The replicas of all silos at one moment. Each silo holds back its answers before it copies its replicas, and none answers again until
-/// all have copied theirs. So nothing in a copy, or in a snapshot of the database taken before the release, can depend on a change that the
-/// copies lack. A silo that takes no part cannot complete a write alone, since every quorum has a held member.
+/// A consistent cut of all silos' replicas. Each silo withholds its responses before it copies its replicas, and none resumes until all
+/// have copied. So no copy, and no database snapshot taken before the release, can depend on a change that the copies lack. A silo outside
+/// the cut cannot complete a write, because every quorum includes a held member.
 /// </summary>
 internal sealed class ClusterCut : IAsyncDisposable
 {
@@ -22,24 +22,24 @@ internal sealed class ClusterCut : IAsyncDisposable
         _renewing = RenewAsync(time);
     }
 
-    /// <summary>Holds and copies the replicas, and tells which they were.</summary>
+    /// <summary>Holds and copies the replicas, and returns each silo's status.</summary>
     public Task<BackupHostStatus[]> FreezeAsync() => Task.WhenAll(_silos.Select(silo => silo.Host.FreezeAsync(_id)));
 
-    /// <summary>Lets the silos answer again. False when the copies are not of one moment, because a hold has ended early.</summary>
+    /// <summary>Releases the responses. Returns false if the cut is inconsistent, as when a hold expired early.</summary>
     public Task<bool> ReleaseAsync()
     {
         _isHeld = false;
         return KeepAsync(TimeSpan.Zero);
     }
 
-    /// <summary>Holds the answers for a last, longer time, which disposing does not end. False when a hold has ended early.</summary>
+    /// <summary>Extends the hold one last time, beyond disposal. Returns false if a hold expired early.</summary>
     public async Task<bool> LeaveHeldAsync(TimeSpan hold)
     {
         await StopRenewingAsync();
         return _isLeftHeld = await KeepAsync(hold);
     }
 
-    /// <summary>Merges the copies that the silos of a plan have of a shard.</summary>
+    /// <summary>Merges a shard's copies from the silos in the plan.</summary>
     public async Task<ShardContent> ReadAsync(int shard, CutPlan plan) => ShardContent.Merge(await Task.WhenAll(_silos
         .Where(silo => plan.Present.Contains(silo.Status.Name))
         .Select(silo => ReadAsync(silo.Host, shard, isHolder: plan.Holders[shard].Contains(silo.Status.Name)))));
@@ -71,7 +71,7 @@ internal sealed class ClusterCut : IAsyncDisposable
         {
             await Task.Delay(Pace, time, _ending.Token);
 
-            // A lease that has ended is noticed by the call that needs it.
+            // Ignore failures: the call that needs the lease detects that it has expired.
             Task renewal = KeepAsync(_isHeld ? FrozenReplicas.HoldFor : TimeSpan.Zero);
             await renewal.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

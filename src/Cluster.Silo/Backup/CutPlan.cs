@@ -16,7 +16,7 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders,
     /// <summary>The names of the silos that hold any shard.</summary>
     public string[] Silos => [.. Holders.SelectMany(names => names).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
-    /// <summary>The replicas that vote; null unless they are a quorum of each shard, which alone knows all that was acknowledged.</summary>
+    /// <summary>Selects the voting replicas. Returns null unless each shard has a quorum, which has every acknowledged write.</summary>
     public static CutPlan? ForBackup(IReadOnlyList<BackupHostStatus> silos, MapIdentity? identity)
     {
         if (Newest(silos, identity) is not { IsDisputed: false } map)
@@ -31,12 +31,12 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders,
     }
 
     /// <summary>All replicas that still have their disks, whether they vote or not.</summary>
-    /// <param name="silos">The silos that run.</param>
-    /// <param name="from">A silo whose map counts, where they have different ones.</param>
-    /// <exception cref="ClusterException">There is nothing to continue from, or there are several things.</exception>
+    /// <param name="silos">The running silos.</param>
+    /// <param name="from">The silo whose map to use if the silos have different maps.</param>
+    /// <exception cref="ClusterException">The silos have no map to recover from, or conflicting maps.</exception>
     public static CutPlan ForRecovery(IReadOnlyList<BackupHostStatus> silos, string? from)
     {
-        // A silo with a new disk takes the cluster's map, too, but is in no configuration that was ever active.
+        // A silo with a new disk also stores the cluster's map, but is not in any configuration that was ever active.
         var maps = silos.Select(silo => (silo.Name, silo.Member, Map: silo.ParseMap()))
             .Where(silo => silo.Map is { } kept && Durable(kept).Any(configuration => Deciders(configuration).Contains(silo.Member)))
             .GroupBy(silo => silo.Map!.Identity, silo => silo.Name)

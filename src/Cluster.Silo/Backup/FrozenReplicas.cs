@@ -7,13 +7,13 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Backup;
 
 /// <summary>
-/// This silo's part of a <see cref="ClusterCut"/>: copies of its durable replicas, and a hold on their answers. Both are leases, so a
-/// coordinator that dies leaves nothing behind. Safe for use by many threads at once.
+/// This silo's part of a <see cref="ClusterCut"/>: copies of its durable replicas, and a hold on their responses. Both are leased, so they
+/// expire if the coordinator crashes. Thread-safe.
 /// </summary>
 internal sealed class FrozenReplicas(
     ILocalSiloDetails local, ReplicaStorage storage, ConvergentReplicas convergent, MessageLimit limit, TimeProvider time)
 {
-    /// <summary>How long answers are held without word from the coordinator.</summary>
+    /// <summary>How long responses are held unless the coordinator renews the hold.</summary>
     public static readonly TimeSpan HoldFor = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan KeepFor = TimeSpan.FromSeconds(30);
@@ -27,7 +27,7 @@ internal sealed class FrozenReplicas(
         return new BackupHostStatus(new ReplicaMember(local.Name, storage.Replicas.Incarnation), storage.Map.Latest?.ToString(), voting);
     }
 
-    /// <summary>Holds back the replicas' answers and copies their states.</summary>
+    /// <summary>Withholds the replicas' responses and copies their states.</summary>
     public async Task<BackupHostStatus> FreezeAsync(Guid id)
     {
         var cut = new Cut(time.CreateTimer(_ => Release(id, isUnbroken: false), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan),
@@ -45,7 +45,7 @@ internal sealed class FrozenReplicas(
         return status;
     }
 
-    /// <summary>Keeps the copies, and holds the answers for so much longer; zero releases them.</summary>
+    /// <summary>Renews the lease on the copies, and holds responses for the given time. Zero releases the responses.</summary>
     /// <returns>
     /// Whether the hold has lasted until now, or until it was released. A release also fails if a replica began another epoch meanwhile:
     /// silos that were not held may have decided something under it.
@@ -66,8 +66,8 @@ internal sealed class FrozenReplicas(
     }
 
     /// <summary>
-    /// Returns a piece of a frozen shard, see <see cref="ShardContent.Encode"/>. An empty piece is the end. A silo that is no holder of
-    /// the shard gives no strong registers, and no floor, which would claim that it has all values below it.
+    /// Returns a chunk of a frozen shard (<see cref="ShardContent.Encode"/>). An empty chunk marks the end. A silo that is not a holder of
+    /// the shard omits its strong registers. It also omits its floor, which would imply that it has all values below it.
     /// </summary>
     public byte[] Read(Guid id, int shard, bool isHolder, int offset)
     {
@@ -78,7 +78,7 @@ internal sealed class FrozenReplicas(
         return cut.Encoded.Slice(offset, Math.Min(cut.Encoded.Length - offset, limit.PieceBytes)).ToArray();
     }
 
-    /// <summary>Releases the answers and forgets the copies.</summary>
+    /// <summary>Releases the responses and discards the copies.</summary>
     public void Drop(Guid id)
     {
         lock (_gate)
@@ -92,7 +92,7 @@ internal sealed class FrozenReplicas(
     }
 
     /// <summary>
-    /// The silo stops for a recovery. What is held now is never acknowledged, nor is anything later: it is not in the new state.
+    /// Fails all held and future acknowledgments when the silo stops for a recovery, because the new state may lack those writes.
     /// </summary>
     public void RefuseForGood()
     {
@@ -114,7 +114,7 @@ internal sealed class FrozenReplicas(
         }
         catch (IOException)
         {
-            // The replica has stopped and has logged why. A failing disk is a reason for a backup, which the other replicas can give.
+            // The replica has stopped and logged why. A failing disk must not prevent a backup from the other replicas.
             return 0;
         }
     }

@@ -4,22 +4,22 @@ using Orleans.Services;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>One on each silo: its part in backups, restores and recoveries.</summary>
+/// <summary>The per-silo service for backups, restores and recoveries.</summary>
 [Alias("Cluster.Backup.IBackupHost")]
 internal interface IBackupHost : IGrainService
 {
     [Alias("Describe"), ResponseTimeout("00:00:02")]
     Task<BackupHostStatus> DescribeAsync();
 
-    /// <summary>Whether the silo holds a register that a user would miss.</summary>
+    /// <summary>Whether the silo's registers hold user data.</summary>
     [Alias("HasData"), ResponseTimeout("00:00:30")]
     Task<bool> HasDataAsync();
 
-    /// <summary>The epoch of each shard of locks, as this silo's replica of its register has it; 0 where it has none.</summary>
+    /// <summary>Reads each lock shard's epoch from this silo's replicas. The epoch is 0 if the silo has no copy.</summary>
     [Alias("ReadLockEpochs"), ResponseTimeout("00:00:30")]
     Task<long[]> ReadLockEpochsAsync();
 
-    /// <summary>Null when the silo's replicas are up to date and have a restored state; otherwise what they wait for.</summary>
+    /// <summary>Describes what the silo's replicas still wait for, or returns null if they have the complete restored state.</summary>
     /// <param name="convergent">See <see cref="RestoreOrder.Convergent"/>.</param>
     [Alias("Awaits"), ResponseTimeout("00:00:05")]
     Task<string?> AwaitsAsync(int[] convergent);
@@ -45,7 +45,7 @@ internal interface IBackupHost : IGrainService
     Task WakeAsync();
 }
 
-/// <summary>What a silo has on its disk.</summary>
+/// <summary>The state of a silo's disk.</summary>
 /// <param name="Member">Its name and the identity of its disk.</param>
 /// <param name="KeptMap">The map beside its log; null when it has none.</param>
 /// <param name="Voting">For each durable shard, the epoch under which its replica votes; 0 when it does not.</param>

@@ -11,15 +11,13 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>
-/// The records of the shards of locks are not restored as they were. Each shard gets a new one whose epoch is above all that are known.
-/// </summary>
+/// <summary>Creates the lock shard records for a restore. Each shard gets a new record whose epoch is above all known epochs.</summary>
 internal static class LockEpochs
 {
-    /// <summary>More epochs than a shard takes between the reading of its record and the end of the silos.</summary>
+    /// <summary>An upper bound on the epochs that a shard can use after its record is read and before the silos stop.</summary>
     private const int Unnoted = 32;
 
-    /// <summary>The copy in a register; null for registers of other things.</summary>
+    /// <summary>Extracts the record from a lock shard's register. Returns null for other registers.</summary>
     public static BackupContent.LockShard? FromRegister(string name, byte[]? stored) =>
         name.StartsWith(ReservedNames.Locks, StringComparison.Ordinal) && StoredValue.Unwrap(stored, default) is { } value
             ? new(int.Parse(name.AsSpan(ReservedNames.Locks.Length), CultureInfo.InvariantCulture), LockShardRegister.Decode(value))
@@ -46,7 +44,7 @@ internal static class LockEpochs
             .Select(copy => copy is null ? 0 : Epoch(copy)),
     ];
 
-    /// <summary>Copies that stand for what <see cref="ReadRegisters"/> found.</summary>
+    /// <summary>Creates placeholder records for the epochs that <see cref="ReadRegisters"/> found.</summary>
     public static IEnumerable<BackupContent.LockShard> Copies(long[] epochs) => epochs.Select((epoch, shard) =>
         new BackupContent.LockShard(shard, JsonSerializer.Serialize(new LockShardRecord { Epoch = epoch })));
 
@@ -63,8 +61,8 @@ internal static class LockEpochs
         TimeSpan sinceFounding,
         long tokensAbove)
     {
-        // The margin is a multiple of the root of this age, and so the sum of one for each. Thus a restore into a new cluster lands above
-        // an earlier recovery of the old one, and above an earlier restore of the same file.
+        // The margin is proportional to the square root of the age, so this adds the margins of both ages. A restore into a new cluster
+        // thus gets higher epochs than an earlier recovery of the old cluster, or an earlier restore of the same file.
         var age = TimeSpan.FromSeconds(Math.Pow(Root(sinceBackup) + Root(sinceFounding), 2));
         var (old, known) = (restored.ToLookup(copy => copy.Shard, copy => copy.Json), present.ToLookup(copy => copy.Shard, Epoch));
         return [.. Enumerable.Range(0, LockShards.Count).Select(shard =>

@@ -22,7 +22,7 @@ internal sealed class RaisedVersions(long floor)
         return new Versioned(Version, default, isParticipant ? OfParticipant(value) : value);
     }
 
-    /// <summary>A weaker write stays over the strong value of its register.</summary>
+    /// <summary>Rebases a weaker write so that it still overrides its register's strong value.</summary>
     public ConvergentState Of(ConvergentState state) =>
         state.Value is { } weak ? ConvergentState.Of(weak with { Version = weak.Version with { Over = Version } }) : state;
 

@@ -10,9 +10,9 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Backup;
 
 /// <summary>
-/// Carries out a <see cref="RestoreOrder"/> on this silo. A running silo stops. A starting one waits until all others have stopped and the
-/// seed has switched grain storage to the new state, in one transaction. Only then does it open its log: a new, empty one if the one that
-/// it has belongs to a map from before. So no activation or cache ever sees both states.
+/// Executes a <see cref="RestoreOrder"/> on this silo. A running silo stops. A starting silo waits until all others have stopped and the
+/// seed has switched grain storage to the new state in one transaction. Only then does it open its log, or a new, empty log if its own
+/// belongs to an earlier map. So no activation or cache ever sees both states.
 /// </summary>
 internal sealed partial class RestoreAgent(
     RestoreOrders orders,
@@ -26,12 +26,12 @@ internal sealed partial class RestoreAgent(
     IFatalErrorHandler fatal,
     ILogger<RestoreAgent> logger) : SiloLoop(fatal)
 {
-    /// <summary>EX_TEMPFAIL of sysexits.h. Supervisors start a program again that did not end with 0.</summary>
+    /// <summary>EX_TEMPFAIL from sysexits.h. Supervisors restart a process that exits with a nonzero code.</summary>
     public const int RestartExitCode = 75;
 
     private static readonly TimeSpan WaitingPace = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Lets the answer reach the client that gave the order.</summary>
+    /// <summary>Allows time for the response to reach the client that ordered the restore.</summary>
     private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly SemaphoreSlim _wake = new(0);
@@ -113,7 +113,7 @@ internal sealed partial class RestoreAgent(
         StagedState.DeleteAll(storage.Folder);
     }
 
-    /// <summary>Does what this starting silo can do for an order; otherwise returns the silos that it waits for.</summary>
+    /// <summary>Performs this starting silo's next step of an order, or returns the names of the silos that it must wait for.</summary>
     private async Task<string?> StepAsync(RestoreOrder order, string eTag)
     {
         var givenUp = RegisterMaster.GivenUp(options.Value);
@@ -121,7 +121,7 @@ internal sealed partial class RestoreAgent(
         var staged = new StagedState(storage.Folder, order.Id);
         if (running.Contains(local.Name))
         {
-            // The process before this one was killed. Its lock on the folder shows whether it has ended.
+            // The previous process was killed. Its folder lock shows whether it has exited.
             RequireFolderFree();
             await ReportEndAsync(order.Id);
         }
@@ -166,7 +166,7 @@ internal sealed partial class RestoreAgent(
         return orders.ChangeAsync(order.Id, pending => pending with { Abandoned = reason });
     }
 
-    /// <summary>Gives up a log from before the last restore, however late its disk turns up. A crash at any point repeats this.</summary>
+    /// <summary>Sets aside a log that predates the last restore, however late its disk reappears. Safe to repeat after a crash.</summary>
     private void Switch(RestoreOrder order)
     {
         var staged = new StagedState(storage.Folder, order.Id);

@@ -6,8 +6,8 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Backup;
 
-/// <summary>The newest restore or recovery that was ordered: one row of grain storage, changed by its ETag.</summary>
-/// <param name="Id">Names it, and its <see cref="StagedState"/>.</param>
+/// <summary>The latest restore or recovery order: one row of grain storage, updated conditionally on its ETag.</summary>
+/// <param name="Id">Identifies the order and its <see cref="StagedState"/>.</param>
 /// <param name="Seed">The silo that has the new state on its disk.</param>
 /// <param name="Floor">The first epoch of the new map, and the time of the new versions.</param>
 /// <param name="IsRecovery">Whether grain storage stays as it is.</param>
@@ -17,19 +17,19 @@ internal sealed record RestoreOrder(Guid Id, string Seed, long Floor, bool IsRec
 
     public static GrainId Grain { get; } = GrainId.Create("cluster-registers", "restore");
 
-    /// <summary>The silos that ran when it was ordered.</summary>
+    /// <summary>The silos that were running when the order was issued.</summary>
     public IReadOnlyList<string> Silos { get; init; } = [];
 
-    /// <summary>Those of them whose process has ended since.</summary>
+    /// <summary>The silos that have exited since the order was issued.</summary>
     public IReadOnlyList<string> Ended { get; init; } = [];
 
     /// <summary>How many counters, sets and maps each shard of the new state has.</summary>
     public int[] Convergent { get; init; } = [];
 
-    /// <summary>The floor of the newest order that took effect; 0 before the first. Logs of earlier maps count no more.</summary>
+    /// <summary>The floor of the latest order that took effect, or 0 if none has. Logs of earlier maps are obsolete.</summary>
     public long Applied { get; init; }
 
-    /// <summary>Why it will not take effect; null when it did or still may.</summary>
+    /// <summary>Why the order was abandoned, or null if it is pending or applied.</summary>
     public string? Abandoned { get; init; }
 
     [JsonIgnore]
@@ -59,11 +59,11 @@ internal sealed class RestoreOrders(IServiceProvider services)
         return (json is null ? null : JsonSerializer.Deserialize<RestoreOrder>(json), eTag);
     }
 
-    /// <summary>Keeps silos of earlier releases from starting. They would heed neither an order nor the floors of the new state.</summary>
+    /// <summary>Prevents silos of earlier releases from starting. They would ignore both the order and the new state's floors.</summary>
     public Task RaiseFormatAsync(CancellationToken cancellationToken) => services.GetServices<GrainDatabase>()
         .First(database => database.Name == "Default").RaiseFormatAsync(StorageFormat.WithFloors, cancellationToken);
 
-    /// <exception cref="InconsistentStateException">There is another order by now.</exception>
+    /// <exception cref="InconsistentStateException">The order was changed concurrently.</exception>
     public Task WriteAsync(RestoreOrder order, string? eTag) => Row.WriteAsync(order.ToString(), eTag);
 
     /// <summary>Changes an order, unless it is no longer pending.</summary>
@@ -78,7 +78,7 @@ internal sealed class RestoreOrders(IServiceProvider services)
             }
             catch (InconsistentStateException)
             {
-                // All silos report their end at about the same time.
+                // Conflicts are expected, because all silos report their shutdown at about the same time.
             }
         }
     }

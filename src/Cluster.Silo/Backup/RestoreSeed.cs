@@ -19,13 +19,13 @@ internal sealed class RestoreSeed(
     IOptions<ClusterRegistersOptions> options,
     TimeProvider time)
 {
-    /// <summary>A silo at its quota is somewhat above it, since the platform's own writes go on, and its backup must fit.</summary>
+    /// <summary>A full silo exceeds its quota somewhat, because internal writes continue. Its backup must still be restorable.</summary>
     private const double MostOfQuota = 1.5;
 
-    /// <summary>Silos that the order does not reach at once find it well within this time.</summary>
+    /// <summary>Silos that miss the notification find the order by polling well within this time.</summary>
     private static readonly TimeSpan HoldUntilStopped = TimeSpan.FromSeconds(25);
 
-    /// <summary>Maps of 0.1.0 do not tell when they were founded, but it was not before this.</summary>
+    /// <summary>A lower bound for the creation time of version 0.1.0 maps, which do not record it.</summary>
     private static readonly DateTimeOffset FirstRelease = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private string[] GivenUp => RegisterMaster.GivenUp(options.Value);
@@ -111,7 +111,7 @@ internal sealed class RestoreSeed(
             throw new ClusterException("Another restore or recovery was ordered, and the silos are about to restart. Wait for its end.");
     }
 
-    /// <summary>An order awaits silos by name: not at all if they are given up, and for ever if Orleans has drawn the name.</summary>
+    /// <summary>An order waits for silos by name. It would skip a given-up silo, and wait forever for a randomly named one.</summary>
     private void RefuseUnawaitable(string[] names)
     {
         if (names.Intersect(GivenUp).ToList() is { Count: > 0 } givenUp)
@@ -143,7 +143,8 @@ internal sealed class RestoreSeed(
     }
 
     /// <summary>
-    /// Returns the floor. What the backup and the cluster know gives a bound for it; the clock covers what was lost with the disks.
+    /// Builds the staged state and returns its floor. The floor exceeds all epochs in the backup and the cluster. It also exceeds the
+    /// clock, to cover epochs that were lost with the disks.
     /// </summary>
     private async Task<long> BuildAsync(StagedState staged, DateTimeOffset asOf, long tokensAbove, CancellationToken cancellationToken)
     {

@@ -14,19 +14,19 @@ namespace Cluster.Silo.Backup;
 internal sealed record FrozenShard(
     IEnumerable<KeyValuePair<string, RegisterState>> Registers, IReadOnlyList<LogRecord> Convergent, long Floor);
 
-/// <summary>What several replicas of a shard hold together: what readers would find if only these had survived a crash.</summary>
+/// <summary>The merged content of a shard's replicas, as readers would see it if only these replicas had survived a crash.</summary>
 internal sealed class ShardContent
 {
     private readonly Dictionary<string, RegisterState> _strong = new(StringComparer.Ordinal);
     private readonly Dictionary<string, ConvergentState> _convergent = new(StringComparer.Ordinal);
 
-    /// <summary>The value of each register. One that is absent is left out, unless a weaker write stands over it.</summary>
+    /// <summary>The value of each register. Absent registers are omitted unless a weaker write overrides them.</summary>
     public IEnumerable<(string Name, Versioned Value)> Registers => _strong.Keys
         .Union(Convergent.Where(state => state.State.Value is not null).Select(state => state.Key[1..]), StringComparer.Ordinal)
         .Select(name => (Name: name, Value: Strong(name)))
         .Where(register => register.Value.Value is not null || _convergent.ContainsKey(ConvergentShard.ValuePrefix + register.Name));
 
-    /// <summary>Counters, sets, maps, and the weaker writes that no strong write has buried.</summary>
+    /// <summary>Counters, sets, maps, and the weaker writes that no strong write has superseded.</summary>
     public IEnumerable<(string Key, ConvergentState State)> Convergent => _convergent
         .Where(state => state.Value.Value is not { } weak || weak.Version.Over >= Strong(state.Key[1..]).Version)
         .Select(state => (state.Key, state.Value));
@@ -50,7 +50,7 @@ internal sealed class ShardContent
         return writer.Written.ToArray();
     }
 
-    /// <summary>Merges replicas, as <see cref="Encode"/> gave them.</summary>
+    /// <summary>Merges replicas that were serialized by <see cref="Encode"/>.</summary>
     public static ShardContent Merge(IReadOnlyList<ReadOnlyMemory<byte>> replicas)
     {
         var content = new ShardContent();
@@ -62,7 +62,7 @@ internal sealed class ShardContent
 
     private void Add(ByteReader reader, long highestFloor)
     {
-        // The replica with the highest floor has every value below it that was not removed. An older one would bring the removed back.
+        // The replica with the highest floor has every live value below it. An older replica would resurrect removed values.
         var from = reader.ReadInt64() < highestFloor ? highestFloor : 0;
         for (var left = reader.ReadCompactInt32(); left > 0; left--)
         {

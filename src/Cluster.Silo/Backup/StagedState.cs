@@ -45,7 +45,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     private string LocksPath => Path.Combine(_folder, "locks.json");
 
-    /// <summary>Moves a silo's register folder out of the way, and returns where to. It is never deleted.</summary>
+    /// <summary>Moves a silo's register folder aside and returns its new path. The folder is never deleted.</summary>
     public static string SetAside(string registerFolder, DateTimeOffset now)
     {
         var replaced = Directory.CreateDirectory(Beside(registerFolder, ".replaced")).FullName;
@@ -56,7 +56,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
         return to;
     }
 
-    /// <summary>Deletes what restores have left beside a silo's register folder.</summary>
+    /// <summary>Deletes all staged states next to a silo's register folder.</summary>
     public static void DeleteAll(string registerFolder) => Delete(Beside(registerFolder, ".restore"));
 
     public FileStream CreateBackup()
@@ -65,10 +65,10 @@ internal sealed class StagedState(string registerFolder, Guid id)
         return new FileStream(BackupPath, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read);
     }
 
-    /// <summary>Builds the log and the map from the backup file. All is on the disk when it returns.</summary>
+    /// <summary>Builds the log and the map from the backup file, and flushes them to disk.</summary>
     /// <param name="silo">This silo's name.</param>
     /// <param name="floor">The first epoch of the map.</param>
-    /// <param name="raiseLocks">Gives the new records of the locks for the copies in the file.</param>
+    /// <param name="raiseLocks">Computes the new lock shard records from the copies in the file.</param>
     /// <param name="cancellationToken">Stops building.</param>
     public async Task BuildAsync(
         string silo, long floor, Func<List<BackupContent.LockShard>, string[]> raiseLocks, CancellationToken cancellationToken)
@@ -101,7 +101,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
             FolderSync.Flush(Path.GetFullPath(folder, _folder));
     }
 
-    /// <summary>Makes the log the silo's own. Its former folder must be out of the way.</summary>
+    /// <summary>Moves the log to the silo's register folder, which must not exist.</summary>
     public void PutInPlace()
     {
         Directory.Move(LogPath, registerFolder);
@@ -111,7 +111,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     public void Delete() => Delete(_folder);
 
-    /// <summary>The shards in memory begin with nothing; the master gives them their members.</summary>
+    /// <summary>In-memory shards start empty, and the master assigns their members.</summary>
     private static RegisterMap MapOf(ReplicaMember seed, long floor)
     {
         var members = Enumerable.Repeat<IReadOnlyList<ReplicaMember>>([seed], RegisterShards.Count).ToList();

@@ -3,8 +3,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.Silo.Health;
 
 /// <summary>
-/// A silo without its membership store is degraded, not unready: it serves on. One that the store has forgotten is no member, and
-/// unhealthy.
+/// Reports degraded if the membership store is unreachable, because the silo keeps serving. Reports unhealthy if the store has lost the
+/// silo's row, because the silo is then no longer a member.
 /// </summary>
 internal sealed class MembershipStoreHealthCheck(MembershipStoreWatch watch, TimeProvider time) : IHealthCheck
 {

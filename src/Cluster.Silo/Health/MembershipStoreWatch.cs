@@ -9,13 +9,13 @@ namespace Cluster.Silo.Health;
 /// <summary>
 /// Checks that the membership store answers and has this silo's row.
 /// <para>
-/// A silo serves on while the store does not answer, with the membership it knows; it can neither see new silos join nor agree on a death
-/// meanwhile, so it reports that.
+/// During an outage the silo keeps serving with its last membership view. It reports the outage, because it can neither see new silos join
+/// nor declare a silo dead.
 /// </para>
 /// <para>
-/// A silo whose row is gone, because the store lost its data, is no member: those that join later do not know it, and Orleans ignores the
-/// emptied table for its lower version, so that both would go on as clusters of their own. The silo ends; started again, it joins those
-/// that are in the table.
+/// If the store has lost the row, the silo is no longer a member. Silos that join later do not know it, and Orleans ignores the emptied
+/// table because its version is lower, so the cluster would split in two. The silo therefore exits, and joins the silos in the table when
+/// it restarts.
 /// </para>
 /// </summary>
 internal sealed partial class MembershipStoreWatch(
@@ -29,7 +29,7 @@ internal sealed partial class MembershipStoreWatch(
     TimeProvider time,
     ILogger<MembershipStoreWatch> logger) : BackgroundService
 {
-    /// <summary>Reads in a row without the silo's row before it ends: a store that is being restored may lack it for a moment.</summary>
+    /// <summary>The silo exits after this many consecutive reads without its row. A store being restored may lack it briefly.</summary>
     private const int MostMisses = 2;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
@@ -38,19 +38,19 @@ internal sealed partial class MembershipStoreWatch(
     private volatile int _misses;
     private long _backAt;
 
-    /// <summary>The failure that lasts, or null while the store answers.</summary>
+    /// <summary>The current outage, or null while the store responds.</summary>
     public Outage? Current => _outage;
 
-    /// <summary>How long the store has answered since it last did not.</summary>
+    /// <summary>The time since the last outage ended.</summary>
     public TimeSpan SinceOutage =>
         _outage is not null ? TimeSpan.Zero : Volatile.Read(ref _backAt) is var at and not 0 ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
 
-    /// <summary>Whether the store, when it last answered, had no row of this silo.</summary>
+    /// <summary>Whether this silo's row was missing in the last successful read.</summary>
     public bool IsForgotten => _misses > 0;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        // The silo's own start opens the table; before that there is nothing to ask.
+        // The table cannot be queried until silo startup has opened it.
         var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var registration = lifetime.ApplicationStarted.Register(started.SetResult);
         await started.Task.WaitAsync(stoppingToken);
@@ -75,7 +75,7 @@ internal sealed partial class MembershipStoreWatch(
             Count(isMember: own is not null);
             if (own?.Status == SiloStatus.Dead && !lifetime.ApplicationStopping.IsCancellationRequested)
             {
-                // No gossip reaches a silo that is cut off from its peers. Orleans ends it as soon as it has read the table.
+                // Gossip does not reach a partitioned silo. Orleans terminates the silo as soon as it reads the table.
                 membership.Refresh(cancellationToken: stoppingToken).AsTask().Ignore();
             }
 
@@ -87,7 +87,7 @@ internal sealed partial class MembershipStoreWatch(
                 LogReachable(logger, lasted);
             }
         }
-#pragma warning disable CA1031 // Whatever the store's client throws, the store does not answer.
+#pragma warning disable CA1031 // Any exception from the store's client counts as an outage.
         catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
 #pragma warning restore CA1031
         {
@@ -133,8 +133,8 @@ internal sealed partial class MembershipStoreWatch(
         }
     }
 
-    /// <summary>A time in which the store did not answer.</summary>
+    /// <summary>A period in which the store did not respond.</summary>
     /// <param name="Since">When it was first noticed, a timestamp of the <see cref="TimeProvider"/>.</param>
-    /// <param name="Reason">What the last attempt failed with.</param>
+    /// <param name="Reason">The error from the last attempt.</param>
     internal sealed record Outage(long Since, string Reason);
 }

@@ -3,7 +3,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Health;
 
-/// <summary>Ready means that membership calls this silo active: it takes grains and its gateway takes clients.</summary>
+/// <summary>Reports healthy when this silo is active in membership, so that it hosts grains and its gateway accepts clients.</summary>
 internal sealed class SiloHealthCheck(IClusterMembershipService membership, ILocalSiloDetails local) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)

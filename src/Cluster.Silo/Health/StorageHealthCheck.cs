@@ -4,8 +4,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.Silo.Health;
 
 /// <summary>
-/// Healthy means that each database that grains are stored in answers. Without one a silo is degraded, not unready: registers and
-/// transactions go on, and all silos lose the database at once.
+/// Checks that every grain storage database responds. An outage leaves the silo degraded but ready, because registers and transactions keep
+/// working, and all silos lose the database at the same time.
 /// </summary>
 internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, TimeProvider time) : IHealthCheck
 {

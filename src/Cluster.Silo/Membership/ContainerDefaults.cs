@@ -1,21 +1,20 @@
 namespace Cluster.Silo.Membership;
 
-/// <summary>What a silo does by itself where a container gives it a name and limits its memory.</summary>
+/// <summary>Defaults that a silo derives from its container's host name and memory limit.</summary>
 internal static class ContainerDefaults
 {
     private const long MostForData = 1L << 30;
     private const long LeastForData = 16L << 20;
 
     /// <summary>
-    /// The container's host name, or null outside one. Who starts a silo gives its container a host name that comes back with the silo's
-    /// volume, as the pods of a StatefulSet have it: registers are stored under the silo's name.
+    /// The container's host name, or null outside a container. Registers are stored under the silo's name, so the deployment must keep the
+    /// host name stable for each volume, as a StatefulSet does.
     /// </summary>
     public static string? Name =>
         Environment.GetEnvironmentVariable("DOTNET_RUNNING_IN_CONTAINER") is "true" or "1" ? Environment.MachineName : null;
 
     /// <summary>
-    /// The memory for the data of jobs: a gigabyte, but at most a third of what the process may use, for it shares that with learning and
-    /// with the silo's grains.
+    /// The memory budget for job data: 1 GiB, but at most a third of the process's memory, which training and grains also use.
     /// </summary>
     public static long DataMemory(long available) => Math.Clamp(available / 3, LeastForData, MostForData);
 }

@@ -24,7 +24,7 @@ internal sealed partial class EvictionGuard(
     private string? _logged;
 
     /// <summary>
-    /// By default 6 s. After a cut, peers answer again one after the other, and the votes that waited for the store are written only then.
+    /// 6 s by default. After a network partition heals, peers reconnect one by one, and votes that waited for the store are written late.
     /// </summary>
     private TimeSpan Grace => options.Value.ProbeTimeout * 8;
 
@@ -62,8 +62,8 @@ internal sealed partial class EvictionGuard(
         && votes.Count(vote => vote.Item1.Equals(local.SiloAddress) || vote.Item2 == last.Item2) == 1;
 
     /// <summary>
-    /// A joining silo holds no grains, so its eviction frees nothing. Behind a cut it would be evicted after every restart, and its
-    /// supervisor would still be backing off when the cut heals.
+    /// A joining silo hosts no grains, so evicting it frees nothing. During a network partition it would be evicted after every restart,
+    /// and its supervisor would still be backing off when the partition heals.
     /// </summary>
     private bool HasFailedToJoin(MembershipEntry row)
     {

@@ -27,7 +27,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
 
         services[services.IndexOf(manager)] = ServiceDescriptor.Singleton(manager.ServiceType, provider =>
         {
-            // Orleans recognises its table for development by its type. That one lives in a silo, not beside it.
+            // Orleans recognizes its development table by type. That table is hosted in a silo, not in an external store.
             var table = provider.GetRequiredService<IMembershipTable>();
             var guarded = table.GetType().Name == "SystemTargetBasedMembershipTable"
                 ? table
@@ -57,7 +57,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
 
     public Task UpdateIAmAlive(MembershipEntry entry) => table.UpdateIAmAliveAsync(entry, CancellationToken.None);
 
-    /// <summary>Says at the start that the guard is not in place.</summary>
+    /// <summary>Logs a warning at startup that the guard is not installed.</summary>
     private sealed partial class Unguarded(ILogger<EvictionGuard> logger) : IConfigurationValidator
     {
         public void ValidateConfiguration() => LogUnguarded(logger);

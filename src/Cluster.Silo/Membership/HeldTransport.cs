@@ -5,14 +5,14 @@ namespace Cluster.Silo.Membership;
 
 /// <summary>A connection that holds back the preambles of both silos until <paramref name="check"/> has passed.</summary>
 /// <remarks>
-/// Only the length of our preamble is sent at once. A silo with TLS says nothing until the first bytes show whether the connection is
+/// Only the length of our preamble is sent immediately. A silo with TLS sends nothing until the first bytes show whether the connection is
 /// encrypted, so both silos would otherwise wait.
 /// </remarks>
 internal sealed class HeldTransport(IDuplexPipe transport, Task check) : PipeWriter, IDuplexPipe
 {
     private readonly PipeWriter _output = transport.Output;
 
-    /// <summary>What Orleans writes before its first flush; null afterwards.</summary>
+    /// <summary>Buffers Orleans' writes until its first flush. Null afterward.</summary>
     private ArrayBufferWriter<byte>? _preamble = new();
 
     public PipeReader Input { get; } = new Reader(transport.Input, check);

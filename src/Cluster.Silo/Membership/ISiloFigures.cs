@@ -2,7 +2,7 @@ using Orleans.Services;
 
 namespace Cluster.Silo.Membership;
 
-/// <summary>One on each silo: measures it, and takes warnings about its peers.</summary>
+/// <summary>A per-silo service that reports the silo's statistics and receives warnings about its peers.</summary>
 [Alias("Cluster.Silo.Membership.ISiloFigures")]
 internal interface ISiloFigures : IGrainService
 {

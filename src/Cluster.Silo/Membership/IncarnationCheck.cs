@@ -25,7 +25,7 @@ internal sealed class IncarnationCheck(Serializer serializer)
 
     private ConnectionDelegate Before(ConnectionDelegate next) => connection =>
     {
-        // Generation 0 stands for any incarnation.
+        // Generation 0 matches any incarnation.
         if (WantedBy(connection) is { Generation: not 0 } wanted)
             connection.Transport = new HeldTransport(connection.Transport, CheckAsync(connection, wanted));
         return next(connection);

@@ -7,9 +7,9 @@ using Orleans.Configuration;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// The name and the ports of a silo that was given none, in a cluster of this machine. A silo's registers lie under its name, so it needs
-/// the same name after a restart, and a name of its own beside others: the first that no living process holds. Its ports follow from the
-/// name where they are free, so that others know a silo that is started again after it was killed for the successor of the dead one.
+/// Assigns a name and ports to an unnamed silo in a single-machine cluster. Registers are stored under the silo's name, so it must be
+/// unique and stable across restarts: the silo takes the first name that no running process holds. The ports are derived from the name if
+/// they are free, so that peers recognize a restarted silo as the successor of the dead one.
 /// </summary>
 internal sealed class LocalIdentity : IDisposable
 {
@@ -18,14 +18,14 @@ internal sealed class LocalIdentity : IDisposable
     private int? _siloPort;
     private int? _gatewayPort;
 
-    /// <param name="application">What the name begins with.</param>
-    /// <param name="folder">Where silos store registers, each under its name; made when it is not there.</param>
+    /// <param name="application">The name's prefix.</param>
+    /// <param name="folder">The folder in which silos store their registers by name. Created if missing.</param>
     public LocalIdentity(string application, string folder)
     {
         Directory.CreateDirectory(folder);
         do
         {
-            // With a point, which no name has that an AppHost gives.
+            // Names from an AppHost never contain a dot, so they cannot collide with these.
             Name = string.Create(CultureInfo.InvariantCulture, $"{application}.{++_number}");
         }
         while ((_held = TryHold(Path.Combine(folder, $"{Name}.held"))!) is null);
@@ -33,7 +33,7 @@ internal sealed class LocalIdentity : IDisposable
 
     public string Name { get; }
 
-    /// <summary>Whether the configuration describes a silo of a cluster of this machine, with storage, but gives it no name.</summary>
+    /// <summary>Whether the configuration describes an unnamed silo with storage in a single-machine cluster.</summary>
     public static bool IsNeeded(IConfiguration configuration) =>
         string.IsNullOrEmpty(configuration["Orleans:Name"])
         && ServiceInstance.Name(configuration) is null
@@ -41,9 +41,7 @@ internal sealed class LocalIdentity : IDisposable
         && IPAddress.TryParse(configuration["Orleans:Endpoints:AdvertisedIPAddress"], out var address)
         && IPAddress.IsLoopback(address);
 
-    /// <summary>
-    /// Sets the defaults. Silos of one machine need no address on its network, and have nobody there to protect them from.
-    /// </summary>
+    /// <summary>Sets the default endpoints. Silos on one machine use loopback, which also avoids exposing them to the network.</summary>
     public void Complete(EndpointOptions endpoints)
     {
         endpoints.AdvertisedIPAddress = IPAddress.Loopback;
@@ -53,7 +51,7 @@ internal sealed class LocalIdentity : IDisposable
 
     public void Dispose() => _held.Dispose();
 
-    /// <summary>The system gives the file back when its holder dies, however it dies.</summary>
+    /// <summary>The operating system releases the file lock when the process exits, even after a crash.</summary>
     private static FileStream? TryHold(string file)
     {
         try

@@ -2,10 +2,10 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Membership;
 
-/// <summary>What this silo last found when it pinged a peer.</summary>
+/// <summary>The result of this silo's latest ping of a peer.</summary>
 internal enum Reach
 {
-    /// <summary>The first ping is under way.</summary>
+    /// <summary>The first ping is in flight.</summary>
     Unknown,
 
     Answers,
@@ -13,7 +13,7 @@ internal enum Reach
     /// <summary>Its machine accepts connections, but the process does not answer: it is paused or overloaded.</summary>
     Silent,
 
-    /// <summary>Its machine does not answer, or a firewall rejects. A cut network and a machine without power look the same.</summary>
+    /// <summary>Its machine does not respond, or a firewall rejects. A network partition and a power failure look the same.</summary>
     Unreachable,
 
     /// <summary>Its machine refuses connections to the port: the process has ended.</summary>
@@ -36,17 +36,17 @@ internal sealed record Peer(string Name, SiloAddress Address, bool IsActive)
         IsActive ? this : this with { IsActive = true, Reach = Reach == Reach.Answers ? Reach : Reach.Unknown, LateSince = null };
 }
 
-/// <summary>The peers of a silo at one moment, and what follows from them.</summary>
+/// <summary>A snapshot of a silo's peers and their reachability.</summary>
 internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
 {
     public IReadOnlyList<Peer> Peers => peers;
 
-    /// <summary>The names of the active silos to which the network has no way.</summary>
+    /// <summary>The names of the active silos that are unreachable over the network.</summary>
     public HashSet<string> Unreachable { get; } = [.. peers
         .Where(peer => peer is { IsActive: true, Reach: Reach.Unreachable } && !IsReplaced(peer, localName, peers))
         .Select(peer => peer.Name)];
 
-    /// <summary>Whether the network keeps this silo from a majority. A peer that is only slow never makes it so.</summary>
+    /// <summary>Whether a network partition separates this silo from a majority. Peers that are merely slow do not count.</summary>
     public bool IsCutOff => Unreachable.Count > 0 && Unreachable.Count * 2 >= 1 + peers.Count(peer => peer.IsActive);
 
     /// <summary>Whether every active peer has answered its last ping.</summary>
@@ -55,12 +55,13 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     /// <summary>Whether more silos may be alive without answering than there are on this side.</summary>
     public bool IsMinority => IsOutnumbered(peer => peer.Reach is Reach.Answers or Reach.Unknown);
 
-    /// <summary>Whether a peer has surely ended: its port is closed, or a later silo has its name.</summary>
+    /// <summary>Whether a peer has certainly exited: its port is closed, or a newer silo has its name.</summary>
     public bool HasEnded(Peer peer) => peer.Reach == Reach.Refuses || (peer.Reach != Reach.Answers && IsReplaced(peer, localName, peers));
 
     /// <summary>
-    /// Whether the silos that have answered since a peer fell silent are at least as many as the others. Earlier answers do not count:
-    /// a cut is noticed for one peer after the other. A tie passes, or one of two silos could never go on; the table picks the winner.
+    /// Whether the silos that have responded since a peer stopped responding are at least as many as the rest. Earlier responses do not
+    /// count, because a partition is detected one peer at a time. A tie passes, so that one of two silos can survive. The membership table
+    /// picks the winner.
     /// </summary>
     public bool Outnumbers(Peer suspect) =>
         suspect.Reach is Reach.Silent or Reach.Unreachable

@@ -8,9 +8,9 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// Finds out which peers this silo reaches now. Membership cannot tell: it changes only by votes, and only while its store answers.
-/// It pings the peers of each <see cref="PingRound"/>. When a ping is late, a TCP connection to the peer's port shows whether the
-/// process, the machine or neither is there. Safe for use by many threads at once.
+/// Tracks which peers this silo can currently reach. Membership does not show this, because it changes only by votes and only while its
+/// store responds. The watch pings the peers of each <see cref="PingRound"/>. When a ping is late, a TCP connection to the peer's port
+/// shows whether the process, only the machine, or neither is reachable. Thread-safe.
 /// </summary>
 internal sealed partial class PeerWatch(
     IClusterMembershipService membership,
@@ -34,7 +34,7 @@ internal sealed partial class PeerWatch(
     private long _round;
     private CancellationToken _stopped;
 
-    /// <summary>Raised when <see cref="IsCutOff"/> has changed, one change at a time. Handlers return at once.</summary>
+    /// <summary>Raised when <see cref="IsCutOff"/> changes, one change at a time. Handlers must not block.</summary>
     public event Action? CutOffChanged;
 
     public PeerView View => _view;
@@ -56,10 +56,10 @@ internal sealed partial class PeerWatch(
 
     private TimeSpan LateAfter => options.Value.ProbeTimeout / 3;
 
-    /// <summary>By default 1.25 s, in which TCP sends its first packet twice: one lost packet is no cut.</summary>
+    /// <summary>1.25 s by default. TCP retransmits its SYN within this time, so one lost packet does not look like a partition.</summary>
     private TimeSpan ConnectWithin => options.Value.ProbeTimeout * 5 / 3;
 
-    // A joining silo votes too, against the silos that it finds in the table after a restart of all.
+    // Start early: after a full cluster restart, a joining silo votes against the dead silos in the table.
     public void Participate(ISiloLifecycle lifecycle) => lifecycle.Subscribe(
         nameof(PeerWatch),
         ServiceLifecycleStage.AfterRuntimeGrainServices + 1,
@@ -72,7 +72,7 @@ internal sealed partial class PeerWatch(
         },
         _ => _stopping.CancelAsync());
 
-    /// <summary>Pings a peer now, because it did not answer someone else. Only this silo's own ping changes its view.</summary>
+    /// <summary>Pings a peer that was reported unresponsive. Only this silo's own ping changes its view.</summary>
     public void Suspect(SiloAddress silo) => Watch(silo, isSuspect: true, warns: false);
 
     public void Dispose()
@@ -236,16 +236,16 @@ internal sealed partial class PeerWatch(
         return !answer.IsCompleted;
     }
 
-    /// <summary>An answer that came meanwhile outweighs what was found.</summary>
+    /// <summary>A response that arrived in the meantime overrides the connection probe.</summary>
     private bool IsProven(Peer peer, Reach found) => peer.LateSince is { } since && (found, peer.Reach) switch
     {
         // A process may be slow for a moment.
         (Reach.Silent, Reach.Answers) => time.GetElapsedTime(since) >= ConnectWithin,
 
-        // The cut has healed, but Orleans has no connection yet: a write that was forwarded now might be lost.
+        // The partition has healed, but Orleans has not reconnected yet, so a write forwarded now might be lost.
         (Reach.Silent, Reach.Unreachable) => false,
 
-        // The connections that would tell a firewall from an ended process have been aborted.
+        // The connections that would distinguish a firewall from an exited process have been aborted.
         (Reach.Refuses, Reach.Unreachable) => false,
         _ => true,
     };
@@ -256,7 +256,7 @@ internal sealed partial class PeerWatch(
             return _peers.ContainsKey(silo);
     }
 
-    /// <summary>An answer counts whenever it comes.</summary>
+    /// <summary>Even a late response updates the view.</summary>
     private async Task<bool> PingAsync(SiloAddress silo)
     {
         try
@@ -273,7 +273,7 @@ internal sealed partial class PeerWatch(
         return true;
     }
 
-    /// <summary>The kernels of both machines do this, however busy or paused the two processes are.</summary>
+    /// <summary>The kernels complete the TCP handshake, even if the two processes are busy or paused.</summary>
     private async Task<Reach> ConnectAsync(IPEndPoint port, CancellationToken stopping)
     {
         try

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Membership;
 
-/// <summary>Processor use of this process over the last second or so. Safe for use by many threads at once.</summary>
+/// <summary>Measures this process's recent CPU usage. Thread-safe.</summary>
 internal sealed class ProcessorUse
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(1);
@@ -19,7 +19,7 @@ internal sealed class ProcessorUse
     }
 
     /// <summary>
-    /// 0 to 100 over all cores, over the time since it was last read but at least a second; null within the first second.
+    /// Usage from 0 to 100 across all cores since the previous sample. Samples are at least a second apart. Null during the first second.
     /// </summary>
     public double? Percent
     {

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Silo.Membership;
 
-/// <summary>The name that whoever launched this process gave it, in the words of OpenTelemetry.</summary>
+/// <summary>Reads the OpenTelemetry instance name that the launcher gave this process.</summary>
 internal static class ServiceInstance
 {
     /// <summary><c>service.instance.id</c> of <c>OTEL_RESOURCE_ATTRIBUTES</c>, or null.</summary>

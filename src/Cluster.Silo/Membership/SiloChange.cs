@@ -2,7 +2,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Membership;
 
-/// <summary>A step of one silo through its life.</summary>
+/// <summary>A change in one silo's membership status.</summary>
 /// <param name="Name">The stable name. A new incarnation of the same name has another address.</param>
 /// <param name="Address">The incarnation.</param>
 /// <param name="Before">Its status before, <see cref="SiloStatus.None"/> when it was not known.</param>

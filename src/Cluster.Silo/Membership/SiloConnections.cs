@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// Orleans' connections to other silos, so that those over a cut network can be ended. While one stays open Orleans casts no vote against
-/// its silo for seconds, and after the cut it stays silent until TCP retransmits, which takes about as long as the cut did.
+/// Tracks Orleans' silo connections, so that those across a network partition can be aborted. An open connection delays Orleans' vote
+/// against its silo by seconds. After the partition heals, it stalls until TCP retransmits, for about as long as the partition lasted.
 /// </summary>
 internal sealed class SiloConnections
 {
@@ -15,7 +15,7 @@ internal sealed class SiloConnections
     public void Track(IConnectionBuilder builder) => builder.Use(Before);
 
     /// <param name="silo">The silo's port.</param>
-    /// <param name="isWholeMachine">Also ends the connections that came from its address, whose ports do not tell the silo.</param>
+    /// <param name="isWholeMachine">Also aborts inbound connections from its address, whose ports do not identify the silo.</param>
     public void Abort(IPEndPoint silo, bool isWholeMachine)
     {
         foreach (var (connection, other) in _open)

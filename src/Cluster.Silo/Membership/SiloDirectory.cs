@@ -45,7 +45,7 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException)
         {
-            // Listed without figures: the silo may be dying, and who asks wants to see the others now.
+            // List the silo without statistics. It may be failing, and must not delay the list of the others.
             return null;
         }
     }

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Membership;
 
-/// <summary>What a silo says of itself.</summary>
+/// <summary>The statistics that a silo reports about itself.</summary>
 /// <param name="Activations">Grain activations, Orleans' own included.</param>
 /// <param name="CpuPercent">Processor use of the process since it was last measured, 0 to 100 over all cores; null the first time.</param>
 /// <param name="MemoryBytes">Resident memory of the process.</param>

@@ -5,20 +5,20 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Membership;
 
 /// <summary>
-/// Tells the parts of a silo which silos come and go, by name. Membership is agreed on by all silos, but each learns of a change
-/// in its own time: what acts on it must still be fenced by what it writes to.
+/// Notifies a silo's components when silos join or leave. All silos agree on membership, but learn of a change at different times, so any
+/// write that results from a change must still be fenced.
 /// </summary>
 internal sealed partial class SiloWatch(IClusterMembershipService membership, ILogger<SiloWatch> logger) : BackgroundService
 {
     private volatile ClusterMembershipSnapshot? _latest;
 
     /// <summary>
-    /// Raised once for each change of a silo's status, in the order of membership's versions, from one thread at a time and off any grain's
-    /// scheduler. A handler should return at once; what it throws is logged and keeps nobody else from being told.
+    /// Raised once per status change, in membership version order, on one thread at a time and off the grain schedulers. Handlers should
+    /// not block. An exception from a handler is logged, and the other handlers still run.
     /// </summary>
     public event Action<SiloChange>? Changed;
 
-    /// <summary>The silos that take grains, by name, as of the latest snapshot.</summary>
+    /// <summary>The active silos in the latest snapshot, ordered by name.</summary>
     public IEnumerable<ClusterMember> Active =>
         (_latest ?? membership.CurrentSnapshot).Members.Values.Where(member => member.Status == SiloStatus.Active)
             .OrderBy(member => member.Name, StringComparer.Ordinal);
@@ -54,7 +54,7 @@ internal sealed partial class SiloWatch(IClusterMembershipService membership, IL
             {
                 handler(change);
             }
-#pragma warning disable CA1031 // One listener's fault must not make the others deaf.
+#pragma warning disable CA1031 // A failing handler must not prevent the others from running.
             catch (Exception fault)
 #pragma warning restore CA1031
             {

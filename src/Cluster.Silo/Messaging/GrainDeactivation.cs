@@ -6,7 +6,7 @@ internal static class GrainDeactivation
 
     /// <summary>Deactivates the grain in a second, if <paramref name="isUnused"/> holds then.</summary>
     /// <remarks>
-    /// Use this instead of <c>DeactivateOnIdle</c> in a method that many may call at once. Orleans forwards the waiting calls to the next
+    /// Use this instead of <c>DeactivateOnIdle</c> in a method with many concurrent callers. Orleans forwards the waiting calls to the next
     /// activation, and rejects a call that has been forwarded twice.
     /// </remarks>
     public static void DeactivateSoon(this IGrainBase grain, Func<bool> isUnused)

@@ -12,7 +12,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Silo.Messaging;
 
-/// <summary>Takes the links that clients and other silos open to this silo.</summary>
+/// <summary>Accepts the links that clients and other silos open to this silo.</summary>
 internal sealed partial class LinkListener(
     Links links,
     PeerWatch peers,
@@ -42,7 +42,7 @@ internal sealed partial class LinkListener(
     {
         lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, _ => Do(Dispose));
 
-        // A stopping silo withdraws its offer first, so that others have gone back to grain calls when its links end.
+        // A stopping silo withdraws its offer first, so that peers fall back to grain calls before its links close.
         lifecycle.Subscribe(nameof(LinkListener), ServiceLifecycleStage.Active, _ => Do(Start), _ => Do(() => Offer(null)));
         peers.CutOffChanged += Advertise;
 
@@ -61,7 +61,7 @@ internal sealed partial class LinkListener(
         links.Dispose();
     }
 
-    /// <summary>Takes and opens links from now on, where that is asked for and can be done.</summary>
+    /// <summary>Enables inbound and outbound links, if they are configured and can be secured.</summary>
     internal void Start()
     {
         if (!options.Value.Links || !CanProtectLinks())
@@ -105,7 +105,7 @@ internal sealed partial class LinkListener(
             }
             catch (SocketException failure)
             {
-                // The process is out of file handles, or the caller has gone already. Both pass.
+                // The process is out of file handles, or the caller has disconnected. Both are transient.
                 if (failures++ == 0)
                     LogNotAccepted(logger, failure.Message);
                 pause.Wait(AcceptAgainAfter);
@@ -121,7 +121,7 @@ internal sealed partial class LinkListener(
     }
 
     /// <summary>
-    /// A silo that is cut off from its peers refuses what comes over links. Grain calls leave it as soon as it is declared dead.
+    /// A partitioned silo withdraws its offer and rejects link requests. Grain calls are routed elsewhere as soon as it is declared dead.
     /// </summary>
     private void Advertise()
     {
@@ -160,7 +160,7 @@ internal sealed partial class LinkListener(
 
     private void Serve(Socket socket)
     {
-        // Rules for programs are checked on grain calls.
+        // Access rules are checked only on grain calls, so clients may not use links when there are rules.
         using (socket)
             links.Serve(socket, _key, onlySilos: rules is not null);
         Interlocked.Decrement(ref _taken);
@@ -185,7 +185,7 @@ internal sealed partial class LinkListener(
 
         public IConnectionBuilder Use(Func<ConnectionDelegate, ConnectionDelegate> middleware)
         {
-            // These protect nothing that a link would pass by: links have a limit of their own.
+            // These add no protection that a link would bypass. Links have their own message limit.
             if (middleware.Target is not (MessageLimit or SiloConnections or IncarnationCheck))
                 Found++;
             return this;

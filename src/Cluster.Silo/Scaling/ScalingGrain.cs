@@ -4,12 +4,10 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Scaling;
 
-/// <summary>
-/// Asks all silos for their load every few seconds, until nobody has asked for advice for as long as Orleans keeps an idle grain.
-/// </summary>
+/// <summary>Polls the load of all silos every few seconds, until requests for advice stop and Orleans collects the idle grain.</summary>
 /// <remarks>
-/// The number is stored: when the silo of this grain dies, its successor would take the silos that are left for all that are wanted, and an
-/// autoscaler would take one more away.
+/// The desired silo count is persisted. Otherwise, after this grain's silo dies, the next activation would treat the number of surviving
+/// silos as the desired count, and an autoscaler would remove another silo.
 /// </remarks>
 [GrainType("scaling")]
 internal sealed class ScalingGrain(
@@ -22,7 +20,7 @@ internal sealed class ScalingGrain(
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Answer = TimeSpan.FromSeconds(4);
 
-    /// <summary>A number that was stored longer ago than this is of another time.</summary>
+    /// <summary>A stored count older than this is ignored.</summary>
     private static readonly TimeSpan Validity = TimeSpan.FromMinutes(10);
 
     private ScalingRule _rule = null!;
@@ -59,13 +57,13 @@ internal sealed class ScalingGrain(
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException)
         {
-            // It may be dying, or of a version that does not measure its load.
+            // The silo may be failing, or run a version that does not measure its load.
             return null;
         }
     }
 }
 
-/// <summary>The number of silos that was wanted last.</summary>
+/// <summary>The latest desired silo count.</summary>
 [GenerateSerializer, Alias("Cluster.Silo.Scaling.ScalingState")]
 internal sealed class ScalingState
 {

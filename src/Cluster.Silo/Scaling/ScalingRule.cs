@@ -4,23 +4,24 @@ using Cluster.Membership;
 namespace Cluster.Silo.Scaling;
 
 /// <summary>
-/// Decides how many silos the load asks for: one more at once, one fewer with patience. It changes the number by one at a time and waits
-/// until the silos have followed, since a silo that comes or goes moves grains and registers, which is a load of its own.
+/// Computes the desired silo count from the load. It scales out quickly and scales in slowly. It changes the count by one and waits for the
+/// cluster to follow, because adding or removing a silo moves grains and registers, which itself causes load.
 /// </summary>
-/// <param name="wanted">The number that was wanted last.</param>
-/// <param name="fewest">Never fewer than this.</param>
-/// <param name="now">The time, as that of each judgement.</param>
+/// <param name="wanted">The previous desired count.</param>
+/// <param name="fewest">The minimum count.</param>
+/// <param name="now">The current time, from the clock used for later evaluations.</param>
 internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
 {
-    /// <summary>Processors above this, in per cent, are overloaded.</summary>
+    /// <summary>The CPU percentage above which the cluster is overloaded.</summary>
     private const double BusyProcessor = 70;
 
     /// <summary>
-    /// Memory above this, in per cent, is short. A silo seldom gives memory back, so it is the mean that counts: a new silo lowers it.
+    /// The memory percentage above which the cluster is overloaded. It applies to the mean, which a new silo lowers even though silos
+    /// rarely release memory.
     /// </summary>
     private const double FullMemory = 80;
 
-    /// <summary>About as long as a silo takes to start: tasks that wait for less are done before it could help.</summary>
+    /// <summary>Roughly a silo's startup time. Tasks with shorter waits finish before a new silo could help.</summary>
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(30);
@@ -33,7 +34,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
 
     public int Wanted { get; private set; } = Math.Max(wanted, fewest);
 
-    /// <summary>Judges the loads of all active silos; null stands for one that did not answer.</summary>
+    /// <summary>Evaluates the loads of all active silos. A null entry is a silo that did not respond.</summary>
     public ScalingAdvice Judge(DateTimeOffset at, IReadOnlyList<SiloLoad?> silos)
     {
         if (silos.Count != _active)
@@ -42,7 +43,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
             _window.Clear();
         }
 
-        // Whoever runs more than was wanted has reasons of his own.
+        // Assume that an operator who runs more silos than advised does so on purpose.
         Wanted = Math.Max(Wanted, _active);
         var known = silos.OfType<SiloLoad>().ToArray();
         if (known.Length == 0)
@@ -66,7 +67,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
             return Advise(Text($"Silos that are not there yet: {Wanted - _active} of {Wanted}."));
         }
 
-        // What has not come by now was stopped by somebody, or there is no room for it.
+        // Silos that are still missing were stopped on purpose, or there is no capacity for them.
         Wanted = Math.Max(_active, fewest);
 
         if (Overload(processor, memory, wait) is { } overload)

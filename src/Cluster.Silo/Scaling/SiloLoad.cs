@@ -1,10 +1,10 @@
 namespace Cluster.Silo.Scaling;
 
-/// <summary>What a silo says of its load.</summary>
-/// <param name="CpuPercent">Processor use, 0 to 100 over all that the process may use; null when it was not measured yet.</param>
-/// <param name="MemoryPercent">Resident memory, 0 to 100 of what the process may use.</param>
-/// <param name="TaskWait">How long a task of a job waits for a worker.</param>
-/// <param name="IsSettled">Whether all its health checks are healthy: another silo may go.</param>
+/// <summary>The load that a silo reports.</summary>
+/// <param name="CpuPercent">CPU usage as a percentage of the available cores, or null if not yet measured.</param>
+/// <param name="MemoryPercent">Resident memory as a percentage of the process's limit.</param>
+/// <param name="TaskWait">How long a job's task waits for a worker.</param>
+/// <param name="IsSettled">Whether all the silo's health checks pass, which is required for scaling in.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Silo.Scaling.SiloLoad")]
 internal sealed record SiloLoad(
     [property: Id(0)] double? CpuPercent,

@@ -9,7 +9,7 @@ using Orleans.Services;
 
 namespace Cluster.Silo.Scaling;
 
-/// <summary>One on each silo: measures its load.</summary>
+/// <summary>A per-silo service that measures the silo's load.</summary>
 [Alias("Cluster.Silo.Scaling.ISiloLoads")]
 internal interface ISiloLoads : IGrainService
 {
@@ -48,7 +48,7 @@ internal sealed class SiloLoads(
             report.Status == HealthStatus.Healthy);
     }
 
-    /// <summary>Queues a step that does nothing behind the tasks of jobs: it waits as long as a task would.</summary>
+    /// <summary>Measures the queueing delay of job tasks by queueing a no-op after them.</summary>
     private TimeSpan MeasureWait()
     {
         if (!_step.IsCompleted)
