@@ -72,7 +72,7 @@ public sealed partial class ClusterLocks
     internal static LockLease LeaseOf(string request, long token, TimeSpan left) =>
         new(string.Create(CultureInfo.InvariantCulture, $"{token}.{request}"), token, OnAnotherClock(left), TimeSpan.Zero);
 
-    /// <summary>The least that a time of this clock is on another, when each may drift by 1 %.</summary>
+    /// <summary>A lower bound for a duration as measured by another clock, when each clock may drift by 1%.</summary>
     private static TimeSpan OnAnotherClock(TimeSpan time) => time * 0.98;
 
     private static (string Request, long Token) ParseLeaseId(string leaseId) =>

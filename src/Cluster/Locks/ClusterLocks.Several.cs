@@ -38,7 +38,7 @@ public sealed partial class ClusterLocks
         return taken.Count > 0 ? new LockHandles(taken) : null;
     }
 
-    /// <summary>All of the locks, or none.</summary>
+    /// <summary>Acquires all of the locks, or returns an empty list and holds none.</summary>
     private async Task<List<LockHandle>> TakeInOrderAsync(string[] names, TimeSpan timeout, CancellationToken cancellationToken)
     {
         LockSession.CheckTimeout(timeout);

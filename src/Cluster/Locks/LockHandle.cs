@@ -134,7 +134,7 @@ public class LockHandle : IFencedLockHandle
     {
         Volatile.Write(ref _hold, hold);
 
-        // It may have been lost before there was anybody to tell.
+        // The lock may have been lost before the hold was attached.
         if (Volatile.Read(ref _whyLost) is not null)
             Interlocked.Exchange(ref _hold, null)?.End(this, "expired");
     }
@@ -151,7 +151,7 @@ public class LockHandle : IFencedLockHandle
         LockTelemetry.Lost(reason);
         Volatile.Write(ref _whyLost, reason == LockReason.Broken ? $"It was forced open: {detail}" : "Its lease has ended.");
 
-        // Whoever listens must not run inside the session.
+        // Telemetry listeners and user callbacks must not run inside the session.
         if (Interlocked.Exchange(ref _hold, null) is { } hold)
             ThreadPool.UnsafeQueueUserWorkItem(ended => ended.End(this, LockTelemetry.Reason(reason)), hold, preferLocal: false);
         if (Volatile.Read(ref _lost) is { } lost)

@@ -52,7 +52,7 @@ public sealed class LockOwner : IDisposable
     /// </remarks>
     public bool IsReentrant { get; }
 
-    /// <summary>Tells owners of this process apart; 0 for one that is only a label.</summary>
+    /// <summary>Identifies the owner within this process; 0 if the owner is only a label.</summary>
     internal long Number { get; }
 
     /// <summary>Begins a new owner for the current async flow. It replaces any outer owner until it is disposed.</summary>
@@ -77,13 +77,13 @@ public sealed class LockOwner : IDisposable
     /// <inheritdoc/>
     public override string ToString() => Name;
 
-    /// <summary>An owner that is nobody's <see cref="Current"/>.</summary>
+    /// <summary>Creates an owner without making it <see cref="Current"/>.</summary>
     internal static LockOwner Apart(string? name) => new(Interlocked.Increment(ref _last), name, isReentrant: false);
 
-    /// <summary>A flow that begins here is no owner's, whatever flow its thread came from.</summary>
+    /// <summary>Clears the ambient owner, so that a new flow does not inherit it.</summary>
     internal static void Leave() => Ambient.Value = null;
 
-    /// <summary>A name for people to see beside a claim that is on its own.</summary>
+    /// <summary>Creates a display name for a claim that has no real owner.</summary>
     internal static LockOwner Labelled(string name) => new(0, Checked(name), isReentrant: false);
 
     internal OwnLock? Holding(LockSession session, LockKey key)

@@ -81,7 +81,7 @@ public sealed class FencedFile
         return File.Exists(Path) ? await File.ReadAllBytesAsync(Path, cancellationToken).ConfigureAwait(false) : null;
     }
 
-    /// <summary>Takes the fence's lock and moves the fence up to the token; the caller acts and closes it.</summary>
+    /// <summary>Locks the fence file and raises its token. The caller disposes the stream to release the lock.</summary>
     private async Task<FileStream> EnterAsync(long token, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(token);
@@ -103,8 +103,7 @@ public sealed class FencedFile
     }
 
     /// <summary>
-    /// .NET has the operating system lock a file that is opened for one alone, and lets go of it when the process ends, however that
-    /// happens.
+    /// Opens the fence file exclusively. .NET takes an operating system lock for this, which is released even if the process is killed.
     /// </summary>
     private async Task<FileStream> OpenAsync(CancellationToken cancellationToken)
     {
@@ -129,14 +128,14 @@ public sealed class FencedFile
         Span<byte> digits = stackalloc byte[TokenDigits];
         return fence.ReadAtLeast(digits, TokenDigits, throwOnEndOfStream: false) switch
         {
-            0 => 0, // just made, or its maker was killed before it wrote anything, here or into the file
+            0 => 0, // the fence is new, or its creator was killed before writing a token or any content
             TokenDigits when long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var newest) => newest,
             _ => throw new InvalidDataException(
                 $"{_fence} should hold a fencing token of {TokenDigits} digits, and does not. Only FencedFile may write to it."),
         };
     }
 
-    /// <summary>Always as many digits, in one piece: whoever is killed here leaves the old token or the new one.</summary>
+    /// <summary>Writes the token in one fixed-width write, so that a crash leaves either the old or the new token.</summary>
     private static void Write(FileStream fence, long token)
     {
         fence.Position = 0;

@@ -66,7 +66,7 @@ public sealed partial class SqlFence
         }
         catch (DbException e) when (e.SqlState is UniqueViolation or DuplicateTable)
         {
-            // PostgreSQL's IF NOT EXISTS does not see a table that is being made at the same time. It is there now.
+            // PostgreSQL's IF NOT EXISTS misses a table that is being created concurrently. The table exists now.
         }
     }
 

@@ -2,9 +2,7 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.FileSystem;
 
-/// <summary>
-/// A lock in a folder. One who waits looks again from time to time, each time after another while, so that many do not look in step.
-/// </summary>
+/// <summary>A lock in a folder. Waiters poll with jitter, so that they do not all poll at the same time.</summary>
 internal sealed class FileLock(FileSystemLocks locks, string name, LocalTurns turns) : FencedLock(name, turns, locks.Time)
 {
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
@@ -17,7 +15,7 @@ internal sealed class FileLock(FileSystemLocks locks, string name, LocalTurns tu
             owner => owner.Process.IsSurelyDead);
         while (true)
         {
-            // Without the token: what has begun to take the lock is not left alone with it.
+            // Not cancelable: an abandoned attempt could acquire the lock and never release it.
             if (await Task.Run(claim.Try, CancellationToken.None).ConfigureAwait(false) is { } grant)
                 return new FileLockHandle(locks, Name, grant, turn);
             if (deadline.HasPassed)

@@ -1,14 +1,14 @@
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// One who wants a lock, as a state machine over files and a monotonic clock. What is granted is decided by
-/// <see cref="ILockFolder.TryReplace"/> alone; what is known of time only decides when a grant of somebody else may be ended.
+/// A request for a lock, as a state machine over files and a monotonic clock. Only <see cref="ILockFolder.TryReplace"/> decides which
+/// process gets the lock. Time only decides when another process's grant may be revoked.
 /// </summary>
 /// <param name="folder">The lock's folder.</param>
-/// <param name="owner">Makes the record of this process.</param>
+/// <param name="owner">Creates this process's owner record.</param>
 /// <param name="lease">How long a grant lasts without renewal.</param>
-/// <param name="now">This process's monotonic clock, read anew at every step: any of them may take long.</param>
-/// <param name="isSurelyDead">Whether that owner's process is known to exist no longer.</param>
+/// <param name="now">This process's monotonic clock. It is reread at every step, because any step may be slow.</param>
+/// <param name="isSurelyDead">Whether an owner's process is known to have exited.</param>
 internal sealed class FileLockClaim(
     ILockFolder folder, Func<FileLockOwner> owner, TimeSpan lease, Func<TimeSpan> now, Func<FileLockOwner, bool> isSurelyDead)
 {
@@ -16,12 +16,11 @@ internal sealed class FileLockClaim(
     private TimeSpan _seenSince;
 
     /// <summary>
-    /// How long an owner must be seen silent before its lease counts as over: longer than the lease by what two clocks may differ that are
-    /// each wrong by up to one per cent.
+    /// How long an owner must show no heartbeat before its lease counts as expired. The margin covers two clocks that each drift by 1%.
     /// </summary>
     public static TimeSpan Patience(TimeSpan lease) => lease * 1.03;
 
-    /// <summary>Tries once. To be repeated as often as one likes; a silent owner is noticed by comparing two tries.</summary>
+    /// <summary>Tries once. Call it repeatedly: an expired lease is detected by comparing attempts.</summary>
     public FileLockGrant? Try()
     {
         var asked = now();
@@ -32,22 +31,21 @@ internal sealed class FileLockClaim(
         var began = now();
         var mine = state.Taken(lease);
         if (!folder.TryReplace(state, mine))
-            return null; // somebody was faster
+            return null; // another process won the race
         folder.WriteOwner(mine.Token, owner());
         folder.Tidy(mine.Token - 1);
         var grant = new FileLockGrant(folder, mine, began + lease, now);
         if (grant.IsHeld)
             return grant;
 
-        // It took longer than the lease: others may have ended the grant, or be about to.
+        // Acquiring took longer than the lease, so another process may have revoked the grant or be about to.
         grant.Release();
         return null;
     }
 
     /// <summary>
-    /// The holder is known to be dead, or was silent for longer than its lease. Neither its clock nor the time of day matters: the silence
-    /// is measured here, from the end of the first look at what has not changed since to the beginning (<paramref name="asked"/>) of this
-    /// one.
+    /// Whether the holder is known to be dead, or has shown no heartbeat for longer than its lease. Only the local monotonic clock is used.
+    /// The interval runs from the end of the first read of the unchanged state to the start of this one (<paramref name="asked"/>).
     /// </summary>
     private bool MayEnd(FileLockState state, TimeSpan asked)
     {

@@ -1,8 +1,8 @@
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// A lock as its holder sees it. It is held up to a moment of the holder's clock, and no renewal that ends after that moment revives it: by
-/// then others may have measured the holder's silence to its end.
+/// The holder's view of a lock. The lease expires by the holder's clock. A renewal that completes after expiry does not revive it, because
+/// another process may already have timed the holder out.
 /// </summary>
 internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, TimeSpan heldUntil, Func<TimeSpan> now)
 {
@@ -13,7 +13,7 @@ internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, Tim
 
     public long Token => state.Token;
 
-    /// <summary>By the holder's monotonic clock; the lease itself when it has not ended, or the past.</summary>
+    /// <summary>When the lease expires, by the holder's monotonic clock.</summary>
     public TimeSpan HeldUntil
     {
         get
@@ -32,10 +32,10 @@ internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, Tim
         }
     }
 
-    /// <summary>Shows a sign of life. False when the lock is lost, for ever.</summary>
+    /// <summary>Writes a heartbeat. Returns false if the lock is lost, which is permanent.</summary>
     public bool Renew()
     {
-        // The new lease counts from before the sign was given: nobody can have seen it earlier.
+        // Measure the new lease from before the heartbeat, since no other process can have seen it earlier.
         var began = now();
         var isMine = IsHeld && folder.Beat(Token, ++_beats) && folder.Look() == state;
         lock (_gate)
@@ -48,7 +48,7 @@ internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, Tim
         }
     }
 
-    /// <summary>Gives the lock back; false when it was somebody else's by then.</summary>
+    /// <summary>Releases the lock. Returns false if another process had already taken it over.</summary>
     public bool Release()
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.FileSystem;
 
-/// <summary>A lock in a folder that is held; renews its lease until it ends.</summary>
+/// <summary>A handle to a lock in a folder. It renews the lease until the lock is released or lost.</summary>
 internal sealed class FileLockHandle : FencedLockHandle
 {
     private readonly FileSystemLocks _locks;
@@ -15,7 +15,7 @@ internal sealed class FileLockHandle : FencedLockHandle
         _locks = locks;
         _grant = grant;
 
-        // Apart from renewing, which may hang in the file system.
+        // Expiry has its own timer, because a renewal can hang in the file system.
         _leaseEnd = locks.Time.CreateTimer(_ => EndWithTheLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
         _ = RenewAsync();
@@ -56,7 +56,7 @@ internal sealed class FileLockHandle : FencedLockHandle
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                _locks.Logger.NotRenewed(e, Name, FencingToken); // it may go better the next time; if not, the lease ends
+                _locks.Logger.NotRenewed(e, Name, FencingToken); // retried until the lease expires
             }
         }
     }

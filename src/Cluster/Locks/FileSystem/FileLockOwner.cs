@@ -3,18 +3,18 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.FileSystem;
 
-/// <summary>Who holds a lock, for people and for those who can tell that the process is no more.</summary>
+/// <summary>Identifies a lock's holder, for operators and for waiters that can check whether its process has exited.</summary>
 internal sealed record FileLockOwner(ProcessIdentity Process, DateTimeOffset GrantedAt, TimeSpan Lease)
 {
-    /// <summary>A beat has this many characters, so that the next one overwrites it in place.</summary>
+    /// <summary>The heartbeat counter has a fixed width, so that it can be overwritten in place.</summary>
     private const int BeatWidth = 20;
 
-    /// <summary>One line with the number of the beat, so that it can be overwritten alone, and one with all else.</summary>
+    /// <summary>Formats two lines: the heartbeat counter, which is overwritten separately, and the owner as JSON.</summary>
     public string Write() => $"{WriteBeat(0)}\n{JsonSerializer.Serialize(this)}\n";
 
     public static string WriteBeat(long count) => count.ToString(System.Globalization.CultureInfo.InvariantCulture).PadLeft(BeatWidth);
 
-    /// <summary>The owner, or null when it has not been written whole.</summary>
+    /// <summary>Parses an owner file. Returns null if it is incomplete.</summary>
     public static FileLockOwner? TryRead(string text)
     {
         if (text.Length <= BeatWidth)
@@ -25,7 +25,7 @@ internal sealed record FileLockOwner(ProcessIdentity Process, DateTimeOffset Gra
         }
         catch (JsonException)
         {
-            return null; // its writer was killed in the middle of it, or writes it at this moment
+            return null; // the writer was killed mid-write, or is still writing
         }
     }
 }

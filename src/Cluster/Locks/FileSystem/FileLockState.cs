@@ -4,7 +4,7 @@ namespace Cluster.Locks.FileSystem;
 
 /// <summary>
 /// The state of a lock, which is the name of a file: <c>TOKEN.free</c>, or <c>TOKEN.held.LEASE</c> with the holder's lease in milliseconds.
-/// The token is that of the newest grant, so a name is never in use a second time.
+/// The token is that of the newest grant, so a file name is never reused.
 /// </summary>
 internal readonly record struct FileLockState(long Token, TimeSpan? Lease)
 {

@@ -1,28 +1,28 @@
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// The folder of one lock: one file whose name is the state, and beside it a file for the owner. What the protocol needs of a file system.
+/// The file system operations that the protocol needs. A lock's folder has one file whose name is the state, and an owner file.
 /// </summary>
 internal interface ILockFolder
 {
-    /// <summary>The state by a look that may be old by the time it returns.</summary>
+    /// <summary>Reads the state, which may be stale by the time the call returns.</summary>
     FileLockState Look();
 
     /// <summary>
-    /// Replaces a state by its successor, in one step and durably: false when that state was not there any more. Of many who try from the
-    /// same state one succeeds.
+    /// Atomically replaces a state with its successor, durably if the successor is a grant. Returns false if the state has changed. Among
+    /// concurrent attempts from the same state, exactly one succeeds.
     /// </summary>
     bool TryReplace(FileLockState from, FileLockState to);
 
-    /// <summary>Writes down who has been granted this token.</summary>
+    /// <summary>Records the owner of a token.</summary>
     void WriteOwner(long token, FileLockOwner owner);
 
-    /// <summary>Shows that the owner lives; false when its file is gone, since there is a newer one.</summary>
+    /// <summary>Writes a heartbeat. Returns false if a newer holder has deleted the owner file.</summary>
     bool Beat(long token, long count);
 
-    /// <summary>What the owner has written, down to its last beat; null when there is nothing, or not yet.</summary>
+    /// <summary>Reads the owner file, including the latest heartbeat. Returns null if it does not exist.</summary>
     string? ReadOwner(long token);
 
-    /// <summary>Removes what owners of older tokens, and the released owner of this one, have left.</summary>
+    /// <summary>Deletes the owner files of all tokens up to and including this one.</summary>
     void Tidy(long upTo);
 }

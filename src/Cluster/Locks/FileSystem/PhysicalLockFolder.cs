@@ -6,8 +6,7 @@ using Cluster.Storage;
 namespace Cluster.Locks.FileSystem;
 
 /// <summary>
-/// The folder of a lock on a disk or a network file system. It needs of it what every one has: a rename that happens once, and fails when
-/// there is nothing (any more) to rename.
+/// A lock's folder on a local or network file system. It requires only an atomic rename that fails if the source does not exist.
 /// </summary>
 internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
 {
@@ -46,7 +45,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
     {
         try
         {
-            // The new name has never been there: it has a new token, or is the one release of a token.
+            // The target cannot exist: it has a new token, or is the only release of its token.
             File.Move(Path.Combine(_path, from.FileName), Path.Combine(_path, to.FileName), overwrite: true);
         }
         catch (FileNotFoundException)
@@ -54,7 +53,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
             return false;
         }
 
-        // A token that was seen outside must not come back after a power failure. A release may: the next one waits for the lease then.
+        // A grant must survive a power failure, or its token would be reissued. A lost release only costs a wait for the lease.
         if (to.IsHeld)
             FolderSync.Flush(_path);
         return true;
@@ -74,7 +73,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
             using var file = File.OpenHandle(OwnerFile(token), FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
             RandomAccess.Write(file, Encoding.UTF8.GetBytes(FileLockOwner.WriteBeat(count)), 0);
 
-            // On a network file system this is what others can see.
+            // On a network file system, other machines see only flushed data.
             RandomAccess.FlushToDisk(file);
             return true;
         }
@@ -111,7 +110,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
     private string OwnerFile(long token) => Path.Combine(_path, string.Create(CultureInfo.InvariantCulture, $"{token}{OwnerEnding}"));
 
     /// <summary>
-    /// The folder comes into being together with its first state, by one rename: a state is never created where there has been one before.
+    /// Creates the folder and its initial state with one rename, so that an existing lock can never be initialized again.
     /// </summary>
     private void Create()
     {

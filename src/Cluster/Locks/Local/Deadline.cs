@@ -1,6 +1,6 @@
 namespace Cluster.Locks.Local;
 
-/// <summary>Until when a caller is ready to wait. Runs from its making, by the process's monotonic clock.</summary>
+/// <summary>A caller's timeout, measured from construction on the process's monotonic clock.</summary>
 internal readonly struct Deadline
 {
     private readonly TimeProvider _time;
@@ -20,10 +20,10 @@ internal readonly struct Deadline
         _timeout = timeout;
     }
 
-    /// <summary>The caller does not wait at all: what is not to be had at once is refused.</summary>
+    /// <summary>Whether the timeout is zero, which means a single attempt.</summary>
     public bool IsNow => _timeout == TimeSpan.Zero;
 
-    /// <summary>What is left: zero when it has passed, <see cref="Timeout.InfiniteTimeSpan"/> when there is no end.</summary>
+    /// <summary>The remaining time: zero after the deadline, <see cref="Timeout.InfiniteTimeSpan"/> if there is none.</summary>
     public TimeSpan Left
     {
         get
@@ -37,7 +37,7 @@ internal readonly struct Deadline
 
     public bool HasPassed => Left == TimeSpan.Zero;
 
-    /// <summary>The shorter of what is left and <paramref name="most"/>.</summary>
+    /// <summary>The remaining time, capped at <paramref name="most"/>.</summary>
     public TimeSpan AtMost(TimeSpan most)
     {
         var left = Left;

@@ -3,7 +3,8 @@ using Medallion.Threading;
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// What the locks of the providers outside the cluster share: the callers of a process take turns, and the first of them asks the outside.
+/// The base class for locks of providers outside the cluster. A process's callers queue locally, and only the first competes with other
+/// processes.
 /// </summary>
 internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider time) : IFencedLock
 {
@@ -18,7 +19,7 @@ internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider t
         if (await turns.TryEnterAsync(Name, deadline, cancellationToken).ConfigureAwait(false) is not { } turn)
             return null;
 
-        // The turn goes over to the handle, which leaves it when the lock is released or lost.
+        // The handle takes ownership of the turn, and ends it when the lock is released or lost.
         FencedLockHandle? handle = null;
         try
         {
@@ -53,8 +54,8 @@ internal abstract class FencedLock(string name, LocalTurns turns, TimeProvider t
         DistributedLockCalls.Wait(() => AcquireAsync(timeout, cancellationToken));
 
     /// <summary>
-    /// Asks the outside for the lock; null when it is not to be had by the deadline. Whoever ends with null or an exception has left
-    /// nothing behind.
+    /// Acquires the underlying lock, or returns null at the deadline. An implementation that returns null or throws must leave no grant or
+    /// request outstanding.
     /// </summary>
     protected abstract ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken);
 }

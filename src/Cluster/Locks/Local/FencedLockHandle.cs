@@ -4,9 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Locks.Local;
 
-/// <summary>
-/// A lock of a provider outside the cluster that is held. It ends once: by its disposal or by its loss, whichever comes first.
-/// </summary>
+/// <summary>A lock handle of a provider outside the cluster. It ends exactly once, by disposal or by loss of the lock.</summary>
 [SuppressMessage(
     "Design",
     "CA1063:Implement IDisposable correctly",
@@ -51,18 +49,18 @@ internal abstract class FencedLockHandle(string name, long token, LocalTurn turn
         }
     }
 
-    /// <summary>Ends the handle as lost; false when it had ended before.</summary>
+    /// <summary>Marks the lock as lost. Returns false if the handle had already ended.</summary>
     public bool MarkLost(ILogger logger)
     {
         if (Interlocked.Exchange(ref _hasEnded, 1) != 0)
             return false;
         turn.Leave();
 
-        // Whoever listens must not run inside the provider.
+        // User callbacks must not run inside the provider.
         Cancellations.Queue(_lost, logger);
         return true;
     }
 
-    /// <summary>Gives the lock back. Called once at most, and never for a lock that was lost.</summary>
+    /// <summary>Releases the lock. Called at most once, and never for a lost lock.</summary>
     protected abstract ValueTask ReleaseAsync();
 }

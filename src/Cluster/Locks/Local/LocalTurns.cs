@@ -1,14 +1,13 @@
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// Lines up the callers of one process, first come, first served, so that at most one of them at a time asks the outside for a lock. A name
-/// that nobody uses takes no memory.
+/// Queues a process's callers in FIFO order, so that only one at a time requests each underlying lock. Unused names take no memory.
 /// </summary>
 internal sealed class LocalTurns
 {
     private readonly Dictionary<string, Gate> _gates = [];
 
-    /// <summary>Gives the turn, or null when the deadline passed before it came.</summary>
+    /// <summary>Waits for the caller's turn. Returns null if the deadline passes first.</summary>
     public async ValueTask<LocalTurn?> TryEnterAsync(string name, Deadline deadline, CancellationToken cancellationToken)
     {
         Gate? gate;
@@ -51,7 +50,7 @@ internal sealed class LocalTurns
         gate.Dispose();
     }
 
-    /// <summary>A semaphore serves those who wait asynchronously in their order.</summary>
+    /// <summary>Relies on the semaphore serving asynchronous waiters in FIFO order.</summary>
     internal sealed class Gate() : SemaphoreSlim(1, 1)
     {
         public int Users { get; set; }

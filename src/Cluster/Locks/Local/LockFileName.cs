@@ -4,7 +4,7 @@ using System.Text;
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// The name of a lock as a name of a file: something a person can read, and the hash that makes it unique, also where case does not count.
+/// Maps a lock name to a file name: a readable prefix, plus a hash that makes it unique even on case-insensitive file systems.
 /// </summary>
 internal static class LockFileName
 {

@@ -4,8 +4,7 @@ using System.Runtime.InteropServices;
 namespace Cluster.Locks.Local;
 
 /// <summary>
-/// Which process of which start of which machine. A process id alone is given again to others; together with the process's start time, the
-/// machine's boot and the namespace in which the id counts, it is not.
+/// Uniquely identifies a process. Process IDs are reused, so the identity includes the start time, boot ID and PID namespace.
 /// </summary>
 internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNamespace, int Pid, long? Started)
 {
@@ -17,8 +16,7 @@ internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNam
         : new(Environment.MachineName, null, null, Environment.ProcessId, null);
 
     /// <summary>
-    /// That process exists no longer. False when that cannot be told from here: it is on another machine or in another container, or this
-    /// is not Linux.
+    /// Whether the process is known to have exited. Always false for another machine or container, and on systems other than Linux.
     /// </summary>
     public bool IsSurelyDead
     {
@@ -27,14 +25,14 @@ internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNam
             if (Boot is null || PidNamespace is null || Boot != Own.Boot || PidNamespace != Own.PidNamespace)
                 return false;
 
-            // Not by a look at /proc alone: it may hide the processes of other users.
+            // A missing /proc entry proves nothing, because /proc may hide other users' processes.
             if (Kill(Pid, 0) != 0 && Marshal.GetLastPInvokeError() == NoSuchProcess)
                 return true;
             return ReadStat(Pid) is { } stat && (stat.IsZombie || (Started is not null && stat.Started != Started));
         }
     }
 
-    /// <summary>A name for the time from this machine's start to its end. Linux only.</summary>
+    /// <summary>Returns the boot ID, which changes on every reboot. Linux only.</summary>
     public static string BootOfThisMachine() => File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     private static string? OwnPidNamespace() => new FileInfo("/proc/self/ns/pid").LinkTarget;
@@ -43,7 +41,7 @@ internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNam
     {
         try
         {
-            // The command in parentheses may hold anything; what follows are the fields from the third on.
+            // The command in parentheses may contain any character. The text after it starts with the third field.
             var stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{pid}/stat"));
             var fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
             var threads = int.Parse(fields[17], CultureInfo.InvariantCulture);
@@ -51,7 +49,7 @@ internal sealed record ProcessIdentity(string Host, string? Boot, string? PidNam
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return null; // gone just now, or not for us to see
+            return null; // the process just exited, or access is denied
         }
     }
 

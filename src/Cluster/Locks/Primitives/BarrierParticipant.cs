@@ -90,7 +90,7 @@ public sealed class BarrierParticipant : IAsyncDisposable
         }
     }
 
-    /// <summary>Counts as not having come. True when the phase was complete before that could be said.</summary>
+    /// <summary>Withdraws the signal. Returns true if the phase completed first.</summary>
     private async Task<bool> WithdrawAsync() => Passed(await Grain.WithdrawAsync(_id, Phase, _attempt).ConfigureAwait(false));
 
     private bool Passed(BarrierNews news)

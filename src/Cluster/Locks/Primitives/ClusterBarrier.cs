@@ -53,7 +53,7 @@ public sealed class ClusterBarrier
     /// <exception cref="BarrierBrokenException">A participant was lost, and not all of the others have left yet.</exception>
     public async Task<BarrierParticipant> JoinAsync(CancellationToken cancellationToken = default)
     {
-        // The lock tells that the participant lives: the barrier waits behind it, and gets it when the participant is gone.
+        // The liveness lock: the barrier queues for it, and acquires it when the participant is gone.
         var id = Guid.NewGuid();
         var life = await _session
             .ClaimAsync(new LockTerms(LifeLock(Name, id), LockMode.Exclusive), label: null, Timeout.InfiniteTimeSpan, cancellationToken)
@@ -81,7 +81,7 @@ public sealed class ClusterBarrier
     public Task ResetAsync(CancellationToken cancellationToken = default) =>
         _session.Grains.GetGrain<IBarrierGrain>(Name).ResetAsync().WaitAsync(cancellationToken);
 
-    /// <summary>It may have joined, though the answer got lost: then it must not be taken for a participant that was lost.</summary>
+    /// <summary>Undoes a join whose response may have been lost, so that the barrier does not see a lost participant.</summary>
     private async Task LeaveAsync(Guid id)
     {
         try

@@ -86,7 +86,7 @@ public sealed class ClusterLeaderElection
             var change = _session.HolderChanges(_terms.Key);
             var news = await AskAsync(patience).ConfigureAwait(false);
 
-            // An activation of the shard that has been replaced, and does not know it yet, may name an older leader.
+            // A replaced shard activation that is still running may report an older leader.
             if (news.IsKnown && news.Token != known && (news.Token == 0 || news.Token > newest))
             {
                 known = news.Token;
@@ -101,7 +101,7 @@ public sealed class ClusterLeaderElection
     private async Task<HolderNews> AskAsync(Patience patience) =>
         (await patience.AskAsync(() => _session.WatchHolderAsync(_terms.Key)).ConfigureAwait(false))!;
 
-    /// <summary>Until the shard tells of a change, and no longer than it goes on telling.</summary>
+    /// <summary>Waits for a change notification, or until the watch needs renewing.</summary>
     private async Task AnyAsync(Task change, CancellationToken cancellationToken)
     {
         await change.WaitAsync(AskAgainAfter, _session.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -1,10 +1,10 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>Asks a client whether a claim still stands as the shard has it.</summary>
-/// <param name="Shard">The shard of its name.</param>
+/// <summary>Asks a client to confirm the shard's view of a claim.</summary>
+/// <param name="Shard">The lock's shard.</param>
 /// <param name="Claim">The claim's number in its session.</param>
-/// <param name="Holds">Whether it holds; otherwise it waits.</param>
-/// <param name="UpgradeAttempt">Which upgrade it waits for; 0 when it waits to hold at all.</param>
+/// <param name="Holds">True for a holder, false for a waiter.</param>
+/// <param name="UpgradeAttempt">The number of the pending upgrade attempt, or 0 if there is none.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.ClaimQuestion")]
 internal readonly record struct ClaimQuestion(
     [property: Id(0)] int Shard,

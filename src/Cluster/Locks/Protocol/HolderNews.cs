@@ -1,8 +1,8 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>Who holds a lock exclusively.</summary>
-/// <param name="IsKnown">False while a new activation of the shard waits for clients of the last one, one of which may hold it.</param>
-/// <param name="Token">The fencing token; 0 when nobody holds it.</param>
+/// <summary>A lock's exclusive holder.</summary>
+/// <param name="IsKnown">False while the holder may be a client that has yet to check in with a new activation.</param>
+/// <param name="Token">The fencing token, or 0 if there is no holder.</param>
 /// <param name="Client">The client process.</param>
 /// <param name="OwnerName">The name of the owner.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.HolderNews")]

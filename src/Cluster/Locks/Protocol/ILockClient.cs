@@ -2,20 +2,20 @@ using Orleans.Concurrency;
 
 namespace Cluster.Locks.Protocol;
 
-/// <summary>A client process, as shards reach it with what is no answer to a request.</summary>
+/// <summary>The callback interface through which silos push messages to a client process.</summary>
 [Alias("Cluster.Locks.ILockClient")]
 internal interface ILockClient : IGrainObserver
 {
-    /// <summary>News from shards of one silo. May get lost: shards repeat what is not acknowledged.</summary>
+    /// <summary>Delivers messages from one silo's shards. Calls may be lost, so shards resend unacknowledged events.</summary>
     [Alias("Hear"), OneWay]
     Task HearAsync(LockReply[] replies);
 
-    /// <summary>Another one, or nobody, holds a lock now that this client watches. May get lost.</summary>
+    /// <summary>Notifies the client that a watched lock was released or has a new holder. Calls may be lost.</summary>
     [Alias("HolderChanged"), OneWay]
     Task HolderChangedAsync(LockKey key);
 
     /// <summary>
-    /// Whether claims of this client stand as a shard has them, one answer for each: the shard may not have heard of the newest yet.
+    /// Returns, for each claim, whether the shard's view is current. The client's latest operations may still be in flight.
     /// </summary>
     [Alias("Confirm"), ResponseTimeout("00:00:01")]
     Task<bool[]> ConfirmAsync(ClaimQuestion[] claims);

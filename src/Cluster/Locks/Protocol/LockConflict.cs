@@ -1,15 +1,15 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>What cannot be held together.</summary>
+/// <summary>The compatibility rules for lock modes.</summary>
 internal static class LockConflict
 {
     public static bool Between(LockMode held, LockMode wanted) =>
         !((held == LockMode.Shared && wanted != LockMode.Exclusive) || (held == LockMode.Upgradeable && wanted == LockMode.Shared));
 
-    /// <summary>Whether a holder keeps a waiter out. Any holder of permits does: the waiter needs some to be given back.</summary>
+    /// <summary>Whether a holder blocks a waiter. Every semaphore holder does, since the waiter needs permits released.</summary>
     public static bool Between(Contender holder, Contender waiter)
     {
-        var isItself = holder.Session == waiter.Session && holder.Claim == waiter.Claim; // it waits to be upgraded
+        var isItself = holder.Session == waiter.Session && holder.Claim == waiter.Claim; // an upgrading holder
         return !isItself && (waiter.Mode == LockMode.Permits || Between(holder.Mode, waiter.Mode));
     }
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>One piece of news for a client. Events of one link arrive in order, each exactly once.</summary>
+/// <summary>A shard's notification about a claim. A link's events are applied in order, exactly once.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockEvent")]
 internal readonly record struct LockEvent
 {
@@ -14,13 +14,13 @@ internal readonly record struct LockEvent
     [Id(2)]
     public long Token { get; init; }
 
-    /// <summary>How many tokens were given, from <see cref="Token"/> on.</summary>
+    /// <summary>The number of consecutive tokens issued, starting at <see cref="Token"/>.</summary>
     [Id(3)]
     public int Tokens { get; init; }
 
     /// <summary>
-    /// With <see cref="LockEventKind.Queued"/>: the place in the queue, which outlives the shard's activation.
-    /// With the answer to an upgrade: which attempt it answers.
+    /// With <see cref="LockEventKind.Queued"/>: the queue position, which stays valid across activations. In the response to an upgrade:
+    /// the attempt number.
     /// </summary>
     [Id(4)]
     public long Ticket { get; init; }
@@ -28,7 +28,7 @@ internal readonly record struct LockEvent
     [Id(5)]
     public LockReason Reason { get; init; }
 
-    /// <summary>What a person should know: the cycle of a deadlock, the reason of a break.</summary>
+    /// <summary>Human-readable detail, such as a deadlock's cycle or the reason for a break.</summary>
     [Id(6)]
     public string? Detail { get; init; }
 
@@ -36,22 +36,21 @@ internal readonly record struct LockEvent
         $"{Kind} {Claim} {(Token == 0 ? "" : LockToken.Format(Token))} {(Reason == LockReason.None ? "" : Reason)}".TrimEnd();
 }
 
-/// <summary>What a shard tells a client about one of its claims.</summary>
 internal enum LockEventKind : byte
 {
-    /// <summary>The claim waits and has a place in the queue.</summary>
+    /// <summary>The claim is waiting in the queue.</summary>
     Queued,
 
-    /// <summary>The claim holds, with a token; an upgrade is told the same way, with a new token.</summary>
+    /// <summary>The claim or its upgrade was granted. An upgrade gets a new token.</summary>
     Granted,
 
-    /// <summary>The claim was not granted and is over.</summary>
+    /// <summary>The claim was refused and has ended, or only its upgrade was refused.</summary>
     Refused,
 
-    /// <summary>The claim held and no longer does.</summary>
+    /// <summary>The claim's grant was revoked.</summary>
     Lost,
 
-    /// <summary>Somebody waits for what the claim holds.</summary>
+    /// <summary>The lock that the claim holds has a waiter.</summary>
     Wanted,
 
     /// <summary>More tokens for a holder.</summary>
@@ -63,18 +62,18 @@ internal enum LockReason : byte
 {
     None,
 
-    /// <summary>Refused: not free just now, and the claim was not to wait.</summary>
+    /// <summary>Refused: the lock is not free, and the claim does not allow waiting.</summary>
     Busy,
 
-    /// <summary>Refused: the semaphore has another limit while it is in use.</summary>
+    /// <summary>Refused: the semaphore is in use with a different limit.</summary>
     LimitDiffers,
 
-    /// <summary>Refused: waiting any longer would wait for ever.</summary>
+    /// <summary>Refused: the claim was chosen as a deadlock victim.</summary>
     Deadlock,
 
     /// <summary>Lost: the lease ended before the client could renew it.</summary>
     Expired,
 
-    /// <summary>Lost: somebody forced the lock open.</summary>
+    /// <summary>Lost: an operator broke the lock.</summary>
     Broken,
 }

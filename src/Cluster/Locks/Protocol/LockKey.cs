@@ -1,6 +1,6 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>What a queue is for. A lock and a semaphore of the same name have nothing to do with each other.</summary>
+/// <summary>Identifies a lock or semaphore. A lock and a semaphore with the same name are unrelated.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockKey")]
 internal readonly record struct LockKey([property: Id(0)] string Name, [property: Id(1)] bool IsSemaphore)
 {

@@ -10,7 +10,7 @@ internal sealed record LockReply
     [Id(1)]
     public required Guid Session { get; init; }
 
-    /// <summary>The epoch of the activation that speaks. A client that has heard of a newer one does not listen.</summary>
+    /// <summary>The sending activation's epoch. A client that has seen a higher epoch ignores the message.</summary>
     [Id(2)]
     public required long Epoch { get; init; }
 
@@ -20,7 +20,7 @@ internal sealed record LockReply
     [Id(4)]
     public int Link { get; init; }
 
-    /// <summary>With <see cref="LockReplyKind.Welcome"/>: what further messages on this link must name.</summary>
+    /// <summary>With <see cref="LockReplyKind.Welcome"/>: the key that later requests on this link must carry.</summary>
     [Id(5)]
     public long Key { get; init; }
 
@@ -47,26 +47,25 @@ internal sealed record LockReply
         + $"{FirstEvent}:[{string.Join(", ", Events)}]";
 }
 
-/// <summary>What a message from a shard is about.</summary>
 internal enum LockReplyKind : byte
 {
     /// <summary>Acknowledgements and events of an open link.</summary>
     Stream,
 
-    /// <summary>The answer to a greeting.</summary>
+    /// <summary>The response to a greeting.</summary>
     Welcome,
 
-    /// <summary>The shard knows no such link: the session ran out, or this is another activation.</summary>
+    /// <summary>The shard does not know the link: the session expired, or this is a different activation.</summary>
     Unknown,
 
     /// <summary>A new activation asks its predecessor's clients to check in.</summary>
     CheckIn,
 }
 
-/// <summary>What the shards of one silo answer.</summary>
-/// <param name="Host">Names the silo's present life, so that the client knows which shards it reaches by one message.</param>
-/// <param name="Replies">The answers.</param>
-/// <param name="Elsewhere">Shards that are not active on this silo: their requests were not looked at.</param>
+/// <summary>A silo's response to a batch of requests.</summary>
+/// <param name="Host">Identifies the silo instance, so that the client learns which shards can share a batch.</param>
+/// <param name="Replies">The shards' replies.</param>
+/// <param name="Elsewhere">The shards that are not active on this silo. Their requests were not processed.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockBatchReply")]
 internal sealed record LockBatchReply(
     [property: Id(0)] Guid Host,

@@ -16,19 +16,19 @@ internal sealed record LockRequest
     [Id(1)]
     public required Guid Session { get; init; }
 
-    /// <summary>The newest epoch of the shard that the client has heard of; 0 for none.</summary>
+    /// <summary>The highest shard epoch that the client has seen; 0 for none.</summary>
     [Id(2)]
     public long Epoch { get; init; }
 
-    /// <summary>Rises each time the client starts over with this shard.</summary>
+    /// <summary>Increases each time the client starts a new link with this shard.</summary>
     [Id(3)]
     public required int Link { get; init; }
 
-    /// <summary>What the shard answered to the greeting; 0 makes this message a greeting.</summary>
+    /// <summary>The key from the shard's response to the greeting. 0 makes this message a greeting.</summary>
     [Id(4)]
     public long Key { get; init; }
 
-    /// <summary>The client's clock when it sent this. The shard sends it back, and the lease is counted from it.</summary>
+    /// <summary>The send time on the client's clock. The shard echoes it, and the client measures its lease from it.</summary>
     [Id(5)]
     public required TimeSpan Beat { get; init; }
 
@@ -47,7 +47,7 @@ internal sealed record LockRequest
     [Id(9)]
     public required string Route { get; init; }
 
-    /// <summary>How people know the client; with a greeting.</summary>
+    /// <summary>The client's display name. Sent only with a greeting.</summary>
     [Id(10)]
     public string? Label { get; init; }
 
@@ -63,15 +63,15 @@ internal readonly record struct LockOp
     [Id(0)]
     public required LockOpKind Kind { get; init; }
 
-    /// <summary>The number of the claim, unique and rising within its session: the order in which the client made its requests.</summary>
+    /// <summary>The claim's number. Numbers increase within a session, in request order.</summary>
     [Id(1)]
     public long Claim { get; init; }
 
-    /// <summary>What is asked for; with <see cref="LockOpKind.Acquire"/> and <see cref="LockOpKind.Reclaim"/>.</summary>
+    /// <summary>The requested lock and mode, for <see cref="LockOpKind.Acquire"/> and <see cref="LockOpKind.Reclaim"/>.</summary>
     [Id(2)]
     public LockTerms? Terms { get; init; }
 
-    /// <summary>Whoever both holds and waits, for finding deadlocks; 0 when nobody said.</summary>
+    /// <summary>The lock owner's number, for deadlock detection; 0 if there is none.</summary>
     [Id(3)]
     public long Owner { get; init; }
 
@@ -79,11 +79,11 @@ internal readonly record struct LockOp
     [Id(4)]
     public bool NoWait { get; init; }
 
-    /// <summary>Tell the holder when somebody waits for it.</summary>
+    /// <summary>Whether to notify the holder when the lock has a waiter.</summary>
     [Id(5)]
     public bool TellWanted { get; init; }
 
-    /// <summary>How many tokens an acquisition is to be given; 0 means 1.</summary>
+    /// <summary>The number of tokens requested; for an acquisition, 0 means 1.</summary>
     [Id(6)]
     public int Tokens { get; init; }
 
@@ -92,17 +92,17 @@ internal readonly record struct LockOp
     public long Token { get; init; }
 
     /// <summary>
-    /// With <see cref="LockOpKind.Reclaim"/>: the place in the queue that the waiter was told. With <see cref="LockOpKind.Upgrade"/>: which
-    /// attempt it is.
+    /// With <see cref="LockOpKind.Reclaim"/>: the waiter's confirmed queue position. With <see cref="LockOpKind.Upgrade"/>: the attempt
+    /// number.
     /// </summary>
     [Id(8)]
     public long Ticket { get; init; }
 
-    /// <summary>How people know <see cref="Owner"/>.</summary>
+    /// <summary>The display name of <see cref="Owner"/>.</summary>
     [Id(9)]
     public string? OwnerName { get; init; }
 
-    /// <summary>The transaction whose code asks; null when there is none.</summary>
+    /// <summary>The transaction that requests the lock, if any.</summary>
     [Id(10)]
     public TransactionOrigin? Transaction { get; init; }
 
@@ -110,25 +110,25 @@ internal readonly record struct LockOp
         $"{Kind} {Claim} {Terms?.Mode} {Terms?.Name} {(Token == 0 ? "" : LockToken.Format(Token))}".TrimEnd();
 }
 
-/// <summary>What a client asks of a shard. Operations of one link are applied in order, each exactly once.</summary>
+/// <summary>The operations that a client can request. A link's operations are applied in order, exactly once.</summary>
 internal enum LockOpKind : byte
 {
     /// <summary>Grant the claim, or put it at the end of the queue.</summary>
     Acquire,
 
-    /// <summary>End the claim, whether it holds or waits: a cancelled wait leaves nothing behind.</summary>
+    /// <summary>Release a held claim, or remove a waiting one from the queue.</summary>
     Release,
 
     /// <summary>Turn an upgradeable claim into an exclusive one, before all other waiters.</summary>
     Upgrade,
 
-    /// <summary>Stop waiting for the upgrade; an upgrade already granted is taken back.</summary>
+    /// <summary>Cancel the upgrade, and revert it if it was already granted.</summary>
     CancelUpgrade,
 
     /// <summary>Hand out more tokens to a holder that uses one for each of its own callers.</summary>
     MoreTokens,
 
-    /// <summary>Part of a check-in: the client has this claim from an earlier epoch; with a token it holds, without it waits.</summary>
+    /// <summary>During check-in, restore a claim from an earlier epoch: a holder if it has a token, otherwise a waiter.</summary>
     Reclaim,
 
     /// <summary>The end of a check-in: the client has no other claims.</summary>
@@ -138,6 +138,6 @@ internal enum LockOpKind : byte
     Close,
 }
 
-/// <summary>What one client says to all shards on one silo, in one message.</summary>
+/// <summary>One client's requests to the shards on one silo, sent as one message.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockBatch")]
 internal sealed record LockBatch([property: Id(0)] LockRequest[] Requests);

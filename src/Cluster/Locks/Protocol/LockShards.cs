@@ -1,14 +1,14 @@
 namespace Cluster.Locks.Protocol;
 
 /// <summary>
-/// Which shard a name falls into. The number of shards is the same for all clusters and for ever: tokens rise per shard,
-/// and a name that moved to another shard would begin anew. docs/decisions/0007-lock-shards.md says why locks are sharded at all.
+/// Maps names to shards. The shard count must never change: tokens increase per shard, so a name that moved to another shard could get
+/// lower tokens. docs/decisions/0007-lock-shards.md explains why locks are sharded.
 /// </summary>
 internal static class LockShards
 {
     public const int Count = 64;
 
-    /// <summary>FNV-1a over the UTF-16 code units: it must never change, so it is no library's.</summary>
+    /// <summary>FNV-1a over the UTF-16 code units. Implemented here because the hash must never change.</summary>
     public static int Of(string name)
     {
         var hash = 14695981039346656037UL;

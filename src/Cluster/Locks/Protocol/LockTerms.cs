@@ -1,10 +1,10 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>What a claim asks for. One object serves all claims of a lock's handle, so that a claim itself stays small.</summary>
+/// <summary>The parameters of a claim. All claims made through one lock object share an instance, to keep claims small.</summary>
 /// <param name="Name">The name of the lock or semaphore.</param>
-/// <param name="Mode">How it is to be held.</param>
-/// <param name="Permits">How many permits of a semaphore; 1 for a lock.</param>
-/// <param name="Limit">How many permits the semaphore has in all; 1 for a lock.</param>
+/// <param name="Mode">The requested mode.</param>
+/// <param name="Permits">The number of semaphore permits, or 1 for a lock.</param>
+/// <param name="Limit">The semaphore's total number of permits, or 1 for a lock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockTerms")]
 internal sealed record LockTerms(
     [property: Id(0)] string Name,

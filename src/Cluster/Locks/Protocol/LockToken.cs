@@ -3,15 +3,15 @@ using System.Globalization;
 namespace Cluster.Locks.Protocol;
 
 /// <summary>
-/// Fencing tokens: 64 bits, the epoch of the shard's activation in the high ones and a counter in the low ones. An epoch is taken by one
-/// compare-and-set, so no two activations share one, and tokens rise across all activations for ever.
+/// A fencing token has 64 bits: the shard epoch in the high bits and a counter in the low bits. Each activation acquires a unique epoch by
+/// compare-and-set, so tokens increase across activations.
 /// </summary>
 internal static class LockToken
 {
-    /// <summary>Over a million million grants in an epoch.</summary>
+    /// <summary>Allows over a trillion tokens per epoch.</summary>
     public const int CounterBits = 40;
 
-    /// <summary>Over eight million epochs, and the sign stays clear.</summary>
+    /// <summary>Allows over eight million epochs while keeping tokens positive.</summary>
     public const long MaxEpoch = (1L << (63 - CounterBits)) - 1;
 
     public const long MaxCounter = (1L << CounterBits) - 1;

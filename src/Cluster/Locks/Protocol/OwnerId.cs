@@ -1,8 +1,8 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>An owner of locks, as others know it.</summary>
+/// <summary>Identifies a lock owner across processes.</summary>
 /// <param name="Session">The client process.</param>
-/// <param name="Number">Tells its owners apart.</param>
-/// <param name="Name">How people know it.</param>
+/// <param name="Number">The owner's number within that process.</param>
+/// <param name="Name">The owner's display name.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.OwnerId")]
 internal sealed record OwnerId([property: Id(0)] Guid Session, [property: Id(1)] long Number, [property: Id(2)] string Name);

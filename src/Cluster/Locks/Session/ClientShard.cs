@@ -2,9 +2,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>
-/// One shard as a client process sees it: the link, the locks of its names that callers here share, and the way messages go.
-/// </summary>
+/// <summary>A client process's state for one shard: the link, the pooled locks and the current sender.</summary>
 internal sealed class ClientShard
 {
     private readonly Lock _gate = new();
@@ -26,21 +24,21 @@ internal sealed class ClientShard
     public LockLink Link { get; }
 
     /// <summary>
-    /// The shard in the cluster. It is looked up once, while its first caller can be told of a failure: a client that reaches no silo any
-    /// more knows no grains.
+    /// The shard's grain. It is resolved once, when a failure can still be thrown to the first caller. A client that has lost all silos
+    /// cannot resolve grain references.
     /// </summary>
     public ILockShardGrain Grain { get; }
 
-    /// <summary>Exclusive locks that callers of this process share a claim for.</summary>
+    /// <summary>The exclusive locks for which this process's callers share one claim.</summary>
     public Dictionary<string, PooledLock> Pooled { get; } = [];
 
-    /// <summary>Whoever sends for this shard just now: one sender for all shards on one silo, as far as is known.</summary>
+    /// <summary>The current sender, shared by all shards that are believed to be on the same silo.</summary>
     public LockSender Sender { get; private set; }
 
     public LockSession Session => _session;
 
     /// <summary>
-    /// Begins a piece of work; everything here but <see cref="Enter"/> is for use within one. Its end sends what is to be sent.
+    /// Locks the shard's state, which may be changed only inside this scope. Disposing the scope schedules any pending output.
     /// </summary>
     public Work Enter()
     {
@@ -48,19 +46,19 @@ internal sealed class ClientShard
         return new Work(this);
     }
 
-    /// <summary>Does something when the link is done with what it does now, still within this piece of work.</summary>
+    /// <summary>Defers an action to the end of the current scope, so that link callbacks do not reenter the link.</summary>
     public void Later(Action<TimeSpan> action) => _later.Enqueue(action);
 
     public void SendBy(LockSender sender)
     {
-        // A late answer may still name a sender that was given up meanwhile, and that will never send again.
+        // A late response may refer to an abandoned sender, which will never send again.
         if (Sender == sender || sender.IsAbandoned)
             return;
         Sender = sender;
         _isReady = _isNoted = false;
     }
 
-    /// <summary>The shard's part of a message that leaves now. Called from outside the shard.</summary>
+    /// <summary>Takes this shard's request for an outgoing batch. Called without the shard's lock.</summary>
     public LockRequest? TakeRequest()
     {
         using (Enter())

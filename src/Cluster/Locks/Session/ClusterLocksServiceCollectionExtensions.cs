@@ -21,7 +21,7 @@ internal static class ClusterLocksServiceCollectionExtensions
             provider.GetRequiredService<IOptions<ClusterLocksClientOptions>>().Value,
             provider.GetService<Links>()));
 
-        // After the client itself, and so stopped before it.
+        // Registered after the client, so that it stops before the client does.
         services.AddHostedService<LockSessionEnd>();
     }
 }

@@ -1,12 +1,9 @@
 namespace Cluster.Locks;
 
-/// <summary>How calls through the interfaces of DistributedLock become calls of this library's asynchronous methods.</summary>
+/// <summary>Adapts the DistributedLock interfaces to this library's asynchronous methods.</summary>
 internal static class DistributedLockCalls
 {
-    /// <summary>
-    /// Makes the call for a program that knows only DistributedLock: a deadlock is reported by the exception of that library, with this
-    /// one's inside.
-    /// </summary>
+    /// <summary>Makes the call, and wraps a deadlock exception in the type that DistributedLock callers expect.</summary>
     public static async ValueTask<T> AskAsync<T>(Func<ValueTask<T>> call)
     {
         try
@@ -19,14 +16,13 @@ internal static class DistributedLockCalls
         }
     }
 
-    /// <summary>As <see cref="AskAsync"/>, and blocks the thread until the call has ended.</summary>
+    /// <summary>The blocking version of <see cref="AskAsync"/>.</summary>
     public static T Ask<T>(Func<ValueTask<T>> call) => Wait(() => AskAsync(call));
 
-    /// <summary>Makes a call and blocks the thread until it has ended.</summary>
+    /// <summary>Makes a call and blocks until it completes.</summary>
     /// <remarks>
-    /// Where code is sent back to the thread that it began on, by a user interface or within a grain, the call runs on the thread pool: on
-    /// this thread, whatever it begins and does not await with <c>ConfigureAwait(false)</c>, here or in another library, would wait for the
-    /// thread that waits for it.
+    /// Under a synchronization context or custom scheduler, as in a UI or a grain, the call runs on the thread pool. Otherwise any await
+    /// without <c>ConfigureAwait(false)</c>, here or in another library, would deadlock on the blocked thread.
     /// </remarks>
     public static T Wait<T>(Func<ValueTask<T>> call) =>
         (SynchronizationContext.Current is null && TaskScheduler.Current == TaskScheduler.Default

@@ -1,6 +1,6 @@
 namespace Cluster.Locks;
 
-/// <summary>The deadlock exception of DistributedLock on its way from a grain to its caller.</summary>
+/// <summary>The serialization surrogate that lets a grain throw DistributedLock's deadlock exception to its caller.</summary>
 [GenerateSerializer, Alias("Cluster.Locks.DistributedLockDeadlock")]
 internal struct DistributedLockDeadlock
 {

@@ -2,12 +2,12 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>What stands behind a handle. Called within a piece of work of the handle's shard.</summary>
+/// <summary>Manages the claim that backs a handle. Called under the lock of the handle's shard.</summary>
 internal interface ILockOwner
 {
-    /// <summary>The handle's user lets go.</summary>
+    /// <summary>Called when the handle is disposed.</summary>
     void Release(LockHandle handle, TimeSpan now);
 
-    /// <summary>A caller waits no longer. False when it was served, or refused, before it could say so.</summary>
+    /// <summary>Withdraws a waiter. Returns false if its request was already granted or refused.</summary>
     bool GiveUp(LocalWaiter waiter, TimeSpan now);
 }

@@ -7,9 +7,9 @@ internal sealed class LocalWaiter : TaskCompletionSource<LockHandle?>
     {
     }
 
-    /// <summary>It does not wait: what is not to be had at once is refused.</summary>
+    /// <summary>Whether the request is refused unless it can be granted immediately.</summary>
     public bool NoWait { get; init; }
 
-    /// <summary>Its place among the callers of this process.</summary>
+    /// <summary>The waiter's node in the process's local queue.</summary>
     public LinkedListNode<LocalWaiter>? Node { get; set; }
 }

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>A hold that somebody listens to: its span, if traces are taken, and when it began.</summary>
+/// <summary>The telemetry of a held lock: its start time, and its span if tracing is enabled.</summary>
 internal sealed class LockHold(Activity? activity, long began)
 {
-    /// <param name="handle">Whose hold it was.</param>
+    /// <param name="handle">The lock's handle.</param>
     /// <param name="end"><c>released</c>, <c>expired</c> or <c>broken</c>.</param>
     public void End(LockHandle handle, string end)
     {
@@ -17,7 +17,7 @@ internal sealed class LockHold(Activity? activity, long began)
         if (end != "released")
             activity.SetStatus(ActivityStatusCode.Error, end);
 
-        // A span that ends puts its parent in the place of whatever span the caller is in by now.
+        // Stopping an activity makes its parent current, so restore the caller's activity.
         var current = Activity.Current;
         activity.Stop();
         Activity.Current = current;

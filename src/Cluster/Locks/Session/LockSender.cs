@@ -5,8 +5,8 @@ using Cluster.Messaging.Hosting;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// Sends for all shards on one silo, one message at a time. The shards wait in an outbox, and are asked for their requests when a message
-/// leaves.
+/// Batches the requests of all shards on one silo, with one message in flight. The outbox queues shards, and their requests are built only
+/// when a message is sent.
 /// </summary>
 internal sealed class LockSender
 {
@@ -24,7 +24,7 @@ internal sealed class LockSender
     private bool _isAbandoned;
 
     /// <param name="session">The session.</param>
-    /// <param name="grain">The shard that takes the messages, for itself and its neighbours.</param>
+    /// <param name="grain">The shard grain that receives the batches for its silo.</param>
     public LockSender(LockSession session, ILockShardGrain grain)
     {
         (_session, _grain, _route) = (session, grain, new LinkRoute(session.Links, grain.OfferLinkAsync));
@@ -34,13 +34,13 @@ internal sealed class LockSender
         };
     }
 
-    /// <summary>The silo did not answer in time, and this sender sends nothing any more.</summary>
+    /// <summary>Whether the sender has stopped permanently after a timeout or failure.</summary>
     public bool IsAbandoned => Volatile.Read(ref _isAbandoned);
 
-    /// <summary>A shard has a request. Called from outside the shard.</summary>
+    /// <summary>Queues a shard that has a request. Called without the shard's lock.</summary>
     public void Add(ClientShard shard, bool canWait) => _outbox.Add((shard, canWait));
 
-    /// <summary>Lets each shard look for its own way when the silo does not answer.</summary>
+    /// <summary>Abandons this sender if the response is overdue, so that each shard is routed separately.</summary>
     public void DetourIfStuck(TimeSpan now)
     {
         if (now.Ticks >= Volatile.Read(ref _stuckAt) && !Interlocked.Exchange(ref _isAbandoned, true))
@@ -63,7 +63,7 @@ internal sealed class LockSender
         _session.Hear(answer, this);
     }
 
-    /// <summary>Whether the message arrived does not matter: the shards repeat what is not acknowledged.</summary>
+    /// <summary>Handles a failed send. Whether it arrived does not matter, because links resend unacknowledged operations.</summary>
     private void Lost(Exception failure)
     {
         _session.Logger.NotSent(failure);

@@ -2,21 +2,20 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Callers that ask for locks.</summary>
+/// <summary>Lock acquisition.</summary>
 internal sealed partial class LockSession
 {
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(49);
 
     /// <summary>
-    /// Gives the lock, or null when it was not to be had within <paramref name="timeout"/>; the request is withdrawn then. With no time at
-    /// all it is refused unless it is free.
+    /// Acquires the lock, or withdraws the request and returns null after <paramref name="timeout"/>. A zero timeout tries once.
     /// </summary>
     public ValueTask<LockHandle?> TryAcquireAsync(LockTerms terms, bool sticky, TimeSpan timeout, CancellationToken cancellationToken) =>
         LockTelemetry.IsObserved
             ? ObserveAsync(terms, sticky, timeout, cancellationToken)
             : AskAsync(terms, sticky, timeout, cancellationToken);
 
-    /// <summary>Refuses what no timer takes, before a request is made that nobody would withdraw.</summary>
+    /// <summary>Validates a timeout up front. If the timer rejected it later, the request would never be withdrawn.</summary>
     /// <exception cref="ArgumentOutOfRangeException">
     /// The timeout is negative and not <see cref="Timeout.InfiniteTimeSpan"/>, or longer than a timer can be (49 days).
     /// </exception>
@@ -27,13 +26,12 @@ internal sealed partial class LockSession
                 nameof(timeout), timeout, "A timeout is zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
     }
 
-    /// <summary>Gives the lock.</summary>
-    /// <exception cref="TimeoutException">It was not to be had within <paramref name="timeout"/>.</exception>
+    /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>.</exception>
     public async ValueTask<LockHandle> AcquireAsync(LockTerms terms, bool sticky, TimeSpan? timeout, CancellationToken cancellationToken) =>
         await TryAcquireAsync(terms, sticky, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
         ?? throw LockErrors.TimedOut(terms, timeout!.Value);
 
-    // Apart, so that nothing is captured while nobody listens.
+    // A separate method, so that no closure is allocated while telemetry is off.
     private ValueTask<LockHandle?> ObserveAsync(LockTerms terms, bool sticky, TimeSpan timeout, CancellationToken cancellationToken) =>
         LockTelemetry.ObserveAsync(terms, () => AskAsync(terms, sticky, timeout, cancellationToken));
 
@@ -77,10 +75,7 @@ internal sealed partial class LockSession
             : WaitAsync(shard, asked, waiter, timeout, cancellationToken);
     }
 
-    /// <summary>
-    /// A claim of its own, whatever owner there is: neither shared with other callers of this process nor part of what an owner holds and
-    /// waits for.
-    /// </summary>
+    /// <summary>Acquires a lock with a standalone claim, which is neither pooled nor attributed to the ambient owner.</summary>
     public ValueTask<LockHandle?> ClaimAsync(LockTerms terms, string? label, TimeSpan timeout, CancellationToken cancellationToken) =>
         LockTelemetry.IsObserved
             ? LockTelemetry.ObserveAsync(terms, () => AskAloneAsync(terms, label, timeout, cancellationToken))
@@ -121,7 +116,7 @@ internal sealed partial class LockSession
             : null;
     }
 
-    /// <summary>Takes what was granted; who cancelled in the meantime does not want it any more.</summary>
+    /// <summary>Returns the waiter's result. Releases the lock instead if the caller has canceled in the meantime.</summary>
     private static async ValueTask<LockHandle?> TakeAsync(LocalWaiter waiter, CancellationToken cancellationToken)
     {
         var handle = await waiter.Task.ConfigureAwait(false);

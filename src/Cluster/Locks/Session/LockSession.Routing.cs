@@ -2,14 +2,12 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>
-/// Which shards are reached together. What is believed here may be wrong at any time: a silo says which shards it does not have.
-/// </summary>
+/// <summary>Tracks which shards share a silo. The mapping is only a hint: a silo reports the shards that it does not have.</summary>
 internal sealed partial class LockSession
 {
     private static readonly TimeSpan AskElsewhereAfter = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>An answer of a silo to a message that <paramref name="sender"/> has sent.</summary>
+    /// <summary>Handles a silo's response to a batch from <paramref name="sender"/>.</summary>
     public void Hear(LockBatchReply answer, LockSender sender)
     {
         var known = SenderTo(answer.Host, sender);
@@ -35,7 +33,7 @@ internal sealed partial class LockSession
         }
     }
 
-    /// <summary>The silo behind a sender does not answer: from now on each shard is asked for by itself, wherever it may be.</summary>
+    /// <summary>Abandons the sender of an unresponsive silo. Each of its shards is then called through its own grain.</summary>
     public void Detour(LockSender sender)
     {
         if (IsDisposed)
@@ -67,7 +65,7 @@ internal sealed partial class LockSession
         }
     }
 
-    /// <summary>Who sends to a silo that has answered; null when nobody does, as the sender that it answered was given up before.</summary>
+    /// <summary>Gets or registers a silo's sender. Returns null if it has none and the given sender is abandoned.</summary>
     internal LockSender? SenderTo(Guid host, LockSender sender)
     {
         lock (_gate)

@@ -1,6 +1,6 @@
 namespace Cluster.Locks.Session;
 
-/// <summary>One timer for all shards: keep-alives, repetitions, and leases that end.</summary>
+/// <summary>One timer for all shards: keep-alives, retransmissions and lease expiry.</summary>
 internal sealed partial class LockSession
 {
     private static readonly TimeSpan ShortestSleep = TimeSpan.FromMilliseconds(1);
@@ -13,7 +13,7 @@ internal sealed partial class LockSession
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private TimeSpan _sweepAt;
 
-    /// <summary>Makes sure that deadlines are looked at when this one has come.</summary>
+    /// <summary>Ensures that the timer fires by the deadline.</summary>
     public void WakeAt(TimeSpan deadline)
     {
         if (deadline >= _wakeAt)

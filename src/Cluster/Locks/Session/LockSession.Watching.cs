@@ -2,17 +2,17 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Callers that want to know who holds a lock.</summary>
+/// <summary>Watches lock holders.</summary>
 internal sealed partial class LockSession
 {
     private readonly Dictionary<LockKey, TaskCompletionSource> _changes = [];
 
-    /// <summary>Asks who holds a lock exclusively, and to be told of changes for a few seconds.</summary>
+    /// <summary>Gets a lock's exclusive holder, and subscribes to changes for a few seconds.</summary>
     public Task<HolderNews> WatchHolderAsync(LockKey key) =>
         Grains.GetGrain<ILockShardGrain>(LockShards.Of(key.Name)).WatchHolderAsync(key, _route.Value);
 
     /// <summary>
-    /// Ends when the shard next tells that a lock has another holder. Take it before asking, so that no change falls in between.
+    /// Completes when the shard next reports a change of holder. Call it before querying the holder, so that no change is missed.
     /// </summary>
     public Task HolderChanges(LockKey key)
     {

@@ -8,8 +8,8 @@ using Orleans.Runtime;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// A client process as the lock shards know it: one identity, one link to each shard that it uses, one message and one keep-alive for
-/// all shards on a silo. Begins with the first lock. Safe for use by many threads at once.
+/// A client process's session with the lock shards. It has one identity and one link per shard in use, and batches requests and keep-alives
+/// per silo. It starts with the first lock. Thread-safe.
 /// </summary>
 internal sealed partial class LockSession : ILockClient, IDisposable
 {
@@ -34,8 +34,8 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         _began = _time.GetTimestamp();
         _timer = _time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
-        // The runtime keeps no strong reference to an observer: this object is kept by whoever locks. Nor does it make one on a thread that
-        // is a grain's just then: so it is made on a thread of its own, once, which a task that is waited for need not be.
+        // Orleans holds observers weakly, so the session's users keep it alive. Orleans cannot create an observer reference on a grain's
+        // thread. LongRunning forces a dedicated thread, whereas blocking on an ordinary task could run it inline.
         _route = new Lazy<string>(() => Task.Factory.StartNew(
             () => grains.CreateObjectReference<ILockClient>(this).GetGrainId().ToString(),
             CancellationToken.None,
@@ -46,7 +46,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
     public static LockSession WithDefaults(IGrainFactory grains, Links? links = null) =>
         new(grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions(), links);
 
-    /// <summary>Names the process to shards.</summary>
+    /// <summary>Identifies this session to the shards.</summary>
     public Guid Id => _id;
 
     public IGrainFactory Grains { get; }
@@ -61,10 +61,10 @@ internal sealed partial class LockSession : ILockClient, IDisposable
 
     public TimeProvider Time => _time;
 
-    /// <summary>The process's monotonic clock, by which leases are judged.</summary>
+    /// <summary>The process's monotonic clock, which measures leases.</summary>
     public TimeSpan Now => _time.GetElapsedTime(_began);
 
-    /// <summary>How people know this process.</summary>
+    /// <summary>This process's display name.</summary>
     public static string Label { get; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 
     public ClientShard ShardOf(string name)
@@ -73,10 +73,9 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         return Volatile.Read(ref _shards[index]) ?? AddShard(index);
     }
 
-    /// <summary>Numbers rise over the whole session, so that the order in which locks were asked for can be told.</summary>
+    /// <summary>Claim numbers increase across the whole session, so they reflect request order.</summary>
     public long NextClaim() => Interlocked.Increment(ref _claims);
 
-    /// <summary>News from a silo that is no answer to a message.</summary>
     public Task HearAsync(LockReply[] replies)
     {
         foreach (var reply in replies)
@@ -91,7 +90,6 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Whether claims of this process still are as a shard has them.</summary>
     public Task<bool[]> ConfirmAsync(ClaimQuestion[] claims)
     {
         var answers = new bool[claims.Length];
@@ -107,7 +105,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         return Task.FromResult(answers);
     }
 
-    /// <summary>Ends the session: gives up all locks and tells the silos so, for at most <paramref name="patience"/>.</summary>
+    /// <summary>Releases all locks and ends the session. Waits at most <paramref name="patience"/> for acknowledgments.</summary>
     public async Task CloseAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         foreach (var shard in Shards())
@@ -122,7 +120,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         Dispose();
     }
 
-    /// <summary>Nothing is sent any more.</summary>
+    /// <summary>Whether the session has stopped sending.</summary>
     public bool IsDisposed { get; private set; }
 
     public void Dispose()

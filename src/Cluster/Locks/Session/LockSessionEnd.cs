@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Lets go of the process's locks when its host stops, so that nobody has to wait for a lease.</summary>
+/// <summary>Releases the process's locks when its host stops, so that waiters need not wait for the lease to expire.</summary>
 internal sealed class LockSessionEnd(LockSession session) : IHostedService
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);

@@ -4,10 +4,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>
-/// What a client process tells of its locks: the meter and the activity source <c>Cluster.Locks</c>. Nothing is measured while nobody
-/// listens.
-/// </summary>
+/// <summary>The client's meter and activity source, both named <c>Cluster.Locks</c>. Nothing is measured without a listener.</summary>
 internal static class LockTelemetry
 {
     public const string Name = "Cluster.Locks";
@@ -29,7 +26,7 @@ internal static class LockTelemetry
 
     public static bool IsObserved => AcquireDuration.Enabled || HoldDuration.Enabled || Activities.HasListeners();
 
-    /// <summary>Does what <paramref name="acquire"/> does, and measures it and the hold that comes of it.</summary>
+    /// <summary>Calls <paramref name="acquire"/>, and measures the acquisition and the resulting hold.</summary>
     public static async ValueTask<LockHandle?> ObserveAsync(LockTerms terms, Func<ValueTask<LockHandle?>> acquire)
     {
         var caller = Activity.Current?.Context ?? default;

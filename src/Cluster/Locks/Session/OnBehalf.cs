@@ -3,9 +3,7 @@ using Cluster.Transactions.Running;
 
 namespace Cluster.Locks.Session;
 
-/// <summary>Whose a lock is that is asked for in this flow of calls.</summary>
-/// <param name="Owner">The owner, or null.</param>
-/// <param name="Transaction">The transaction whose code asks, or null.</param>
+/// <summary>The owner and transaction, if any, to which the current async flow's lock requests belong.</summary>
 internal readonly record struct OnBehalf(LockOwner? Owner, TransactionOrigin? Transaction)
 {
     public static OnBehalf Current
@@ -18,12 +16,12 @@ internal readonly record struct OnBehalf(LockOwner? Owner, TransactionOrigin? Tr
             if (scope.IsOpen || (owner is not null && !scope.IsOfCaller(owner)))
                 return new OnBehalf(owner, scope.Context.Origin);
 
-            // The transaction has ended without this code, which stands alone from now on: what it takes is no more kept by what else the
-            // caller waits for.
+            // This code has outlived its transaction. It gets a separate owner, because the caller's other waits no longer keep it from
+            // releasing its locks.
             return new OnBehalf(LockOwner.Apart(owner?.Name), scope.Context.Origin);
         }
     }
 
-    /// <summary>Whether nobody can be told to hold on to a lock while waiting for another.</summary>
+    /// <summary>Whether the request is anonymous, and so cannot be related to other locks for deadlock detection.</summary>
     public bool IsNobody => Owner is null && Transaction is null;
 }

@@ -4,8 +4,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// A lock that one caller claims for itself; a reentrant owner may have several handles to it. Everything here is called within a piece of
-/// work of the shard.
+/// A claim that belongs to a single caller. A reentrant owner may have several handles to it. Used only under the shard's lock.
 /// </summary>
 internal sealed class OwnLock(
     ClientShard shard, LockTerms terms, LocalWaiter waiter, LockOwner? owner, TransactionOrigin? transaction = null)
@@ -29,8 +28,8 @@ internal sealed class OwnLock(
         shard.Link.Acquire(_claim, now);
     }
 
-    /// <summary>A further handle for the owner that holds it; null when it does not hold any more.</summary>
-    /// <exception cref="DeadlockException">It holds in a mode that does not include this one, and would wait for itself.</exception>
+    /// <summary>Returns another handle for the owner, or null if it no longer holds the lock.</summary>
+    /// <exception cref="DeadlockException">The held mode does not cover the request, so the owner would wait for itself.</exception>
     public LockHandle? Reenter(LockMode mode, TimeSpan now)
     {
         if (_claim is not { State: ClaimState.Held } || now >= shard.Link.HeldUntil)
@@ -63,7 +62,7 @@ internal sealed class OwnLock(
     }
 
     /// <summary>
-    /// Asks to be alone; the task ends with true when that is so, and with false when it is not <paramref name="atOnce"/> but was to be.
+    /// Requests an upgrade. Completes with true when it is granted, or false if <paramref name="atOnce"/> is set and it is blocked.
     /// </summary>
     public Task<bool> Upgrade(bool atOnce, TimeSpan now)
     {
@@ -78,7 +77,7 @@ internal sealed class OwnLock(
         return _upgrade.Task;
     }
 
-    /// <summary>Waits for the upgrade no longer. False when it was granted, or the lock lost, before.</summary>
+    /// <summary>Cancels a pending upgrade. Returns false if the upgrade has already completed or the lock was lost.</summary>
     public bool GiveUpUpgrade(TimeSpan now)
     {
         if (_claim is not { State: ClaimState.Held, Upgrading: true })
@@ -116,7 +115,7 @@ internal sealed class OwnLock(
         else if (reason == LockReason.Busy)
             waiter.TrySetResult(null);
         else if (reason is LockReason.Broken or LockReason.Expired)
-            shard.Later(Ask); // gone before it got here: it is asked for anew
+            shard.Later(Ask); // the grant was revoked before the caller received it, so request it again
         else
             waiter.TrySetException(LockErrors.Refused(terms, reason, detail));
     }

@@ -3,8 +3,7 @@ using Orleans.Runtime;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// Waiting for something in the cluster until it happens, a timeout ends or the caller cancels. A grain is asked, which keeps the question
-/// for a while; when no answer comes, because a silo crashed or cannot be reached, it is asked again.
+/// Runs long polls under one timeout and cancellation token. Retries a poll that fails because a silo crashed or is unreachable.
 /// </summary>
 internal sealed class Patience : IDisposable
 {
@@ -24,8 +23,8 @@ internal sealed class Patience : IDisposable
         _end = CancellationTokenSource.CreateLinkedTokenSource(_timeout.Token, caller);
     }
 
-    /// <summary>The answer, or null when the time is over.</summary>
-    /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
+    /// <summary>Returns the response, or null on timeout.</summary>
+    /// <exception cref="OperationCanceledException">The caller canceled.</exception>
     public async Task<T?> AskAsync<T>(Func<Task<T>> ask) where T : class
     {
         try
@@ -49,7 +48,7 @@ internal sealed class Patience : IDisposable
         }
     }
 
-    /// <summary>A failure of the way to the grain and back, with the client's deadlines or without.</summary>
+    /// <summary>Whether an exception is a transport failure, either from Orleans or from the client's deadline handling.</summary>
     public static bool IsNoAnswer(Exception e) =>
         e is ClusterUnreachableException or OutcomeUnknownException or TimeoutException or OrleansException;
 

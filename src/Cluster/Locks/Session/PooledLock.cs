@@ -4,10 +4,10 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Locks.Session;
 
 /// <summary>
-/// An exclusive lock that the callers of this process share one claim for. The process takes its turn among processes; within its turn it
-/// passes the lock from caller to caller, each with a token of its own, without a message: for as long as nobody else waits, and then for
-/// <see cref="ClusterLocksClientOptions.PassedOnLocally"/> callers more. A sticky lock is kept when the last caller is done, until another
-/// process asks. Everything here is called within a piece of work of the shard.
+/// An exclusive lock for which this process's callers share one claim. While the process holds the claim, it passes the lock among its
+/// callers without messages, and gives each its own token. If another process is waiting, it releases the claim once it has served
+/// <see cref="ClusterLocksClientOptions.PassedOnLocally"/> queued callers since the grant. A sticky lock is kept after the last caller
+/// until another process requests it. Used only under the shard's lock.
 /// </summary>
 [SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The handle is its user's to dispose of.")]
@@ -26,13 +26,13 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     private bool _isWanted;
     private int _passedOn;
 
-    /// <summary>Keeps the claim when nobody here uses it.</summary>
+    /// <summary>Whether to keep the claim while no local caller uses it.</summary>
     public bool IsSticky { get; set; }
 
-    /// <summary>Since when a sticky lock has been kept for nobody, or the greatest time when it is in use.</summary>
+    /// <summary>When the sticky lock became idle, or the maximum value while it is in use.</summary>
     public TimeSpan IdleSince { get; private set; } = TimeSpan.MaxValue;
 
-    /// <summary>The lock, when it is here and free; otherwise null, and the caller has to wait.</summary>
+    /// <summary>Acquires the lock if this process has the claim and no local caller is ahead. Otherwise returns null.</summary>
     public LockHandle? TryTake(TimeSpan now) => _holder is null && _waiters.Count == 0 && IsHere(now) ? Take(now) : null;
 
     public void Enqueue(LocalWaiter waiter, TimeSpan now)
@@ -63,7 +63,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     public void Release(LockHandle handle, TimeSpan now)
     {
         if (_holder != handle)
-            return; // lost before it was let go of
+            return; // the lock was already lost
         _holder = null;
         Next(now);
     }
@@ -118,7 +118,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
             shard.Later(Next);
     }
 
-    /// <summary>The lock is free here: whose turn is it?</summary>
+    /// <summary>If no local caller holds the lock, passes it on, or requests, keeps or releases the claim.</summary>
     private void Next(TimeSpan now)
     {
         if (_holder is not null)
@@ -172,7 +172,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         return _holder;
     }
 
-    /// <summary>Asks early, so that nobody has to wait for a number, and for more each time, so that messages get rare.</summary>
+    /// <summary>Prefetches tokens so that callers need not wait. Each request is larger, so that messages become rare.</summary>
     private void AskForTokens(TimeSpan now)
     {
         _askedForTokens = true;
@@ -214,7 +214,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         }
     }
 
-    /// <summary>A lock that nobody here uses takes no memory.</summary>
+    /// <summary>Removes the unused lock from the pool.</summary>
     private void Forget()
     {
         if (shard.Pooled.TryGetValue(terms.Name, out var current) && current == this)

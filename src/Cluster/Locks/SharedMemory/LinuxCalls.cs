@@ -3,11 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>System calls of Linux that .NET has no name for.</summary>
+/// <summary>Linux system calls that .NET does not expose.</summary>
 internal static unsafe class LinuxCalls
 {
-    // fcntl(2), open file description locks: of the one who opened the file, not of the process, and let go of by the kernel when that one
-    // is gone.
+    // fcntl(2) open file description locks. They belong to the open file, not the process, and the kernel releases them on its last close.
     private const int OfdGetLock = 36;
     private const int OfdSetLock = 37;
     private const int OfdSetLockWait = 38;
@@ -31,25 +30,25 @@ internal static unsafe class LinuxCalls
             $"Locks in shared memory do not know the system calls of {other}; use FileSystemLocks there."),
     };
 
-    /// <summary>Locks one byte against all others; false when somebody has it.</summary>
+    /// <summary>Locks one byte exclusively. Returns false if it is already locked.</summary>
     public static bool TryLock(SafeFileHandle file, long at) => Control(file, OfdSetLock, WriteLock, at) is not null;
 
-    /// <summary>Locks one byte against all others, and waits for it.</summary>
+    /// <summary>Locks one byte exclusively, blocking until it is free.</summary>
     public static void Lock(SafeFileHandle file, long at) => Control(file, OfdSetLockWait, WriteLock, at);
 
     public static void Unlock(SafeFileHandle file, long at) => Control(file, OfdSetLock, NoLock, at);
 
-    /// <summary>Whether somebody else has locked the byte by <see cref="TryLock"/>.</summary>
+    /// <summary>Whether another open file has locked the byte with <see cref="TryLock"/>.</summary>
     public static bool IsLocked(SafeFileHandle file, long at) => Control(file, OfdGetLock, ReadLock, at)!.Value.Type != NoLock;
 
-    /// <summary>Returns when nobody else has the byte locked by <see cref="TryLock"/>. No end of waiting but that one.</summary>
+    /// <summary>Blocks, without a timeout, until no other open file has the byte locked with <see cref="TryLock"/>.</summary>
     public static void WaitUntilUnlocked(SafeFileHandle file, long at)
     {
         Control(file, OfdSetLockWait, ReadLock, at);
         Unlock(file, at);
     }
 
-    /// <summary>Sleeps while the word has this value, until it is woken or the time is over; it may also wake for no reason.</summary>
+    /// <summary>If the word has this value, sleeps until a wake-up or the timeout. Spurious wake-ups are possible.</summary>
     public static void Wait(int* word, int value, TimeSpan atMost)
     {
         var time =

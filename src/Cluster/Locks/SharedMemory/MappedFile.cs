@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>A file of 64-bit words, mapped into this process's memory. All processes that map it see one memory.</summary>
+/// <summary>A memory-mapped file of 64-bit words, shared by all processes that map it.</summary>
 internal sealed unsafe class MappedFile : SharedWords, IDisposable
 {
     private const int WordSize = sizeof(long);
@@ -13,7 +13,7 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
     private readonly byte* _start;
 
     /// <summary>
-    /// Opens a file, or creates it full of zeros. It appears whole: whoever is killed here leaves none, or a stray one of another name.
+    /// Opens a file, or atomically creates it filled with zeros. A crash during creation leaves at most a temporary file.
     /// </summary>
     public MappedFile(string path, int words)
     {
@@ -43,7 +43,7 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
 
     public override long Increment(int word) => Interlocked.Increment(ref At(word));
 
-    /// <summary>The lower half of a word, as the kernel wants it for waiting.</summary>
+    /// <summary>The address of a word's low 32 bits, for use as a futex.</summary>
     public int* LowerHalf(int word) => (int*)(_start + (word * WordSize));
 
     public void Dispose()
@@ -55,7 +55,7 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
 
     private static void Create(string path, int words)
     {
-        // Written and not only made long: memory that the disk has no room for would end the process when it is touched.
+        // Write the zeros instead of setting the length: touching a page of a sparse file on a full disk would kill the process.
         var folder = Path.GetDirectoryName(path)!;
         var made = Path.Combine(folder, $".{Guid.NewGuid():N}.new");
         File.WriteAllBytes(made, new byte[words * WordSize]);

@@ -3,32 +3,30 @@ using static Cluster.Locks.SharedMemory.SharedLockWord;
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// The protocol of one lock in shared memory, for one session. The word <see cref="Holder"/> alone decides who holds it: a session enters
-/// itself by one compare-and-swap where nobody stands, or one that is dead. Numbers of sessions are never used twice, so a dead one cannot
-/// be mistaken for a living one. The queue only decides who tries; it may be wrong for a moment, or leave out whoever finds no room in it,
-/// and then the order suffers and nothing else.
+/// One session's side of the protocol for a lock in shared memory. Only the <see cref="Holder"/> word decides ownership: a session acquires
+/// the lock by compare-and-swap when the word is 0 or names a dead session. Session numbers are never reused, so a dead session cannot be
+/// mistaken for a live one. The queue only decides which session tries next. It can be briefly inaccurate or overflow, which affects
+/// fairness but not safety.
 /// </summary>
 /// <param name="words">The page of the lock.</param>
 /// <param name="session">The number of this session, not 0.</param>
 /// <param name="isAlive">Whether the process of a session exists. Once false, it stays so.</param>
-/// <param name="floor">
-/// Tokens are greater than this: it is raised with each start of the machine, since memory may not outlive that.
-/// </param>
+/// <param name="floor">A lower bound for tokens. It increases on every reboot, because the page may not survive one.</param>
 internal sealed class SharedLock(SharedWords words, long session, Func<long, bool> isAlive, long floor)
 {
     private const long Last = long.MaxValue;
 
-    /// <summary>The session that holds the lock; 0 when none does, or a dead one.</summary>
+    /// <summary>The session that holds the lock, or 0 if the lock is free or its holder is dead.</summary>
     public long LivingHolder => words.Read(Holder) is var holder && IsHeldBy(holder) ? holder : 0;
 
-    /// <summary>Takes the lock where it is free or its holder is dead, and gives the fencing token; null otherwise.</summary>
+    /// <summary>Acquires the lock if it is free or its holder is dead. Returns the fencing token, or null on failure.</summary>
     public long? TryTake()
     {
         var holder = words.Read(Holder);
         if (IsHeldBy(holder) || !words.TryReplace(Holder, holder, session))
             return null;
 
-        // Nobody else writes here before this session has let go or died; killed before the write, it has told nobody of the token.
+        // Only the holder writes the token. If it is killed before the write, the token was never exposed.
         var token = Math.Max(words.Read(Token), floor) + 1;
         words.Write(Token, token);
         return token;
@@ -36,7 +34,7 @@ internal sealed class SharedLock(SharedWords words, long session, Func<long, boo
 
     public void Release() => words.TryReplace(Holder, session, 0);
 
-    /// <summary>Takes the last place in the queue; null when there is no room, and the order is left to chance.</summary>
+    /// <summary>Joins the queue and returns the entry. Returns null if the queue is full; the waiter is then unordered.</summary>
     public int? Enqueue()
     {
         for (var entry = 0; entry < Entries; entry++)
@@ -53,21 +51,21 @@ internal sealed class SharedLock(SharedWords words, long session, Func<long, boo
 
     public void Leave(int entry)
     {
-        words.Write(PlaceOf(entry), Last); // for the moment in which the next one stands here and has no place yet
+        words.Write(PlaceOf(entry), Last); // the entry's next user sorts last until it writes its position
         words.TryReplace(SessionOf(entry), session, 0);
     }
 
-    /// <summary>No living session has been waiting for longer than the one at this entry.</summary>
+    /// <summary>Whether no live session has waited longer than the one at this entry.</summary>
     public bool IsFirst(int entry)
     {
         var place = words.Read(PlaceOf(entry));
         return !Waiting().Any(other => other.Session != session && other.Place < place && isAlive(other.Session));
     }
 
-    /// <summary>Whether any living session waits, and where.</summary>
+    /// <summary>Whether another live session is waiting.</summary>
     public bool HasQueue() => Waiting().Any(other => other.Session != session && isAlive(other.Session));
 
-    /// <summary>Those in the queue, dead ones included.</summary>
+    /// <summary>The queued sessions, including dead ones.</summary>
     public IEnumerable<(long Session, long Place)> Waiting()
     {
         for (var entry = 0; entry < Entries; entry++)

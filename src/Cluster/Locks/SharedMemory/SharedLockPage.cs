@@ -17,9 +17,9 @@ internal sealed class SharedLockPage
 
     public SharedLock Lock { get; }
 
-    /// <summary>How many callers use it just now.</summary>
+    /// <summary>The page's reference count.</summary>
     public int Users { get; set; }
 
-    /// <summary>Its place among the pages that nobody uses.</summary>
+    /// <summary>The page's node in the list of unused pages.</summary>
     public LinkedListNode<SharedLockPage> Unused { get; }
 }

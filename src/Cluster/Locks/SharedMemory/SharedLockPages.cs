@@ -3,7 +3,7 @@ using Cluster.Locks.Local;
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// The pages that this process has mapped: those in use, and some that were used lately, since mapping one costs more than taking a lock.
+/// The pages that this process has mapped. Recently used pages are cached, because mapping one costs more than acquiring a lock.
 /// </summary>
 internal sealed class SharedLockPages(string folder, SharedMemorySession session) : IDisposable
 {

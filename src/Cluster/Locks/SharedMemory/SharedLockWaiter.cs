@@ -1,19 +1,19 @@
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>A caller that waits for a lock in shared memory. Completes with a token, or with null when it was told to give up.</summary>
+/// <summary>A caller that waits for a lock in shared memory. Completes with a token, or with null if it is withdrawn.</summary>
 internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time)
     : TaskCompletionSource<long?>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    /// <summary>How long a free lock is left to whoever is before this one in the queue, and may be stopped.</summary>
+    /// <summary>How long a free lock is reserved for an earlier waiter, whose process may be paused.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(100);
 
     private readonly int? _entry = protocol.Enqueue();
     private long? _freeSince;
 
-    /// <summary>Who holds the lock, as of the last look; 0 when nobody does.</summary>
+    /// <summary>The holder's session as of the last check, or 0 if there was none.</summary>
     public long Holder { get; private set; }
 
-    /// <summary>Looks once, and takes the lock where it may. True when that ended the waiting.</summary>
+    /// <summary>Checks the lock once, and acquires it if allowed. Returns true if the wait is over.</summary>
     public bool Look()
     {
         try

@@ -1,9 +1,9 @@
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// All callers of a process that wait for locks in shared memory, served by one thread that sleeps at the session's bell. The bell is rung
-/// by whoever releases a lock that is waited for, and by the kernel's word that its holder has died. The thread also wakes now and then by
-/// itself, for the rare case that a process was stopped between letting go and ringing.
+/// Serves all of a process's waiters with one thread, which sleeps on the session's futex (its bell). The thread is woken when an awaited
+/// lock is released, or when the kernel reports that the holder has died. It also polls, in case a process was paused between releasing a
+/// lock and waking the waiters.
 /// </summary>
 internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvider time) : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         }
     }
 
-    /// <summary>Ends the waiting of one, unless it has ended. Those behind it are told, since it may have been the next.</summary>
+    /// <summary>Withdraws a waiter that is still waiting. Wakes the others, because it may have been first in the queue.</summary>
     public void GiveUp(SharedLockWaiter waiter, SharedLock protocol)
     {
         lock (_gate)
@@ -48,7 +48,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         RingFor(protocol);
     }
 
-    /// <summary>Wakes all who wait for a lock: the first of them takes it, and the others see whom to watch now.</summary>
+    /// <summary>Wakes all waiters of a lock. The first acquires it, and the others start watching the new holder.</summary>
     public void RingFor(SharedLock protocol)
     {
         foreach (var (waiting, _) in protocol.Waiting())
@@ -82,7 +82,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
     {
         while (true)
         {
-            // Read before looking: a ring after it ends the sleep that follows.
+            // Read the counter before checking the locks, so that no wake-up is lost.
             var rung = session.Rung();
             TimeSpan sleep;
             lock (_gate)
@@ -96,7 +96,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         }
     }
 
-    /// <summary>Looks at all locks that are waited for; gives how long to sleep if nobody rings.</summary>
+    /// <summary>Checks all awaited locks, and returns the maximum time to sleep.</summary>
     private TimeSpan Look()
     {
         _waiters.RemoveWhere(waiter => waiter.Look());
@@ -105,7 +105,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         if (_waiters.Any(waiter => waiter.Holder == 0))
             return SoonAgain;
 
-        // Whoever still holds at the second look is worth a thread that waits for its death. Most are gone by then.
+        // Start a thread that waits for a holder's death only when the holder is seen a second time. Most release before then.
         var isNew = false;
         foreach (var holder in _waiters.Select(waiter => waiter.Holder).Distinct())
         {
@@ -132,7 +132,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return; // the folder is gone; what is left is to look now and then
+            return; // the folder is gone; fall back to polling
         }
 
         lock (_gate)

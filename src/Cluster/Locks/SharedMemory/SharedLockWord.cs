@@ -1,6 +1,6 @@
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>Where things stand in the page of a lock. A page of zeros is a lock that nobody has ever held.</summary>
+/// <summary>The layout of a lock's page. A zeroed page is a lock that has never been held.</summary>
 internal static class SharedLockWord
 {
     /// <summary>The session that holds the lock; 0 when none does.</summary>
@@ -9,10 +9,10 @@ internal static class SharedLockWord
     /// <summary>The newest fencing token. Written by the holder alone.</summary>
     public const int Token = 1;
 
-    /// <summary>The newest number of a place in the queue.</summary>
+    /// <summary>The last queue position issued.</summary>
     public const int Place = 2;
 
-    /// <summary>Of each entry of the queue: the session that waits, 0 when none does, and its place.</summary>
+    /// <summary>The start of the queue. Each entry has two words: the waiting session (0 if none) and its position.</summary>
     public const int Queue = 16;
 
     public const int Page = 512;

@@ -2,9 +2,7 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>
-/// A lock in shared memory. Where it is free and nobody waits it is taken by one compare-and-swap, without a system call.
-/// </summary>
+/// <summary>A lock in shared memory. An uncontended acquisition takes one compare-and-swap and no system call.</summary>
 internal sealed class SharedMemoryLock(SharedMemoryLocks locks, string name, LocalTurns turns) : FencedLock(name, turns, locks.Time)
 {
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
@@ -33,8 +31,7 @@ internal sealed class SharedMemoryLock(SharedMemoryLocks locks, string name, Loc
         await ((Task)waiter.Task).WaitAsync(deadline.Left, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         locks.Waiters.GiveUp(waiter, protocol);
 
-        // It has ended by now: with a token, it may be, that came together with the cancellation. Nobody is to be left alone with a lock
-        // then.
+        // The waiter has completed by now. If a grant raced with cancellation, release the lock so that it does not leak.
         var token = await waiter.Task.ConfigureAwait(false);
         if (token is not null && cancellationToken.IsCancellationRequested)
         {

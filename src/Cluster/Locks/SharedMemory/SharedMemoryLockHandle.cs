@@ -2,7 +2,7 @@ using Cluster.Locks.Local;
 
 namespace Cluster.Locks.SharedMemory;
 
-/// <summary>A lock in shared memory that is held. Nothing takes it away while the process exists, so there is no lease.</summary>
+/// <summary>A handle to a lock in shared memory. The lock cannot be revoked from a live process, so it has no lease.</summary>
 internal sealed class SharedMemoryLockHandle(SharedMemoryLocks locks, SharedLockPage page, long token, LocalTurn turn)
     : FencedLockHandle(page.Name, token, turn)
 {

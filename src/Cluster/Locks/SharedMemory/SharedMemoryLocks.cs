@@ -98,7 +98,7 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
 
     private void End(SharedMemoryLockHandle handle, bool lost)
     {
-        // A release and the end of the provider may meet here; one of them does it.
+        // A release can race with the provider's disposal. Only one of them proceeds.
         if (!_held.TryRemove(handle, out _))
             return;
         if (lost)

@@ -6,23 +6,23 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// The presence of one process (one provider in it) in a folder of locks. A session has a number that is never used again, and keeps the
-/// byte of that number in a file locked. The kernel lets go of the byte when the process ends, however it ends: that is how others know, at
-/// once and for sure, and without process ids, which are given again and mean nothing across containers.
+/// One provider's registration in a lock folder. A session has a number that is never reused, and locks the byte at that offset in the
+/// sessions file. The kernel releases that lock however the process exits, so other processes detect the exit immediately and reliably.
+/// Process IDs would not work, because they are reused and are meaningless across containers.
 /// </summary>
 internal sealed class SharedMemorySession : IDisposable
 {
     private const int EpochBits = 40;
     private const int NumberBits = 32;
 
-    // Of the file of sessions: the newest number of this epoch, then the bells. Sessions whose bells are the same wake each other for
-    // nothing, and that is all.
+    // The layout of the sessions file: the last session number issued, then the futex words (bells). Sessions that share a bell only cause
+    // each other spurious wake-ups.
     private const int NewestNumber = 0;
     private const int FirstBell = 8;
     private const int Bells = 256;
     private const int WordsPerCacheLine = 8;
 
-    /// <summary>A byte of the file that no session has.</summary>
+    /// <summary>The byte that is locked while the epoch is read or advanced. No session has this number.</summary>
     private const long BeginningOfEpochs = 0;
 
     private readonly string _path;
@@ -46,35 +46,33 @@ internal sealed class SharedMemorySession : IDisposable
                 $"The session {Number} of {_path} exists already: the file has been replaced while processes were using it.");
     }
 
-    /// <summary>
-    /// All tokens that were given before this machine was started are less than this, and so are those before the newest 2^40.
-    /// </summary>
+    /// <summary>Exceeds all tokens issued before this boot, provided that no lock is granted 2^40 times in one boot.</summary>
     public long Floor { get; }
 
     public long Number { get; }
 
-    /// <summary>The process of a session exists. It may be stopped (SIGSTOP) and then still exists.</summary>
+    /// <summary>Whether a session's process exists. A paused process (SIGSTOP) counts as alive.</summary>
     public bool IsAlive(long session) => session == Number || LinuxCalls.IsLocked(_file, session);
 
-    /// <summary>Returns when the process of a session is gone; the kernel wakes the caller. Blocks its thread.</summary>
+    /// <summary>Blocks the thread in the kernel until a session's process has exited.</summary>
     public void WaitForDeath(long session)
     {
-        // A file of its own: the lock of this session must not depend on a call that hangs.
+        // Use a separate handle, so that a blocked call cannot keep this session's own byte locked.
         using var file = Open();
         LinuxCalls.WaitUntilUnlocked(file, session);
     }
 
-    /// <summary>Wakes whoever sleeps at the bell of a session.</summary>
+    /// <summary>Wakes the threads that sleep on a session's futex.</summary>
     public unsafe void Ring(long session)
     {
         _words.Increment(Bell(session));
         LinuxCalls.Wake(_words.LowerHalf(Bell(session)));
     }
 
-    /// <summary>How often this session's bell was rung.</summary>
+    /// <summary>Reads this session's wake-up counter.</summary>
     public int Rung() => unchecked((int)_words.Read(Bell(Number)));
 
-    /// <summary>Sleeps until the bell is rung again, or the time is over.</summary>
+    /// <summary>Sleeps until the wake-up counter changes or the timeout elapses.</summary>
     public unsafe void Sleep(int rung, TimeSpan atMost) => LinuxCalls.Wait(_words.LowerHalf(Bell(Number)), rung, atMost);
 
     public void Dispose()

@@ -1,8 +1,7 @@
 namespace Cluster.Locks.SharedMemory;
 
 /// <summary>
-/// 64-bit words that several processes see. Each operation is atomic and sequentially consistent, and is done whole or not at all when its
-/// process is killed.
+/// 64-bit words shared by several processes. Each operation is sequentially consistent, and atomic even if its process is killed.
 /// </summary>
 internal abstract class SharedWords
 {
@@ -10,9 +9,9 @@ internal abstract class SharedWords
 
     public abstract void Write(int word, long value);
 
-    /// <summary>Replaces a value; false when another was there.</summary>
+    /// <summary>Compare-and-swap. Returns false if the word had a different value.</summary>
     public abstract bool TryReplace(int word, long from, long to);
 
-    /// <summary>Adds one, and gives the sum.</summary>
+    /// <summary>Increments a word and returns the new value.</summary>
     public abstract long Increment(int word);
 }

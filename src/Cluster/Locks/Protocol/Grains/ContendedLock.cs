@@ -1,9 +1,6 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>A lock that somebody waits for.</summary>
-/// <param name="Key">The lock.</param>
-/// <param name="Holders">Who holds it.</param>
-/// <param name="Waiters">Who waits, the next to be granted first: a holder that waits to be upgraded comes before all others.</param>
+/// <summary>A lock that has waiters. They are listed in grant order, so an upgrading holder comes first.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.ContendedLock")]
 internal sealed record ContendedLock(
     [property: Id(0)] LockKey Key,

@@ -2,19 +2,19 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Locks.Protocol;
 
-/// <summary>A claim to a lock that somebody waits for: one that holds it, or one that waits.</summary>
+/// <summary>A holder or waiter of a contended lock.</summary>
 /// <param name="Session">The client process.</param>
-/// <param name="Claim">The claim's number, never used twice in its session.</param>
-/// <param name="Route">How the client is reached.</param>
-/// <param name="Client">How people know the client.</param>
-/// <param name="Owner">Whoever both holds and waits, within the session; 0 when nobody said.</param>
-/// <param name="OwnerName">How people know the owner.</param>
-/// <param name="Mode">How it holds or wants to hold.</param>
-/// <param name="Permits">How many permits of a semaphore; 1 for a lock.</param>
-/// <param name="Limit">How many permits the semaphore has in all; 1 for a lock.</param>
-/// <param name="UpgradeAttempt">Which upgrade it waits for; 0 when it waits to hold at all, or holds.</param>
-/// <param name="Age">For how long it has waited or held.</param>
-/// <param name="Transaction">The transaction whose code asked; null when there is none.</param>
+/// <param name="Claim">The claim's number, unique within its session.</param>
+/// <param name="Route">The client's address.</param>
+/// <param name="Client">The client's display name.</param>
+/// <param name="Owner">The lock owner's number within the session, or 0 if there is none.</param>
+/// <param name="OwnerName">The owner's display name.</param>
+/// <param name="Mode">The held or requested mode.</param>
+/// <param name="Permits">The number of semaphore permits, or 1 for a lock.</param>
+/// <param name="Limit">The semaphore's total number of permits, or 1 for a lock.</param>
+/// <param name="UpgradeAttempt">The number of the upgrade attempt for an upgrading waiter; otherwise 0.</param>
+/// <param name="Age">How long the claim has waited or held.</param>
+/// <param name="Transaction">The transaction that requested the lock, if any.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.Contender")]
 internal sealed record Contender(
     [property: Id(0)] Guid Session,
@@ -32,7 +32,7 @@ internal sealed record Contender(
 {
     public bool IsUpgrade => UpgradeAttempt != 0;
 
-    /// <summary>Whether the owner was begun in the transaction's code; otherwise the transaction was begun by the owner.</summary>
+    /// <summary>Whether the owner was created inside the transaction, as opposed to having started it.</summary>
     public bool IsOwnerWithin => Owner != 0 && Transaction is { Owner: var outer } && (Session, Owner) != (outer?.Session, outer?.Number);
 
     public override string ToString() => Transaction is null ? Owner == 0 ? $"somebody ({Client})" : $"{OwnerName} ({Client})"

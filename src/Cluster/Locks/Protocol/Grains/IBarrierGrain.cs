@@ -1,21 +1,20 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>A barrier; the key is its name. Each call may be repeated: a participant is named, and so is the phase that it means.</summary>
+/// <summary>A barrier, keyed by name. Calls identify the participant and the phase, so they are safe to retry.</summary>
 [Alias("Cluster.Locks.IBarrierGrain")]
 internal interface IBarrierGrain : IGrainWithStringKey
 {
-    /// <summary>Adds a participant, who holds the lock that tells that it lives.</summary>
+    /// <summary>Adds a participant, which must already hold its liveness lock.</summary>
     [Alias("Join"), Idempotent]
     Task<BarrierNews> JoinAsync(Guid participant, string client, int participants);
 
     /// <summary>
-    /// The participant has reached the end of the phase. Answers when all have, or after a while. Says nothing once the attempt was
-    /// withdrawn.
+    /// Signals that the participant has finished the phase, and long-polls for the others. The signal of a withdrawn attempt is ignored.
     /// </summary>
     [Alias("Signal"), ResponseTimeout("00:00:03")]
     Task<BarrierNews> SignalAsync(Guid participant, long phase, long attempt);
 
-    /// <summary>The participant waits no longer, and counts as not having reached the end of the phase, unless all had by then.</summary>
+    /// <summary>Withdraws the participant's signal, unless the phase has already completed.</summary>
     [Alias("Withdraw"), Idempotent]
     Task<BarrierNews> WithdrawAsync(Guid participant, long phase, long attempt);
 
@@ -25,30 +24,30 @@ internal interface IBarrierGrain : IGrainWithStringKey
     [Alias("Reset"), Idempotent]
     Task ResetAsync();
 
-    /// <summary>The participant's lock was to be had: it is gone.</summary>
+    /// <summary>Reports that a participant is gone, because its liveness lock became free.</summary>
     [Alias("Lost"), Idempotent]
     Task LostAsync(Guid participant);
 }
 
-/// <summary>How a barrier stands for one participant.</summary>
-/// <param name="Standing">Whether it serves the participant.</param>
-/// <param name="Phase">The phase that it is in: a greater one than the participant's own means that that one is complete.</param>
-/// <param name="Detail">Why not, for people.</param>
+/// <summary>A barrier's status as seen by one participant.</summary>
+/// <param name="Standing">Whether the participant can use the barrier.</param>
+/// <param name="Phase">The current phase. If it exceeds the participant's phase, that phase is complete.</param>
+/// <param name="Detail">Explains why the barrier is broken or refused the participant.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.BarrierNews")]
 internal sealed record BarrierNews(
     [property: Id(0)] BarrierStanding Standing,
     [property: Id(1)] long Phase,
     [property: Id(2)] string? Detail = null);
 
-/// <summary>Whether a barrier serves a participant.</summary>
+/// <summary>Whether a participant can use a barrier.</summary>
 internal enum BarrierStanding : byte
 {
-    /// <summary>It does.</summary>
+    /// <summary>The barrier is intact, and the participant is a member.</summary>
     Whole,
 
-    /// <summary>Somebody was lost, and it serves nobody.</summary>
+    /// <summary>A participant was lost, or this one is no longer a member.</summary>
     Broken,
 
-    /// <summary>It does not serve this one: there is no place, or it does not agree on how many there are.</summary>
+    /// <summary>The barrier is full, or is in use with a different number of participants.</summary>
     Refused,
 }

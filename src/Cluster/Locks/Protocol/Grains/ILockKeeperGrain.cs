@@ -5,8 +5,8 @@ namespace Cluster.Locks.Protocol;
 internal interface ILockKeeperGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Asks for a lock, or continues the request of this id, and answers within a second. A request that waits keeps its place while
-    /// the caller keeps asking. A <paramref name="wait"/> of zero tries once, and withdraws a request that waits.
+    /// Requests a lock, or polls the request with this ID, and returns within a second. A waiting request keeps its queue position while
+    /// the caller keeps polling. A <paramref name="wait"/> of zero tries once, and withdraws a waiting request.
     /// </summary>
     [Alias("Acquire"), Idempotent]
     Task<LeaseReply> AcquireAsync(string name, string request, string? owner, TimeSpan wait);

@@ -8,8 +8,8 @@ namespace Cluster.Locks.Protocol;
 internal interface ILockShardGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Passes requests to the shards on the grain's silo. Requests are repeated by who sent them, with newer content, so the call itself is
-    /// neither repeated nor waited for long.
+    /// Passes requests to the shards on the grain's silo. The client retransmits with up-to-date content, so the call itself has a short
+    /// timeout and is not retried.
     /// </summary>
     [Alias("Exchange"), ResponseTimeout("00:00:01")]
     Task<LockBatchReply> ExchangeAsync(LockBatch batch);
@@ -20,40 +20,40 @@ internal interface ILockShardGrain : IGrainWithIntegerKey
     [Alias("List"), ReadOnly, Idempotent]
     Task<LockStatus[]> ListAsync(string prefix, int limit);
 
-    /// <summary>Describes the locks in use that a filter asks for, in order of names, at most <paramref name="limit"/>.</summary>
+    /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     [Alias("Find"), ReadOnly, Idempotent]
     Task<LockList> FindAsync(LockFilter filter, int limit);
 
-    /// <summary>Counts what there is and what has happened since the shard's activation.</summary>
+    /// <summary>Returns the shard's current usage, and its counters since activation.</summary>
     [Alias("Count"), ReadOnly, Idempotent]
     Task<LockStatistics> CountAsync();
 
-    /// <summary>Puts out who holds a lock now; null when nobody does.</summary>
+    /// <summary>Revokes a lock from its current holders. Returns null if it is not held.</summary>
     [Alias("Break")]
     Task<LockBreakRecord?> BreakAsync(LockKey key, string by, string reason);
 
     /// <summary>
-    /// Who holds a lock exclusively. For a few seconds from now on the client at the route <paramref name="watcher"/> is told when that
-    /// changes; it may not be, when the message gets lost or the shard moves.
+    /// Returns a lock's exclusive holder, and notifies the client at the route <paramref name="watcher"/> of changes for a few seconds.
+    /// Notifications are best effort: a message can be lost, or the shard can move.
     /// </summary>
     [Alias("WatchHolder"), Idempotent]
     Task<HolderNews> WatchHolderAsync(LockKey key, string watcher);
 
     /// <summary>
-    /// The locks that somebody waits for; with <paramref name="ofOwners"/> only those that somebody waits for who said whose claim it is.
+    /// Returns the contended locks; with <paramref name="ofOwners"/>, only those that an owner or transaction is waiting for.
     /// </summary>
     [Alias("Waits"), ReadOnly, Idempotent, ResponseTimeout("00:00:05")]
     Task<ShardWaits> WaitsAsync(bool ofOwners);
 
-    /// <summary>Refuses a claim that waits in this epoch and could wait for ever; does nothing when it waits no longer.</summary>
+    /// <summary>Refuses a deadlock victim's claim, if it is still waiting in this epoch.</summary>
     [Alias("RefuseDeadlocked"), Idempotent]
     Task RefuseDeadlockedAsync(long epoch, Guid session, long claim, long upgradeAttempt, string cycle);
 
-    /// <summary>The breaks that the shard remembers, oldest first.</summary>
+    /// <summary>Returns the shard's audit trail of broken locks, oldest first.</summary>
     [Alias("Breaks"), ReadOnly, Idempotent]
     Task<LockBreakRecord[]> BreaksAsync();
 
-    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    /// <summary>Returns the endpoint at which the silo accepts links, or null if it accepts none.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
 }

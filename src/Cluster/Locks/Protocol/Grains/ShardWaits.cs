@@ -1,9 +1,9 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>Who waits for whom in one shard, at one moment of one activation.</summary>
+/// <summary>A snapshot of the holders and waiters in one shard activation.</summary>
 /// <param name="Shard">The shard's number.</param>
-/// <param name="Epoch">The activation's epoch: within it nobody overtakes anybody.</param>
-/// <param name="Locks">The locks that somebody waits for.</param>
+/// <param name="Epoch">The activation's epoch. Waiters keep their order within an epoch.</param>
+/// <param name="Locks">The locks that have waiters.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.ShardWaits")]
 internal sealed record ShardWaits(
     [property: Id(0)] int Shard,

@@ -1,14 +1,14 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>Where a claim stands, as its client knows it.</summary>
+/// <summary>The state of a claim on the client.</summary>
 internal enum ClaimState : byte
 {
-    /// <summary>Asked for, not granted.</summary>
+    /// <summary>Requested, but not yet granted under a valid lease.</summary>
     Waiting,
 
-    /// <summary>Granted, and the lease is known to last.</summary>
+    /// <summary>Granted under a valid lease.</summary>
     Held,
 
-    /// <summary>Released, refused, cancelled or lost.</summary>
+    /// <summary>Released, refused, canceled or lost.</summary>
     Ended,
 }

@@ -1,12 +1,12 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>Where a client stands with a shard.</summary>
+/// <summary>The state of a client's link to a shard.</summary>
 internal enum LinkState : byte
 {
-    /// <summary>Nothing to do with each other.</summary>
+    /// <summary>The client has no session at the shard.</summary>
     Closed,
 
-    /// <summary>A greeting is under way.</summary>
+    /// <summary>The client is waiting for the response to its greeting.</summary>
     Greeting,
 
     /// <summary>The shard knows the session.</summary>

@@ -1,12 +1,12 @@
 namespace Cluster.Locks.Protocol;
 
-/// <summary>What a client makes of a shard's messages.</summary>
+/// <summary>Handles a shard's messages.</summary>
 internal sealed partial class LockLink
 {
-    /// <summary>Takes a message from the shard, or from whatever still takes itself for it.</summary>
+    /// <summary>Handles a message from the shard, which may come from a replaced activation.</summary>
     public void Receive(LockReply reply, TimeSpan now)
     {
-        // First of all: after a pause, a message from before it must not revive a lease that has ended meanwhile.
+        // Expire first: a message from before a pause must not revive a lease that expired during it.
         LoseWhatHasEnded(now);
         if (reply.Session != Session || reply.Epoch < _epoch)
             return;
@@ -36,14 +36,14 @@ internal sealed partial class LockLink
                 Hear(reply, now);
                 break;
             default:
-                break; // from an earlier link, or said twice
+                break; // from an earlier link, or a duplicate
         }
     }
 
     /// <summary>
-    /// The greeting was answered: check in with what this client has, and go on with what it wants.
-    /// Only what is held at this moment is claimed back. The moment lies after the new epoch was taken, which is what makes the claim
-    /// good: before it, an activation that was already replaced could not take the lease away, and after it, none will grant the lock anew.
+    /// Handles the welcome: checks in with the existing claims, then sends the pending requests. Only locks that are still held now, after
+    /// the new epoch was acquired, are reclaimed. That makes the reclaim safe: the replaced activation cannot have revoked the lease, and
+    /// no activation will grant the lock to another client.
     /// </summary>
     private void Open(LockReply reply, TimeSpan now)
     {
@@ -87,7 +87,7 @@ internal sealed partial class LockLink
         }
     }
 
-    /// <summary>The shard has forgotten this session: what was held is lost, and who waits goes to the end of the queue.</summary>
+    /// <summary>The shard no longer has this session. Held locks are lost, and waiters go to the end of their queues.</summary>
     private void StartOver(TimeSpan now)
     {
         foreach (var claim in Claims)
@@ -117,7 +117,7 @@ internal sealed partial class LockLink
             _unanswered = false;
         if (_closing != 0 && reply.OpsThrough >= _closing)
         {
-            // What was asked for since then begins a session of its own.
+            // Claims made since the close start a new session.
             StartOver(now);
             return;
         }
@@ -132,12 +132,12 @@ internal sealed partial class LockLink
             if (_claims.TryGetValue(reply.Events[i].Claim, out var claim))
                 Apply(reply.Events[i], claim);
             else if (reply.Events[i].Kind == LockEventKind.Wanted && _lazyDue != TimeSpan.MaxValue)
-                _urgent = true; // somebody waits for what was let go of lazily
+                _urgent = true; // a lazily released lock has a waiter
         }
 
         RefuseUpgradesAtOnce(reply.OpsThrough, now);
 
-        // A beat from before the check-in was applied says nothing about the claims that it carried.
+        // A heartbeat from before the check-in was applied does not renew the reclaimed locks.
         if (reply.OpsThrough >= _checkIn)
         {
             var until = _times.HeldUntil(reply.HeardBeat, now, _lease);
@@ -148,8 +148,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// The message by which a shard acknowledges an upgrade grants it too, or the upgrade has to wait. Shards know no upgrade that does not
-    /// wait, so the client gives it up.
+    /// Cancels the no-wait upgrades that the shard acknowledged without granting them in the same message. Shards always queue a blocked
+    /// upgrade, so the client implements no-wait itself.
     /// </summary>
     private void RefuseUpgradesAtOnce(long opsThrough, TimeSpan now)
     {
@@ -174,7 +174,7 @@ internal sealed partial class LockLink
                 claim.Listener.Queued(claim);
                 break;
             case LockEventKind.Granted when claim.State == ClaimState.Held:
-                // The grant of an upgrade that was given up meanwhile is already being taken back.
+                // Ignore the grant of a canceled upgrade. The cancellation will revert it at the shard.
                 if (!claim.Upgrading || news.Ticket != claim.UpgradeAttempt)
                     break;
                 claim.Upgrading = false;
@@ -221,14 +221,14 @@ internal sealed partial class LockLink
         }
     }
 
-    /// <summary>A grant counts from when the lease is known to last: one that arrived too late waits for the next renewal.</summary>
+    /// <summary>Reports grants to their listeners if the lease is valid. A late grant waits for the next renewal.</summary>
     private void Confirm(TimeSpan now)
     {
         if (_unconfirmed > 0 && now >= HeldUntil)
             return;
         foreach (var claim in _granted)
         {
-            // Ended meanwhile, or its grant was taken back by a new epoch.
+            // The claim has ended, or its grant was discarded when the link reopened.
             if (claim.State != ClaimState.Waiting || claim.Token == 0)
                 continue;
             claim.State = ClaimState.Held;

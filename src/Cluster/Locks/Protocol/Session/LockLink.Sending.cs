@@ -1,8 +1,8 @@
 namespace Cluster.Locks.Protocol;
 
 /// <summary>
-/// What is sent and when. While a message is unanswered nothing else is sent (until it counts as lost): what is said meanwhile goes
-/// together in the next one, so that messages get fewer, not longer waits, as the load grows.
+/// Decides what to send and when. Only one message is in flight until it is answered or times out. Operations queued meanwhile are batched
+/// into the next message, so higher load produces larger batches instead of longer waits.
 /// </summary>
 internal sealed partial class LockLink
 {
@@ -15,7 +15,7 @@ internal sealed partial class LockLink
     private TimeSpan _lazyDue = TimeSpan.MaxValue;
     private TimeSpan _acknowledgeDue = TimeSpan.MaxValue;
 
-    /// <summary>When, by the client's clock, a message is to be taken.</summary>
+    /// <summary>When the next message is due, on the client's clock.</summary>
     public TimeSpan SendDue
     {
         get
@@ -34,15 +34,13 @@ internal sealed partial class LockLink
         }
     }
 
-    /// <summary>There is something to send that could wait, but would go along with something else.</summary>
+    /// <summary>Whether there is non-urgent output that could piggyback on another shard's message.</summary>
     public bool HasLazyWords => !_unanswered && Earlier(_lazyDue, _acknowledgeDue) != TimeSpan.MaxValue;
 
-    /// <summary>
-    /// When, by the client's clock, <see cref="Tick"/> or <see cref="Take"/> is to be called next, if nothing happens before.
-    /// </summary>
+    /// <summary>When <see cref="Tick"/> or <see cref="Take"/> is next due, on the client's clock. Any input can change it.</summary>
     public TimeSpan NextDeadline => Earlier(SendDue, TickDue);
 
-    /// <summary>When, by the client's clock, <see cref="Tick"/> is to be called next, if nothing happens before.</summary>
+    /// <summary>When <see cref="Tick"/> is next due, on the client's clock. Any input can change it.</summary>
     public TimeSpan TickDue
     {
         get
@@ -53,8 +51,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// The message to send now, or null when none is due; with <paramref name="inCompany"/> also one that could wait, because something
-    /// else is sent the same way just now.
+    /// Returns the message to send now, or null if none is due. With <paramref name="inCompany"/>, also returns non-urgent output, because
+    /// a batch is leaving for the same silo anyway.
     /// </summary>
     public LockRequest? Take(TimeSpan now, bool inCompany = false)
     {
@@ -85,9 +83,7 @@ internal sealed partial class LockLink
             };
     }
 
-    /// <summary>
-    /// The message last taken has surely not arrived: sends again <paramref name="after"/> a while, not only when it would count as lost.
-    /// </summary>
+    /// <summary>Reports that the last send failed. Retransmits after the given delay instead of the full timeout.</summary>
     public void NotDelivered(TimeSpan after, TimeSpan now)
     {
         if (_unanswered)

@@ -1,14 +1,14 @@
 namespace Cluster.Locks.Protocol;
 
 /// <summary>
-/// A client's side of the lock protocol with one shard: its claims there, the lease that they share, and what is to be sent.
-/// A plain state machine: whoever owns it passes in messages and the time of its own monotonic clock, asks <see cref="NextDeadline"/>
-/// when to call <see cref="Tick"/>, and sends what <see cref="Take"/> gives. Not safe for use by two threads at once.
+/// The client's side of the lock protocol with one shard: its claims, their shared lease, and the pending output. It is a state machine
+/// without I/O. The caller passes in messages and monotonic time, calls <see cref="Tick"/> at <see cref="NextDeadline"/>, and sends the
+/// messages that <see cref="Take"/> returns. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// A session with one keep-alive for all that a client holds, and its check-in with a new server after the old one failed, are Chubby's
-/// (M. Burrows, OSDI 2006, sections 2.8 and 2.9); that the lease is lost on the client's clock before it can be on the server's is
-/// etcd's and Chubby's alike. Operations and events are numbered streams, so that a request is applied exactly once.
+/// One keep-alive for all of a client's locks, and the check-in after a failover, follow Chubby (M. Burrows, OSDI 2006, sections 2.8 and
+/// 2.9). As in Chubby and etcd, a lease expires on the client before it can expire on the server. Operations and events have sequence
+/// numbers, so each is applied exactly once.
 /// </remarks>
 internal sealed partial class LockLink
 {
@@ -48,16 +48,16 @@ internal sealed partial class LockLink
 
     public LinkState State { get; private set; }
 
-    /// <summary>The newest epoch of the shard that this client has heard of.</summary>
+    /// <summary>The highest shard epoch that this client has seen.</summary>
     public long Epoch => _epoch;
 
-    /// <summary>Until when, by the client's own clock, its held claims are held, unless news comes.</summary>
+    /// <summary>When the lease of all held claims expires unless it is renewed, on the client's clock.</summary>
     public TimeSpan HeldUntil { get; private set; }
 
-    /// <summary>A copy of the claims, in the order in which they were asked for.</summary>
+    /// <summary>A copy of the claims, in request order.</summary>
     public IReadOnlyList<Claim> Claims => [.. _claims.Values.OrderBy(c => c.Id)];
 
-    /// <summary>Asks for a lock. The claim's number must be greater than that of any before it.</summary>
+    /// <summary>Requests a lock. Claim numbers must increase.</summary>
     public void Acquire(Claim claim, TimeSpan now)
     {
         _claims.Add(claim.Id, claim);
@@ -68,8 +68,8 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// Lets go of a claim that holds, or gives up one that waits. From now on the claim is over here, whatever the shard has yet to say of
-    /// it. With <paramref name="lazily"/> the shard may hear of it a little later, together with something else.
+    /// Releases a held claim or withdraws a waiting one. The claim ends immediately, and later events for it are ignored. With
+    /// <paramref name="lazily"/>, the release may be delayed briefly to share a message.
     /// </summary>
     public void Release(Claim claim, bool lazily, TimeSpan now)
     {
@@ -81,7 +81,7 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// Asks that a held, upgradeable claim become exclusive. With <paramref name="atOnce"/> it is refused when readers keep it from that.
+    /// Requests an upgrade of a held, upgradeable claim. With <paramref name="atOnce"/>, the upgrade is refused if readers block it.
     /// </summary>
     public void Upgrade(Claim claim, bool atOnce, TimeSpan now)
     {
@@ -116,13 +116,13 @@ internal sealed partial class LockLink
             Say(new LockOp { Kind = LockOpKind.MoreTokens, Claim = claim.Id, Tokens = count }, now, urgent: true);
     }
 
-    /// <summary>Whether a claim is as somebody else believes it to be.</summary>
+    /// <summary>Whether the shard's view of a claim matches the client's.</summary>
     public bool Confirms(ClaimQuestion question)
     {
         if (!_claims.TryGetValue(question.Claim, out var claim))
             return false;
         if (question.Holds)
-            return true; // it may be told of the grant only now
+            return true; // the grant may still be in flight
         return question.UpgradeAttempt == 0
             ? claim is { State: ClaimState.Waiting, Token: 0 }
             : claim.Upgrading && claim.UpgradeAttempt == question.UpgradeAttempt;
@@ -144,7 +144,7 @@ internal sealed partial class LockLink
         }
     }
 
-    /// <summary>Does what is due: claims whose lease has ended are lost.</summary>
+    /// <summary>Ends held claims if the lease has expired, and closes an idle link.</summary>
     public void Tick(TimeSpan now)
     {
         LoseWhatHasEnded(now);

@@ -1,8 +1,8 @@
 namespace Cluster.Locks.Protocol;
 
 /// <summary>
-/// What one side of a link has said and the other has not yet acknowledged, numbered from 1. Sending all of it in every message,
-/// and applying each number once, makes a stream without loss, repetition or reordering out of a network that has all three.
+/// The unacknowledged items of one side of a link, numbered from 1. The sender includes all of them in every message, and the receiver
+/// applies each number once. This gives a reliable, ordered stream over a network that loses, duplicates and reorders messages.
 /// </summary>
 internal sealed class ReliableOutbox<T>
 {
