@@ -24,8 +24,8 @@ internal sealed class Broker : IAsyncDisposable
             AutomaticRecoveryEnabled = false,
             TopologyRecoveryEnabled = false,
 
-            // After a request timed out, the client library takes its late answer for the answer to the next request. So no request may
-            // time out before missing heartbeats end the connection.
+            // After a request times out, the client library mistakes its late response for that of the next request. So no request may time
+            // out before missed heartbeats close the connection.
             ContinuationTimeout = TimeSpan.FromMinutes(1) + (heartbeat * 6),
         };
         Publisher = new Publisher(ConnectAsync);

@@ -4,7 +4,7 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>Which failures are the broker's, or the way's to it.</summary>
+/// <summary>Classifies failures of the broker and of the network connection to it.</summary>
 internal static class BrokerFailure
 {
     private const ushort AccessRefused = 403;
@@ -16,7 +16,7 @@ internal static class BrokerFailure
             or ObjectDisposedException;
 
     /// <summary>
-    /// Trying again would not help. "Not found" is not among these failures: a broker also reports it for a queue whose node is down.
+    /// Whether a failure is permanent. "Not found" is not, because the broker also reports it for a queue whose node is down.
     /// </summary>
     public static bool IsForGood(Exception failure) =>
         failure is OperationInterruptedException { ShutdownReason.ReplyCode: AccessRefused or PreconditionFailed or NotAllowed }

@@ -3,7 +3,7 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>Connections to the broker, as many as their channels need: a broker limits the channels of each.</summary>
+/// <summary>A pool of connections that grows on demand, because the broker limits the channels per connection.</summary>
 internal sealed class Connections(Func<Task<IConnection>> connect) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
@@ -21,7 +21,7 @@ internal sealed class Connections(Func<Task<IConnection>> connect) : IAsyncDispo
             }
             catch (ChannelAllocationException)
             {
-                // It has as many channels as the broker allows.
+                // This connection has reached its channel limit. Try the next one.
             }
         }
     }

@@ -60,16 +60,16 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits for the turn and takes the lock. Returns a moment, by <paramref name="time"/>, at which the broker still served this consumer.
+    /// Waits to become the active consumer, and acquires the lock. Returns a timestamp at which this consumer was still active.
     /// </summary>
     /// <param name="time">The clock.</param>
     /// <param name="onInLine">Called once the broker has registered the consumer behind the earlier ones.</param>
     /// <param name="cancellationToken">Ends the wait, even when the broker hangs. The caller then disposes the channel.</param>
     public async Task<long> TakeAsync(TimeProvider time, Action onInLine, CancellationToken cancellationToken)
     {
-        // A queue that has a message always has one from then on: whoever removes it has stored another one before. A queue with a delivery
-        // limit gets the knock all the same: when the broker takes no messages, the attempt fails here, and the token is not delivered and
-        // returned for nothing.
+        // A nonempty queue stays nonempty, because a consumer stores a new message before it removes the old ones. A queue with a delivery
+        // limit gets a knock anyway. If the broker is rejecting messages, the attempt then fails here, without using up one of the token's
+        // deliveries.
         if (_opened.Messages == 0 || _opened.Kind == QueueKind.LimitedQuorum)
             await _publisher.PublishAsync(_queue, _turn.Knock, cancellationToken).ConfigureAwait(false);
         await _channel.BasicConsumeAsync(_queue, autoAck: false, this, CancellationToken.None).WaitAsync(cancellationToken)
@@ -95,7 +95,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
 
     /// <summary>Handles deliveries while the lock is held. Returns the reason once the lock is lost or released.</summary>
     /// <param name="onServed">
-    /// Called for each answer to <see cref="AskAsync"/>, with a moment at which the broker still served this consumer.
+    /// Called for each response to <see cref="AskAsync"/>, with a timestamp at which this consumer was still active.
     /// </param>
     public async Task<string> HoldAsync(Action<long> onServed)
     {
@@ -135,8 +135,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     }
 
     /// <summary>
-    /// Closes the channel: the broker returns what was not acknowledged to the queue, and serves the next consumer. Does not wait for a
-    /// broker that hangs; it closes the channel when it goes on.
+    /// Closes the channel, so that the broker requeues unacknowledged messages and serves the next consumer. Waits only briefly for a hung
+    /// broker, which closes the channel when it resumes.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -193,11 +193,11 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         }
     }
 
-    /// <summary>The step for the next delivery, or for having waited too long for the message that was sent last to come back.</summary>
+    /// <summary>Returns the step for the next delivery, or a new probe if the last published message does not arrive in time.</summary>
     /// <param name="time">The clock.</param>
     /// <param name="sent">
-    /// When that message was sent. Deliveries from others do not prolong the wait: another client that looks again and again would put it
-    /// off for ever.
+    /// When that message was published. Other deliveries do not extend the timeout, or a client that keeps probing could postpone it
+    /// forever.
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     private async Task<TurnStep> NextAsync(TimeProvider time, long sent, CancellationToken cancellationToken)
@@ -224,7 +224,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         }
     }
 
-    /// <summary>A node that restarts forgets all messages but tokens. A new lock has none, and nobody would be served again.</summary>
+    /// <summary>A restarted node keeps only tokens. A new lock has none, so without a new knock no waiter would wake.</summary>
     private async Task KnockAgainAsync(CancellationToken cancellationToken)
     {
         try

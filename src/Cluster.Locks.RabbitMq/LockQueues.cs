@@ -15,7 +15,7 @@ namespace Cluster.Locks.RabbitMq;
 /// <param name="isVersion4">Whether the broker is RabbitMQ 4 or later; null to ask it.</param>
 internal sealed class LockQueues(bool? isQuorum, ILogger logger, bool? isVersion4 = null)
 {
-    /// <summary>The queues used by this process whose type is not that of new ones.</summary>
+    /// <summary>The queues that this process has found to be of a different kind than it would create.</summary>
     private readonly ConcurrentDictionary<string, QueueKind> _others = [];
 
     /// <summary>Declares the queue on a channel of its own.</summary>
@@ -79,7 +79,7 @@ internal sealed class LockQueues(bool? isQuorum, ILogger logger, bool? isVersion
             ["x-queue-type"] = kind == QueueKind.Classic ? "classic" : "quorum",
         };
 
-        // RabbitMQ 4 drops a message of a quorum queue that was returned 20 times, unless told otherwise. A token must never be dropped.
+        // By default, RabbitMQ 4 drops a quorum queue's message after 20 requeues. A token must never be dropped.
         if (kind == QueueKind.Quorum && IsVersion4(connection))
             arguments["x-delivery-limit"] = -1;
         return arguments;

@@ -62,7 +62,7 @@ internal sealed class Publisher : IAsyncDisposable
         }
         catch (Exception e) when (BrokerFailure.Is(e) || e is OperationCanceledException)
         {
-            // It is closed, together with its connection.
+            // The channel was already closed with its connection.
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class Publisher : IAsyncDisposable
         }
         catch (Exception e) when (BrokerFailure.Is(e))
         {
-            // The next one opens another.
+            // The next publish opens its own channel.
         }
     }
 

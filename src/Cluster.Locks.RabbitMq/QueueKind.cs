@@ -9,9 +9,6 @@ internal enum QueueKind
     /// <summary>Kept by one node.</summary>
     Classic,
 
-    /// <summary>
-    /// A quorum queue that was declared at RabbitMQ 3, where there was no limit to how often a message is returned. RabbitMQ 4 gives it
-    /// one.
-    /// </summary>
+    /// <summary>A quorum queue declared on RabbitMQ 3, which had no default delivery limit. RabbitMQ 4 applies one to it.</summary>
     LimitedQuorum,
 }

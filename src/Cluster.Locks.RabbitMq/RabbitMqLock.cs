@@ -14,7 +14,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
 
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
     {
-        // An attempt without a time-out does not wait for other holders, but it must wait for the broker's answers.
+        // An attempt with a zero timeout does not wait for other holders, but must still wait for the broker's responses.
         using var patience = new CancellationTokenSource(deadline.IsNow ? locks.Options.AnswerTimeout : deadline.Left, Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
         Exception? failure = null;
@@ -32,7 +32,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             }
             catch (OperationCanceledException) when (patience.IsCancellationRequested)
             {
-                // Null says that another client has the lock. That would be wrong when the broker is out of order.
+                // Null means that another client holds the lock, which would be misleading when the broker is failing.
                 var isSilent = Time.GetElapsedTime(began) >= locks.Options.AnswerTimeout;
                 return deadline.IsNow
                     || (!isInLine && (isSilent || failure is not null || locks.Broker.Publisher.BlockedBecause is not null))
@@ -73,7 +73,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
                 return null;
             var served = await taking.ConfigureAwait(false);
 
-            // It may have taken longer than the lease, with this process stopped in between, say.
+            // The lease may already have expired, for example if this process was paused.
             if (Time.GetElapsedTime(served) < channel.Heartbeat)
                 handle = new RabbitMqLockHandle(locks, channel, Name, turn, served);
             return handle ?? throw new TimeoutException($"This waiter missed its turn for the lock {Name}.");
@@ -108,7 +108,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
         }
         catch (Exception e) when (BrokerFailure.Is(e))
         {
-            // It did not open.
+            // The channel never opened, so there is nothing to close.
         }
     }
 

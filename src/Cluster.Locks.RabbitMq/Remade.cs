@@ -1,8 +1,7 @@
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>
-/// A connection that is made when it is first needed, and again after it has ended. Callers share the attempt, so none of them can cancel
-/// it for the others.
+/// A connection that is opened on first use and reopened after it closes. Callers share the attempt, so they cannot cancel it.
 /// </summary>
 internal sealed class Remade<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsyncDisposable
     where T : class, IAsyncDisposable
@@ -31,7 +30,7 @@ internal sealed class Remade<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsy
         }
     }
 
-    /// <summary>Closes the connection. If it is still being made, it is closed later, without waiting for that.</summary>
+    /// <summary>Closes the connection. If it is still opening, it is closed in the background.</summary>
     public async ValueTask DisposeAsync()
     {
         Task<T>? made;
@@ -56,7 +55,7 @@ internal sealed class Remade<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsy
         }
         catch (Exception e) when (BrokerFailure.Is(e))
         {
-            // It was never made, or has ended already.
+            // The connection never opened, or is already closed.
         }
     }
 }

@@ -6,13 +6,12 @@ namespace Cluster.Locks.RabbitMq;
 /// before the next one is served; a confirmed message stays until it is acknowledged.
 /// </summary>
 /// <remarks>
-/// A returned token has the number that its holder used, so receiving a token does not grant the lock. The active consumer first publishes
-/// a probe. When the probe is delivered, so is everything that was in the queue before. Then it publishes a greater token, and holds the
-/// lock once the broker has confirmed this token <i>and</i> delivered it back. Both are needed: messages are published on another
-/// connection than they are received on, and can reach the queue after their sender has lost its turn. Only then it acknowledges the older
-/// messages. If it is killed at any point, the greatest token that anyone can have used is still in the queue.
-/// When the nodes of a broker lost each other for a moment, another consumer can have been served in between. The attempt notices that and
-/// looks through the queue again.
+/// A requeued token was already used by its holder, so receiving a token does not grant the lock. The active consumer first publishes a
+/// probe. Once the probe arrives, all earlier messages have arrived too. The consumer then publishes a higher token, and holds the lock
+/// once the broker has confirmed that token <i>and</i> delivered it back. Both are needed, because messages are published on a separate
+/// connection and can reach the queue after their sender has lost its turn. Only then does the consumer acknowledge the older messages. If
+/// it is killed at any point, the highest token that can have been used is still in the queue. During a brief network partition between
+/// broker nodes, another consumer may become active. The attempt detects that and drains the queue again.
 /// </remarks>
 internal sealed class TokenTurn(Guid me)
 {
@@ -33,9 +32,9 @@ internal sealed class TokenTurn(Guid me)
     /// <summary>Wakes the first consumer of a queue that has no token yet. To be stored before the consumer is registered.</summary>
     public TurnMessage Knock => new(TurnMessageKind.Knock, me);
 
-    /// <param name="message">What was delivered.</param>
-    /// <param name="tag">What to acknowledge it with.</param>
-    /// <param name="isRedelivered">It was delivered before, to whomever.</param>
+    /// <param name="message">The delivered message.</param>
+    /// <param name="tag">The delivery tag.</param>
+    /// <param name="isRedelivered">Whether the message was delivered before, to any consumer.</param>
     public TurnStep Deliver(TurnMessage message, ulong tag, bool isRedelivered)
     {
         switch (State)
@@ -44,7 +43,7 @@ internal sealed class TokenTurn(Guid me)
                 State = TurnState.Draining;
                 Collect(message, tag);
 
-                // An earlier message could be in front of what the former holder has published since.
+                // Probe only now: a probe sent earlier could be ahead of the previous holder's latest token.
                 return new TurnStep { Publish = new TurnMessage(TurnMessageKind.Probe, me) };
 
             case TurnState.Draining:
@@ -55,8 +54,8 @@ internal sealed class TokenTurn(Guid me)
                     return Raise();
                 }
 
-                // Kept until the lock is held, whatever it is. The probe may have gone to a consumer that was served in between, and an
-                // empty queue would never wake the next one.
+                // Leave every message unacknowledged until the lock is held. The probe may have gone to a consumer that was active in
+                // between, and an empty queue would never wake the next one.
                 Collect(message, tag);
                 return TurnStep.None;
 
@@ -68,10 +67,7 @@ internal sealed class TokenTurn(Guid me)
         }
     }
 
-    /// <summary>
-    /// Starts to look through the queue again. Called when the probe or the token is not delivered back: a consumer that was served in
-    /// between has removed it.
-    /// </summary>
+    /// <summary>Restarts draining. Called when a consumer that was active in between may have received the probe or the token.</summary>
     public TurnStep LookAgain()
     {
         if (State is not (TurnState.Draining or TurnState.Raising))
@@ -80,7 +76,7 @@ internal sealed class TokenTurn(Guid me)
         return new TurnStep { Publish = new TurnMessage(TurnMessageKind.Probe, me, Copy: ++_sentProbes) };
     }
 
-    /// <summary>The broker keeps a token that was published.</summary>
+    /// <summary>Handles the broker's confirmation of a published token.</summary>
     public TurnStep Confirmed(TurnMessage message)
     {
         if (State == TurnState.Raising)
@@ -103,10 +99,10 @@ internal sealed class TokenTurn(Guid me)
     /// That also works while the broker is short of memory and accepts no messages. A new probe is published only when the last one did not
     /// come back.
     /// </summary>
-    /// <param name="now">The time of the question, which <see cref="TurnStep.AnswersAskOf"/> returns with the answer.</param>
+    /// <param name="now">The time of the request, returned with the response in <see cref="TurnStep.AnswersAskOf"/>.</param>
     /// <remarks>
-    /// No other request would do. When the nodes of a broker lose each other for a moment, a quorum queue serves the next consumer without
-    /// telling this one, whose other requests still succeed.
+    /// No other request proves this. After a brief network partition between broker nodes, a quorum queue serves the next consumer without
+    /// notifying this one, whose other requests still succeed.
     /// </remarks>
     public TurnStep Ask(long now)
     {
@@ -124,11 +120,10 @@ internal sealed class TokenTurn(Guid me)
     }
 
     /// <summary>
-    /// Has the token delivered anew: a broker closes the channel when a message stays unacknowledged for too long, 30 minutes by default.
+    /// Gets the token redelivered. The broker closes a channel if a message stays unacknowledged too long (30 minutes by default).
     /// </summary>
     /// <param name="canPublish">
-    /// A new message replaces the old one. Otherwise the old one returns to the queue and is delivered again, which some queues allow only
-    /// 20 times.
+    /// If true, a new copy replaces the message. Otherwise the message is requeued, which some queues allow only 20 times.
     /// </param>
     public TurnStep Refresh(bool canPublish)
     {
@@ -178,7 +173,7 @@ internal sealed class TokenTurn(Guid me)
 
         if (message.Kind == TurnMessageKind.Probe && message.Sender == me && _asked.Remove(message.Copy, out var asked))
         {
-            // One probe is enough to ask with.
+            // Keep only one probe for the next renewal.
             var spare = _probe?.Tag;
             _probe = (message.Copy, tag);
             return new TurnStep { AnswersAskOf = asked, Acknowledge = spare is { } former ? [former] : null };

@@ -4,15 +4,15 @@ using System.Text;
 namespace Cluster.Locks.RabbitMq;
 
 /// <summary>A message in the queue of a lock.</summary>
-/// <param name="Kind">What it is.</param>
-/// <param name="Sender">The attempt to take the lock that sent it.</param>
-/// <param name="Token">Of a token: the newest fencing token that was given.</param>
-/// <param name="Copy">Of a token: how often its holder has sent it anew.</param>
+/// <param name="Kind">The message type.</param>
+/// <param name="Sender">The ID of the attempt that sent the message.</param>
+/// <param name="Token">The fencing token, in a token message.</param>
+/// <param name="Copy">Numbers the sender's probes, or the republished copies of its token.</param>
 internal readonly record struct TurnMessage(TurnMessageKind Kind, Guid Sender, long Token = 0, int Copy = 0)
 {
     public byte[] Write() => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Kind} {Sender:N} {Token} {Copy}"));
 
-    /// <exception cref="FormatException">It is none of ours.</exception>
+    /// <exception cref="FormatException">The body is not a lock message.</exception>
     public static TurnMessage Read(ReadOnlySpan<byte> body)
     {
         var text = Encoding.ASCII.GetString(body);

@@ -1,16 +1,15 @@
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>What a message in the queue of a lock is.</summary>
 internal enum TurnMessageKind
 {
-    /// <summary>Somebody has come to wait. It wakes the first who ever comes, since there is no token in the queue then.</summary>
+    /// <summary>Wakes a lock's first consumer, whose queue has no token yet.</summary>
     Knock,
 
-    /// <summary>What is before it in the queue was there when its sender's turn came.</summary>
+    /// <summary>A marker that follows all messages that were in the queue when its sender became the active consumer.</summary>
     Probe,
 
     /// <summary>
-    /// The newest fencing token. It is in the queue for ever, unacknowledged while the lock is held, and replaced when the lock is taken.
+    /// The newest fencing token. It stays in the queue, unacknowledged while the lock is held, until the next holder replaces it.
     /// </summary>
     Token,
 }

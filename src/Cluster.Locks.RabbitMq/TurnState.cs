@@ -1,20 +1,20 @@
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>How far an attempt to take a lock has come.</summary>
+/// <summary>The state of an attempt to acquire a lock.</summary>
 internal enum TurnState
 {
-    /// <summary>Other consumers are before it: the broker delivers nothing to it.</summary>
+    /// <summary>The consumer is not active yet, and has received nothing.</summary>
     Waiting,
 
-    /// <summary>Its turn has come, and it looks through what the queue holds.</summary>
+    /// <summary>The consumer is active, and is reading the queue up to its probe.</summary>
     Draining,
 
-    /// <summary>It has sent a greater token, and does not know yet that the broker keeps it.</summary>
+    /// <summary>The consumer has published a higher token, and awaits its confirmation and delivery.</summary>
     Raising,
 
-    /// <summary>The broker keeps the token: the lock is held.</summary>
+    /// <summary>The broker has stored and delivered the token, so the lock is held.</summary>
     Held,
 
-    /// <summary>Somebody else has raised the token: the lock is lost.</summary>
+    /// <summary>Another client has published an equal or higher token, so the lock is lost.</summary>
     Overtaken,
 }

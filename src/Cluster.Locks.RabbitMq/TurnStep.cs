@@ -1,19 +1,19 @@
 namespace Cluster.Locks.RabbitMq;
 
-/// <summary>What is to be done next.</summary>
+/// <summary>The broker operations that the state machine requests next.</summary>
 internal readonly record struct TurnStep
 {
     public static TurnStep None { get; }
 
-    /// <summary>A message to publish. When it is a token, <see cref="TokenTurn.Confirmed"/> is told once the broker has it.</summary>
+    /// <summary>A message to publish. For a token, call <see cref="TokenTurn.Confirmed"/> once the broker confirms it.</summary>
     public TurnMessage? Publish { get; init; }
 
     /// <summary>Deliveries to acknowledge.</summary>
     public IReadOnlyList<ulong>? Acknowledge { get; init; }
 
-    /// <summary>A delivery to give back to the queue, which delivers it again to whoever has the turn.</summary>
+    /// <summary>A delivery to requeue. The broker redelivers it to the active consumer.</summary>
     public ulong? Return { get; init; }
 
-    /// <summary>The broker has answered <see cref="TokenTurn.Ask"/>: at the moment given there the turn was still this one's.</summary>
+    /// <summary>The timestamp of an answered <see cref="TokenTurn.Ask"/>. This consumer was still active at that time.</summary>
     public long? AnswersAskOf { get; init; }
 }
