@@ -4,6 +4,6 @@ namespace Cluster.Silo.Locks;
 
 internal static partial class LifeWatchLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "That the holder of {LifeLock} is gone could not be told to its grain; trying again.")]
+    [LoggerMessage(1, LogLevel.Warning, "Failed to notify the watching grain that the holder of {LifeLock} is gone; retrying.")]
     public static partial void NotTold(this ILogger logger, Exception exception, string lifeLock);
 }

@@ -12,7 +12,7 @@ internal static partial class LockHostLog
     public static partial void HandedOver(this ILogger logger, int shard, long epoch, int claims);
 
     [LoggerMessage(
-        3, LogLevel.Warning, "Lock shard {Shard} of epoch {Epoch} could not be handed over; its successor recovers as after a crash.")]
+        3, LogLevel.Warning, "Lock shard {Shard} of epoch {Epoch} could not be handed over; its successor will run crash recovery.")]
     public static partial void HandOverFailed(this ILogger logger, Exception exception, int shard, long epoch);
 
     [LoggerMessage(
@@ -25,17 +25,17 @@ internal static partial class LockHostLog
     [LoggerMessage(6, LogLevel.Warning, "The lock {Name} was forced open by {By} ({Reason}); it was held by {Holders}.")]
     public static partial void Broken(this ILogger logger, string name, string by, string reason, string holders);
 
-    [LoggerMessage(7, LogLevel.Warning, "A deadlock, broken at lock shard {Shard}: {Cycle}.")]
+    [LoggerMessage(7, LogLevel.Warning, "Resolved a deadlock at lock shard {Shard}: {Cycle}.")]
     public static partial void Deadlock(this ILogger logger, int shard, string cycle);
 
     [LoggerMessage(8, LogLevel.Information,
-        "While deadlocks were looked for, {Who} gave no answer; what it alone knows is left out, and looked at again later.")]
+        "Deadlock detection got no response from {Who}; its locks are skipped until the next scan.")]
     public static partial void NoAnswer(this ILogger logger, Exception exception, string who);
 
     [LoggerMessage(9, LogLevel.Information, "The records of all lock shards are kept in {Home}.")]
     public static partial void RecordsKept(this ILogger logger, string home);
 
-    [LoggerMessage(10, LogLevel.Warning, "Grain storage or the registers cannot be reached to note the epochs of locks; trying again.")]
+    [LoggerMessage(10, LogLevel.Warning, "Failed to record lock shard epochs in grain storage or the registers; retrying.")]
     public static partial void RecordsNotCompared(this ILogger logger, Exception exception);
 
     [LoggerMessage(
