@@ -3,8 +3,8 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster;
 
-/// <summary>Checks options against the data annotations on them; what fails says the annotation's own words.</summary>
-/// <remarks>The generated validators of .NET leave an annotation's message out, and with it the configuration key.</remarks>
+/// <summary>Validates options against their data annotations, and reports each annotation's own message.</summary>
+/// <remarks>.NET's generated validators omit that message, which names the configuration key.</remarks>
 internal sealed class AnnotationValidator<TOptions> : IValidateOptions<TOptions>
     where TOptions : class
 {

@@ -64,7 +64,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     {
     }
 
-    /// <summary>A client with a lock session of its own.</summary>
+    /// <summary>Creates a client that uses the given lock session.</summary>
     internal ClusterClient(IGrainFactory grains, LockSession locks) : this(
         grains,
         locks,
@@ -145,7 +145,7 @@ public sealed class ClusterClient : IAsyncDisposable, IDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        // The host disposes what it made, this client among it, once more.
+        // The host disposes its services, including this client, so this method is reentered.
         if (Interlocked.Exchange(ref _ownHost, null) is not { } host)
             return;
         await host.StopAsync().ConfigureAwait(false);

@@ -61,7 +61,7 @@ public static class ClusterServiceCollectionExtensions
 
         var cluster = new ClientClustering(services, configuration, Environment.CurrentDirectory);
 
-        // A program's console is for what the program says. The first rule: one of the program's own for the same category wins.
+        // Keep Orleans' routine logs off the console. The rule is inserted first, so that the program's own rules override it.
         services.AddOptions<LoggerFilterOptions>()
             .Configure(logging => logging.Rules.Insert(0, new LoggerFilterRule(null, "Orleans", LogLevel.Warning, null)));
 
@@ -69,10 +69,10 @@ public static class ClusterServiceCollectionExtensions
         services.AddRedisConnections(cluster.Settings);
         cluster.AddClient(client =>
         {
-            // Outside of what repeats calls: it has to know when a call ends without an answer.
+            // Runs outside the retry filter, because it must know when a call finally ends without a response.
             client.AddOutgoingGrainCallFilter<TransactionOutgoingFilter>();
 
-            // The first of the other filters: what a host adds later sees each attempt.
+            // Filters that the host adds later run inside this one, and see each attempt.
             client.AddOutgoingGrainCallFilter<FailoverFilter>();
             client.AddActivityPropagation();
             MessageLimit.AddToClient(client.Services);
@@ -101,7 +101,7 @@ public static class ClusterServiceCollectionExtensions
         services.AddClusterRegisters(configuration);
         services.AddClusterTransactions();
 
-        // After the client itself, and so stopped before it.
+        // Registered after the Orleans client, so that it stops first.
         services.AddHostedService<CoordinatorWatchEnd>();
         services.AddSingleton(provider => new ClusterClient(
             provider.GetRequiredService<IClusterClient>(),
@@ -125,18 +125,18 @@ public static class ClusterServiceCollectionExtensions
         services.AddDefaults<GatewayOptions, IOptions<ClusterClientOptions>>(
             (gateways, own) => gateways.GatewayListRefreshPeriod = own.Value.GatewayRefreshPeriod);
 
-        // A client that starts asks one gateway of the list for the grain types, and when that one has just died waits for this long (up to
-        // 5 s of Orleans' default of a minute) before it asks another.
+        // A starting client fetches the grain types from one gateway. If that gateway has just died, the client waits for this interval
+        // (capped at 5 s; Orleans' default is a minute) before it tries another.
         services.AddDefaults<TypeManagementOptions, IOptions<ClusterClientOptions>>(
             (types, own) => types.TypeMapRefreshInterval = own.Value.GatewayRefreshPeriod);
         services.AddDefaults<ConnectionOptions, IServiceProvider>((connections, _) =>
         {
-            // A gateway that does not accept within a second is not the one to wait for while others live.
+            // If a gateway does not accept the connection within a second, try another.
             connections.OpenConnectionTimeout = TimeSpan.FromSeconds(1);
             connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250);
         });
 
-        // Only Orleans' own filter is replaced, not one that the program gave.
+        // Replace only Orleans' default filter, not one that the program registered.
         var retries = services.Last(service => service.ServiceType == typeof(IClientConnectionRetryFilter));
         if (retries.ImplementationType?.Assembly == typeof(IClientConnectionRetryFilter).Assembly)
         {

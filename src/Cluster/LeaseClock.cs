@@ -3,13 +3,12 @@ using System.Runtime.InteropServices;
 namespace Cluster;
 
 /// <summary>
-/// The system's clock for whoever judges a lease. Its timestamps count the time for which the machine was suspended: a holder that wakes up
-/// must find that its lease has ended, since others have counted on that. <see cref="TimeProvider.System"/> leaves that time out on Linux
-/// and macOS.
+/// The clock for lease expiry. Its timestamps include time in which the machine was suspended: a holder that resumes must see that its
+/// lease has expired, because other processes rely on that. <see cref="TimeProvider.System"/> excludes this time on Linux and macOS.
 /// </summary>
 internal sealed partial class LeaseClock : TimeProvider
 {
-    // clock_gettime(2) of Linux and of macOS.
+    // The clock IDs of clock_gettime(2) on Linux and macOS, respectively.
     private const int BootTime = 7;
     private const int MonotonicRaw = 4;
     private const long NanosecondsPerSecond = 1_000_000_000;
@@ -25,16 +24,14 @@ internal sealed partial class LeaseClock : TimeProvider
 
     public override long TimestampFrequency => NanosecondsPerSecond;
 
-    /// <summary>
-    /// The clock to judge leases by, given the one that a program was set up with: another one than the system's stays as it is.
-    /// </summary>
+    /// <summary>Returns the clock to use for leases. A custom time provider is returned unchanged.</summary>
     public static TimeProvider For(TimeProvider time) =>
-        // the system's counts suspended time on Windows
+        // On Windows, the system clock already includes suspended time.
         time == System && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) ? Instance : time;
 
     /// <summary>
-    /// How long a timer is to run that tells of a lease's end, given what is left of the lease. Timers stand still while the machine is
-    /// suspended, so the clock is looked at again after a second at most.
+    /// Returns the delay until the next expiry check, given the remaining lease time. Timers pause while the machine is suspended, so the
+    /// delay is at most a second.
     /// </summary>
     public static TimeSpan NextLook(TimeSpan left) => left <= TimeSpan.Zero ? TimeSpan.Zero : left < LookEvery ? left : LookEvery;
 
@@ -47,13 +44,13 @@ internal sealed partial class LeaseClock : TimeProvider
         return (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds;
     }
 
-    // Read for every lock that is taken: it neither blocks nor calls back, so the garbage collector need not hear of it.
+    // Called for every lock acquisition. It neither blocks nor calls back, so it needs no GC transition.
     [SuppressGCTransition]
     [LibraryImport("libc", EntryPoint = "clock_gettime")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int GetTime(int clock, out TimeSpecification time);
 
-    /// <summary><c>struct timespec</c>, whose fields are as wide as an address.</summary>
+    /// <summary><c>struct timespec</c>, whose fields are pointer-sized.</summary>
     [StructLayout(LayoutKind.Sequential)]
     private struct TimeSpecification
     {

@@ -13,7 +13,7 @@ internal static class OptionDefaults
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<TOptions>>(
             provider => new ConfigureOptions<TOptions>(options => configure(options, provider.GetRequiredService<TSource>()))));
 
-    /// <summary>Runs after all of it. Validation is the only step that follows the application's <c>PostConfigure</c>.</summary>
+    /// <summary>Runs after all other configuration. Only validation follows the application's <c>PostConfigure</c>.</summary>
     public static void Complete<TOptions>(this IServiceCollection services, Action<TOptions, IServiceProvider> complete)
         where TOptions : class =>
         services.AddOptions<TOptions>().Validate<IServiceProvider>((options, provider) =>

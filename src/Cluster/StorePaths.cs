@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Cluster;
 
-/// <summary>Tells paths in stores, such as <c>store://main/sales/*.csv</c>, from local paths.</summary>
+/// <summary>Distinguishes store paths, such as <c>store://main/sales/*.csv</c>, from local paths.</summary>
 public static class StorePaths
 {
     /// <summary>Returns whether a path begins with <c>store://</c>, <c>s3://</c> or <c>az://</c>. Only a silo can check the rest.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Membership;
 
-/// <summary>Watches the load of all silos for as long as somebody asks. There is one; its key is 0.</summary>
+/// <summary>Monitors the load of all silos while requests keep arriving. A singleton with key 0.</summary>
 [Alias("Cluster.Membership.IScalingGrain")]
 internal interface IScalingGrain : IGrainWithIntegerKey
 {

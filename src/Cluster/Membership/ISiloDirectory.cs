@@ -1,10 +1,10 @@
 namespace Cluster.Membership;
 
-/// <summary>Reads membership and asks the silos for their figures. One worker on any silo answers; the key is ignored.</summary>
+/// <summary>Reads membership and collects the silos' statistics. Any silo can respond; the key is ignored.</summary>
 [Alias("Cluster.Membership.ISiloDirectory")]
 internal interface ISiloDirectory : IGrainWithIntegerKey
 {
-    /// <summary>The silos ordered by name, then by age; the dead only when asked for.</summary>
+    /// <summary>Lists the silos by name and then by start time, optionally including dead ones.</summary>
     [Idempotent, Alias("ListAsync")]
     Task<IReadOnlyList<SiloInfo>> ListAsync(bool includeDead, CancellationToken cancellationToken);
 }

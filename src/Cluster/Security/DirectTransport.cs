@@ -12,14 +12,14 @@ using Orleans.Networking.Shared;
 namespace Cluster.Security;
 
 /// <summary>
-/// Opens and takes connections whose reader and writer use the socket themselves. Orleans' own have a pipe, and a change of threads,
-/// between them and the socket. Beneath TLS, which has buffers of its own, that cost more than the encryption.
+/// A transport whose reader and writer use the socket directly. Orleans' transport adds a pipe and a thread switch. Under TLS, which has
+/// its own buffers, that overhead exceeds the cost of encryption.
 /// </summary>
 internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options) : IConnectionFactory, IConnectionListenerFactory
 {
     private const int Backlog = 512;
 
-    /// <summary>Puts itself in place of the transports that Orleans has registered.</summary>
+    /// <summary>Replaces the transports that Orleans has registered.</summary>
     public static void Use(IServiceCollection services)
     {
         services.AddSingleton<DirectTransport>();
@@ -53,7 +53,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
         var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            // A silo that starts again takes the port of the one before it.
+            // Lets a restarted silo reuse its port.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             if (endpoint is IPEndPoint { Address: var address } && address.Equals(IPAddress.IPv6Any))
             {
@@ -123,7 +123,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
                 }
                 catch (SocketException)
                 {
-                    // The other side gave up before its turn.
+                    // The peer disconnected before the connection was accepted.
                 }
             }
         }
@@ -180,7 +180,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                // The other side was faster.
+                // The connection is already closed.
             }
 
             _socket.Dispose();

@@ -14,9 +14,9 @@ using Cluster.Transactions.Watching;
 
 namespace Cluster.Security;
 
-/// <summary>A call of a client that takes a right, where silos have rules for programs.</summary>
-/// <param name="Does">What it does, for messages: "break the lock".</param>
-/// <param name="Roles">The roles that may do it; one is enough.</param>
+/// <summary>A client call that requires permission if the silos have access rules.</summary>
+/// <param name="Does">The action, for error messages: "break the lock".</param>
+/// <param name="Roles">The allowed roles. Any one is sufficient.</param>
 /// <param name="Area">The area whose rules allow it as well, or null.</param>
 internal sealed record GuardedCall(string Does, string[] Roles, string? Area = null)
 {
@@ -24,7 +24,7 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
     public const string Operator = "operator";
     public const string Developer = "developer";
 
-    /// <summary>Areas whose things have names, which rules can choose from.</summary>
+    /// <summary>The areas in which rules can select resources by name.</summary>
     public static readonly string[] NamedAreas = ["locks", "registers", "files"];
 
     public static readonly string[] Areas = [.. NamedAreas, "jobs", "streams", "sql", "sagas", "learning"];
@@ -120,10 +120,10 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
     /// <summary>For a call whose reply can contain the contents of files and tables, the areas whose rules allow it; else null.</summary>
     public string[]? ReadAreas { get; private init; }
 
-    /// <summary>Whether a program without the right gets the reply without those contents, instead of an exception.</summary>
+    /// <summary>Whether a program without permission gets the response without those contents, instead of an exception.</summary>
     public bool IsRedacted { get; private init; }
 
-    /// <summary>The call of this method; null when everybody may make it.</summary>
+    /// <summary>Returns the requirements of a method, or null if it is unrestricted.</summary>
     public static GuardedCall? Find(string interfaceName, string method) => Calls.GetValueOrDefault((interfaceName, method));
 
     private static (string Interface, string Method) Of<TGrain>(string method) => (typeof(TGrain).FullName!, method);

@@ -6,12 +6,12 @@ using System.Text;
 namespace Cluster.Security;
 
 /// <summary>
-/// Shows a silo that a call comes from the owner of a certificate, whichever connection brought it: the certificate with its intermediate
-/// ones, an end, and a signature by the certificate's key. As text: <c>end.certificate,intermediate.signature</c>.
+/// Proves to a silo that a call comes from a certificate's owner, regardless of the connection it arrived on. A ticket holds the expiry
+/// time, the certificate chain and a signature by the certificate's key: <c>end.certificate,intermediate.signature</c>.
 /// </summary>
 internal static class Ticket
 {
-    /// <summary>Where a call carries it, in Orleans' <c>RequestContext</c>.</summary>
+    /// <summary>The ticket's key in Orleans' <c>RequestContext</c>.</summary>
     public const string Key = "cluster.ticket";
 
     /// <summary>Sent in place of a ticket with a call that reads contents: the client will send one if the silo asks.</summary>
@@ -26,7 +26,7 @@ internal static class Ticket
         return $"{seconds.ToString(CultureInfo.InvariantCulture)}.{string.Join(',', chain)}.{signature}";
     }
 
-    /// <summary>Whose ticket it is, and until when it holds. What is wrong with it is said in one sentence.</summary>
+    /// <summary>Validates a ticket. Returns its owner and expiry time, or a one-sentence reason for rejecting it.</summary>
     public static (X509Certificate2? Owner, DateTimeOffset End, string? Fault) Read(
         string ticket, TlsCertificate trusted, string clusterId, DateTimeOffset now)
     {
@@ -91,6 +91,6 @@ internal static class Ticket
     }
 }
 
-/// <summary>A silo has rules for programs, and the call carried no ticket. Clients send one from then on.</summary>
+/// <summary>Thrown when a silo has access rules and the call has no ticket. The client sends one from then on.</summary>
 [GenerateSerializer, Alias("Cluster.Security.TicketMissingException")]
 internal sealed class TicketMissingException(string message) : ClusterException(message);

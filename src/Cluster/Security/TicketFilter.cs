@@ -4,10 +4,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Security;
 
-/// <summary>
-/// Sends this program's ticket along with its calls, once a silo has asked for one. Clusters without rules never do, and their calls carry
-/// none.
-/// </summary>
+/// <summary>Attaches this program's ticket to guarded calls, once a silo has requested it. Silos without access rules never do.</summary>
 internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
     : IOutgoingGrainCallFilter
 {
@@ -38,7 +35,7 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
             }
             catch (TicketMissingException)
             {
-                // The silo refused before it did anything: the call may go out once more.
+                // The silo rejected the call before running it, so a retry is safe.
             }
         }
 

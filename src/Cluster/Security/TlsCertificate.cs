@@ -5,14 +5,14 @@ using System.Text;
 
 namespace Cluster.Security;
 
-/// <summary>A certificate with its key, and the issuers that the other side's certificate may come from.</summary>
+/// <summary>A certificate with its private key, and the trusted issuers for peer certificates.</summary>
 internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificateContext Context, X509Certificate2Collection Issuers)
 {
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");
     private static readonly Oid ClientAuthentication = new("1.3.6.1.5.5.7.3.2");
 
     /// <summary>Reads the contents of the configured files and checks that the certificate can be used.</summary>
-    /// <exception cref="ClusterException">It cannot; the message names the key, the file and the reason.</exception>
+    /// <exception cref="ClusterException">The certificate is unusable. The message names the setting, file and reason.</exception>
     public static TlsCertificate Load(TlsSettings settings, TlsFiles files, bool isSilo)
     {
         var issuers = LoadIssuers(settings, files.Issuers);
@@ -32,13 +32,13 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
     }
 
     /// <summary>
-    /// How the other side's certificate is judged. A new policy for each handshake, since its date is that of its making.
+    /// Creates a policy for validating the peer's certificate. Each handshake needs a new one, because a policy records its creation time.
     /// </summary>
     public X509ChainPolicy Policy() => PolicyOf(Issuers);
 
-    /// <summary>Whether a server's certificate, whose name was looked at already, comes from one of the issuers.</summary>
-    /// <param name="certificate">The server's.</param>
-    /// <param name="shown">The chain that was not accepted; it has the intermediate certificates that the server sent.</param>
+    /// <summary>Whether a server's certificate has a trusted issuer. The caller must have checked its name.</summary>
+    /// <param name="certificate">The server's certificate.</param>
+    /// <param name="shown">The rejected chain, which contains the intermediate certificates that the server sent.</param>
     public bool IsServer(X509Certificate2 certificate, X509Chain? shown)
     {
         using var chain = new X509Chain { ChainPolicy = Policy() };
@@ -61,13 +61,11 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         return chain.Build(certificate) ? null : Explain(chain.ChainStatus);
     }
 
-    /// <summary>
-    /// Whether a certificate makes its owner a silo. A wildcard does not: it would make silos of clients whose names it covers.
-    /// </summary>
+    /// <summary>Whether a certificate identifies a silo. Wildcards do not count, because they could let clients pass as silos.</summary>
     public static bool IsForSilo(X509Certificate2 certificate, string siloName) =>
         certificate.MatchesHostname(siloName, allowWildcards: false, allowCommonName: false);
 
-    /// <summary>Whose certificate it is, in one line whatever its subject contains.</summary>
+    /// <summary>Describes a certificate on one line, even if its subject contains control characters.</summary>
     public static string Describe(X509Certificate2 certificate) => string.Concat(
         $"{certificate.Subject}, issued by {certificate.Issuer}, valid until {certificate.NotAfter.ToUniversalTime():yyyy-MM-dd HH:mm} UTC"
             .Select(character => char.IsControl(character) ? ' ' : character));
@@ -125,7 +123,7 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
             return certificate;
         }
 
-        // Windows' TLS uses no key that is in memory only.
+        // TLS on Windows cannot use ephemeral keys.
         using (certificate)
         {
             return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
@@ -141,8 +139,8 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
     }
 
     /// <summary>
-    /// Finds here what the other side would refuse, where the message can name the key. A client's issuer may be one that silos alone
-    /// trust.
+    /// Detects locally the problems for which a peer would reject the certificate, so that the error can name the setting. A client's
+    /// issuer may be trusted only by the silos.
     /// </summary>
     private static void Check(
         TlsSettings settings, X509Certificate2 own, X509Certificate2Collection intermediates, X509Certificate2Collection issuers,
@@ -181,7 +179,7 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
 
-            // An unknown certificate must not make this process call the address that it names.
+            // An untrusted certificate must not make this process fetch the URLs in it.
             DisableCertificateDownloads = true,
         };
         policy.CustomTrustStore.AddRange(issuers);

@@ -10,7 +10,7 @@ using Orleans.Connections.Security;
 
 namespace Cluster.Security;
 
-/// <summary>Puts TLS under the connections of Orleans, as <see cref="TlsSettings"/> says.</summary>
+/// <summary>Adds TLS to Orleans' connections and to links, according to <see cref="TlsSettings"/>.</summary>
 internal sealed partial class TlsConnections(TlsCredentials credentials, TimeProvider time, ILogger<TlsConnections> logger)
 {
     private const SslProtocols Protocols = SslProtocols.Tls12 | SslProtocols.Tls13;
@@ -18,13 +18,13 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     /// <summary>How long a new connection may take to show whether it is encrypted.</summary>
     private static readonly TimeSpan FirstBytesTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>A silo refuses a certificate at once. A handshake that ends later was given up; a client does so after a second.</summary>
+    /// <summary>A silo rejects a certificate promptly, so a later failure counts as a timeout. Clients time out after a second.</summary>
     private static readonly TimeSpan RefusedWithin = TimeSpan.FromMilliseconds(750);
 
-    /// <summary>A refused program tries again several times a second; the same line is logged this often.</summary>
+    /// <summary>The minimum interval between identical log lines. A rejected program retries several times a second.</summary>
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(10);
 
-    // The callback that judges a certificate is not told which connection it is for.
+    // The certificate validation callback does not receive the connection.
     private static readonly AsyncLocal<Opening?> CurrentOpening = new();
     private static readonly AsyncLocal<EndPoint?> CurrentCaller = new();
 
@@ -41,16 +41,16 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     /// <summary>Why the latest connection that this process opened was refused, by either side; null once one was accepted.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Names the latest handshake that took too long; null once a connection was accepted.</summary>
+    /// <summary>Describes the latest handshake timeout; null once a connection was accepted.</summary>
     public string? Stall { get; private set; }
 
     /// <summary>Whether any connection that this process opened was ever accepted.</summary>
     public bool WasAccepted { get; private set; }
 
-    /// <summary>Whether the latest encrypted connection to a silo's address has brought no answer.</summary>
+    /// <summary>Whether the latest encrypted connection to a silo's address has received no response.</summary>
     public bool IsUnanswered(string silo) => _unanswered.ContainsKey(silo);
 
-    /// <summary>For connections that this process opens to a silo.</summary>
+    /// <summary>Configures outgoing connections to silos.</summary>
     public void Open(IConnectionBuilder connection)
     {
         if (credentials.Settings.Mode < TlsMode.Offer)
@@ -89,7 +89,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         {
             SslProtocols = Protocols,
             RemoteCertificateMode = RemoteCertificateMode.RequireCertificate,
-            ClientCertificateMode = RemoteCertificateMode.NoCertificate, // set below, for each connection anew
+            ClientCertificateMode = RemoteCertificateMode.NoCertificate, // set below for each connection
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
                 var reason = Judge(certificate, chain, errors, mustBeSilo: true);
@@ -116,8 +116,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             },
         });
 
-        // With TLS 1.3 a client's handshake ends before the silo has judged its certificate: only an answer shows that the silo accepted
-        // it.
+        // In TLS 1.3, the client's handshake completes before the silo validates its certificate. Only a response proves acceptance.
         connection.Use(next => async context =>
         {
             var transport = context.Transport;
@@ -141,16 +140,16 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         });
     }
 
-    /// <summary>For connections that a silo takes from other silos.</summary>
+    /// <summary>Configures a silo's incoming connections from other silos.</summary>
     public void TakeFromSilos(IConnectionBuilder connection) => Take(connection, mustBeSilo: true);
 
-    /// <summary>For connections that a silo takes from clients.</summary>
+    /// <summary>Configures a silo's incoming connections from clients.</summary>
     public void TakeFromClients(IConnectionBuilder connection) => Take(connection, mustBeSilo: false);
 
     /// <summary>Whether all connections are encrypted. While a cluster moves to TLS, some are not.</summary>
     public bool IsRequired => credentials.Settings.Mode == TlsMode.Require;
 
-    /// <summary>Shakes hands on a link that this process opens to a silo.</summary>
+    /// <summary>Performs the handshake on an outgoing link.</summary>
     /// <exception cref="AuthenticationException">The silo's certificate is not accepted.</exception>
     public void OpenLink(SslStream link)
     {
@@ -165,8 +164,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         });
     }
 
-    /// <summary>Shakes hands on a link that a silo takes, and returns whether the other side is a silo.</summary>
-    /// <exception cref="AuthenticationException">Its certificate is not accepted.</exception>
+    /// <summary>Performs the handshake on an incoming link, and returns whether the peer is a silo.</summary>
+    /// <exception cref="AuthenticationException">The peer's certificate is not accepted.</exception>
     public bool TakeLink(SslStream link)
     {
         var current = credentials.Current;
@@ -209,10 +208,10 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         };
     });
 
-    /// <summary>Whether a connection begins with a TLS handshake; null when it ends, or says nothing, before that shows.</summary>
+    /// <summary>Whether a connection begins with a TLS handshake; null if it closes or times out first.</summary>
     /// <remarks>
-    /// TLS begins with a record of type 22 and version 3.x. Read as the length that begins a clear connection of Orleans, these bytes are
-    /// far above its limit.
+    /// TLS begins with a record of type 22 and version 3.x. A plaintext Orleans connection begins with a length, for which these bytes
+    /// would be far above the limit.
     /// </remarks>
     private async Task<bool?> IsEncryptedAsync(ConnectionContext context)
     {
@@ -249,7 +248,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         {
             SslProtocols = Protocols,
             LocalCertificate = credentials.Current.Own,
-            // a caller without one is turned away below, with a line that says so
+            // A caller without a certificate is rejected below, where the reason can be logged.
             RemoteCertificateMode = RemoteCertificateMode.AllowCertificate,
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
@@ -266,12 +265,12 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
                 var current = credentials.Current;
                 var options = (SslServerAuthenticationOptions)tls.SslServerAuthenticationOptions;
                 options.ServerCertificate = null;
-                // Orleans sets one that does nothing, and .NET takes no context beside it
+                // Orleans sets a no-op callback, and .NET does not allow both a callback and a certificate context.
                 options.ServerCertificateSelectionCallback = null;
                 options.ServerCertificateContext = current.Context;
                 options.CertificateChainPolicy = current.Policy();
 
-                // Connections are few and last long: each is worth a full handshake, in which both certificates are looked at.
+                // Connections are few and long-lived, so each gets a full handshake that validates both certificates.
                 options.AllowTlsResume = false;
             },
         });

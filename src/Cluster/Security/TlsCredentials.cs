@@ -4,8 +4,8 @@ namespace Cluster.Security;
 
 /// <summary>The certificate and the trusted issuers as they are on disk now.</summary>
 /// <remarks>
-/// Files are read again when a handshake asks, not watched: Kubernetes changes certificates by swapping a link to their folder, of which a
-/// watcher of the file learns nothing.
+/// Handshakes reload the files on demand. A file watcher would miss updates in Kubernetes, which replaces certificates by swapping a
+/// symbolic link to their folder.
 /// </remarks>
 internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, TimeProvider time, ILogger<TlsCredentials> logger)
 {
@@ -19,7 +19,7 @@ internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, 
     public TlsSettings Settings => settings;
 
     /// <exception cref="ClusterException">
-    /// The first ones cannot be used. Later ones that cannot leave the last good ones in use.
+    /// The initial files are unusable. If a later reload fails, the last good files remain in use.
     /// </exception>
     public TlsCertificate Current
     {
@@ -64,7 +64,7 @@ internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, 
         }
         catch (ClusterException e)
         {
-            // It may be half written, the certificate new and its key not yet. The next handshake tries again.
+            // The update may be incomplete, with a new certificate but the old key. A later handshake retries.
             if (_problem != e.Message)
             {
                 _problem = e.Message;

@@ -3,7 +3,7 @@ namespace Cluster.Security;
 /// <summary>The contents of the files that <see cref="TlsSettings"/> names, as they are on disk at one moment.</summary>
 internal sealed record TlsFiles(byte[] Certificate, byte[] Key, byte[] Issuers)
 {
-    /// <exception cref="ClusterException">One cannot be read; the message names its key.</exception>
+    /// <exception cref="ClusterException">A file cannot be read. The message names its setting.</exception>
     public static TlsFiles Read(TlsSettings settings) => new(
         Read(nameof(settings.CertificateFile), settings.CertificateFile),
         settings.KeyFile is null ? [] : Read(nameof(settings.KeyFile), settings.KeyFile),

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Security;
 
-/// <summary>Registers <see cref="TlsConnections"/> where <c>Cluster:Tls</c> asks for them.</summary>
+/// <summary>Registers <see cref="TlsConnections"/> if <c>Cluster:Tls</c> enables TLS.</summary>
 internal static class TlsServices
 {
-    /// <summary>Whether connections are to be encrypted. What is wrong with the settings is reported when the host starts.</summary>
+    /// <summary>Returns whether TLS is enabled. Invalid settings are reported when the host starts.</summary>
     public static bool AddTls(this IServiceCollection services, IConfiguration configuration, bool isSilo)
     {
         TlsSettings? settings = null;
