@@ -64,7 +64,7 @@ public sealed partial class ClusterData
         }
         catch (ArgumentException)
         {
-            // Silos of an earlier version have no such grain; the job itself will tell.
+            // Silos of earlier versions lack this grain. The job itself will report any problem.
             return null;
         }
 
@@ -98,7 +98,7 @@ public sealed partial class ClusterData
 
     internal static string NewJobId() => Guid.CreateVersion7().ToString("N");
 
-    /// <summary>Runs a job to its end; cancelling stops the waiting and the job.</summary>
+    /// <summary>Runs a job to completion. Canceling the wait also cancels the job.</summary>
     internal async Task<JobResult> RunAsync(
         string jobId, JobOptions options, IProgress<JobStatus>? progress, CancellationToken cancellationToken)
     {
@@ -151,7 +151,7 @@ public sealed partial class ClusterData
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, 10_000);
     }
 
-    /// <summary>The index knows of a job that has not ended only that.</summary>
+    /// <summary>Fetches the current status of unfinished jobs, because the index does not track their progress.</summary>
     private async Task<IReadOnlyList<JobStatus>> GetLiveAsync(IEnumerable<JobStatus> listed, CancellationToken cancellationToken) =>
         await Task.WhenAll(listed.Select(job => job.IsFinal ? Task.FromResult(job) : GetLiveAsync(job, cancellationToken)))
             .ConfigureAwait(false);

@@ -5,7 +5,7 @@ namespace Cluster.Data;
 /// </summary>
 public abstract class MapOutput
 {
-    /// <summary>Whether pairs may be taken back by negating their values, so that all of them must be sums.</summary>
+    /// <summary>Whether pairs can be retracted by negating their values, which requires all of them to be sums.</summary>
     internal virtual bool TakesBack => false;
 
     /// <summary>Emits a pair. The key is copied. It may be empty, and may be at most 1 MiB long.</summary>

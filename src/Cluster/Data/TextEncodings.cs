@@ -29,12 +29,12 @@ internal static class TextEncodings
         CodePagesEncodingProvider.Instance.GetEncoding(codePage, EncoderFallback.ReplacementFallback, Invalid)
         ?? Encoding.GetEncoding(codePage, EncoderFallback.ReplacementFallback, Invalid));
 
-    /// <summary>True when text of that encoding is read as it is: UTF-8, and ASCII as a part of it.</summary>
+    /// <summary>Whether the encoding needs no conversion: UTF-8, or its subset ASCII.</summary>
     public static bool IsUtf8(Encoding encoding) => encoding.CodePage is Utf8 or Ascii;
 
     /// <summary>
-    /// True when a line feed is found without decoding, so that a file can be read from any line on. It is not where shift sequences change
-    /// what later bytes mean (ISO-2022, HZ), nor where byte 0A is another character (EBCDIC).
+    /// Whether line feeds can be found without decoding, so that reading can start at any line. False for stateful encodings with shift
+    /// sequences (ISO-2022, HZ), and where byte 0A is another character (EBCDIC).
     /// </summary>
     public static bool KeepsLines(Encoding encoding) => KeepLines.GetOrAdd(encoding.CodePage, static (codePage, encoding) =>
         IsWide(encoding)
@@ -47,7 +47,9 @@ internal static class TextEncodings
 
     private static DecoderFallback Invalid { get; } = new DecoderReplacementFallback("\uFFFD");
 
-    /// <summary>Whether a line feed after a byte stays one, or makes an invalid pair with it, and whether no other byte is one.</summary>
+    /// <summary>
+    /// Whether a line feed after this byte survives or forms an invalid pair, and the byte is not a second line feed code.
+    /// </summary>
     private static bool KeepsLine(Encoding encoding, byte lead) =>
         encoding.GetString([lead, LineFeed]) is [.., '\n'] or "\uFFFD"
             && (lead == LineFeed || !encoding.GetString([lead]).Contains('\n', StringComparison.Ordinal));

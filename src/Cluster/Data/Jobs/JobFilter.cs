@@ -26,7 +26,7 @@ public sealed record JobFilter
     [Id(4)]
     public DateTimeOffset? To { get; init; }
 
-    /// <summary>Whether a job, as the index lists it, is asked for.</summary>
+    /// <summary>Whether a job's index entry matches the filter.</summary>
     internal bool Matches(JobStatus job) =>
         (State is null || (State is JobState.Planning or JobState.Running ? !job.IsFinal : job.State == State))
         && (Kind is null || job.Kind == Kind)

@@ -2,7 +2,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Data;
 
-/// <summary>Holds a job's options against their ranges, before they are sent.</summary>
+/// <summary>Validates a job's options before they are sent.</summary>
 internal static class JobOptionsValidation
 {
     private const int LongestId = 64;
@@ -11,7 +11,7 @@ internal static class JobOptionsValidation
     private const long LargestSplit = 1L << 30;
     private const int MostPartitions = 1024;
 
-    /// <exception cref="ArgumentException">The message names the option and what would be right.</exception>
+    /// <exception cref="ArgumentException">The message names the option and its valid values.</exception>
     public static void ThrowIfInvalid(string jobId, JobOptions options)
     {
         ArgumentException.ThrowIfNullOrEmpty(jobId);
@@ -70,7 +70,7 @@ internal static class JobOptionsValidation
         }
     }
 
-    /// <summary>Holds what a pipeline reads against the same rules.</summary>
+    /// <summary>Validates a pipeline's source by the same rules.</summary>
     /// <inheritdoc cref="ThrowIfInvalid(string, JobOptions)" path="/exception"/>
     public static void ThrowIfInvalid(string path, string? encoding)
     {
@@ -79,8 +79,8 @@ internal static class JobOptionsValidation
     }
 
     /// <summary>
-    /// The same options with collections of types that every silo can read: a collection expression makes one of a type that only the
-    /// caller's compiler knows.
+    /// Copies the options' collections into types that every silo can deserialize. A collection expression can create a compiler-generated
+    /// type that exists only in the caller's assembly.
     /// </summary>
     public static JobOptions Portable(JobOptions options) => options switch
     {

@@ -28,7 +28,7 @@ public sealed record JobResult(
     [property: Id(6)] long Bytes,
     [property: Id(7)] TimeSpan Elapsed)
 {
-    /// <summary>The items of a pipeline, compressed; null of other jobs and of pipelines that write a file.</summary>
+    /// <summary>A pipeline's compressed items. Null for other jobs and for pipelines that write a file.</summary>
     [Id(9), JsonInclude]
     internal byte[]? Rows { get; init; }
 

@@ -31,7 +31,7 @@ public sealed record JobStatus(
     /// <summary>Gets whether the job is in a final state.</summary>
     public bool IsFinal => State is JobState.Succeeded or JobState.Failed or JobState.Cancelled;
 
-    /// <summary>The status as lists of jobs carry it.</summary>
+    /// <summary>Returns the abbreviated status used in job lists.</summary>
     internal JobStatus Summary() => this with
     {
         Partitions = Array.Empty<PartitionStatus>(),

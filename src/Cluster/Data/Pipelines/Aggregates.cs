@@ -12,7 +12,7 @@ internal enum AggregateKind : byte
     /// <summary>The key holds a rank and an item. Only the aggregate's least key matters.</summary>
     Pick,
 
-    /// <summary>No aggregate: the group's key once more, with the kinds of its times.</summary>
+    /// <summary>Not an aggregate: a copy of the group's key that preserves its <c>DateTimeKind</c> values.</summary>
     Key,
 }
 
@@ -25,8 +25,8 @@ internal enum PickKind
     MaxBy,
 }
 
-/// <summary>Answers a group's questions for aggregates, in the order that they are asked in.</summary>
-/// <remarks>Where a selector wraps a function of the user's, <c>original</c> is that function. It identifies the aggregate.</remarks>
+/// <summary>Evaluates a group's aggregates in call order.</summary>
+/// <remarks>If a selector wraps a user function, <c>original</c> is that function. It identifies the aggregate.</remarks>
 internal interface IAggregates<T>
 {
     long Count(Func<T, bool>? predicate, Delegate? original = null);
@@ -43,18 +43,18 @@ internal interface IAggregates<T>
 }
 
 /// <summary>
-/// The aggregates of a single item, which it puts out as pairs. Sums of fractions are put out in digits of 32 bits, whose sums are whole
-/// numbers: so the result is exact, and the same in whatever order the silos add.
+/// Emits a single item's aggregates as pairs. Fractional sums are split into 32-bit digits that are added as integers, so the result is
+/// exact and independent of the order of addition.
 /// </summary>
 internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes hashes) : IAggregates<T>
 {
-    /// <summary>What a pair's key ends with: the length of the group's key, and the kind.</summary>
+    /// <summary>The size of a pair key's suffix: the length of the group's key, and the aggregate kind.</summary>
     public const int TailBytes = sizeof(int) + 1;
 
-    /// <summary>Stands for the aggregate in the pair that counts the items of a group whose pairs are taken back.</summary>
+    /// <summary>The aggregate index of the pair that counts a group's items, if pairs can be retracted.</summary>
     public const byte Members = 254;
 
-    /// <summary>Stands for the aggregate in a pair that lists the <see cref="CallHashes"/> of an item, after their version.</summary>
+    /// <summary>The aggregate index of a pair that lists an item's <see cref="CallHashes"/>, preceded by their version.</summary>
     public const byte CallList = 253;
 
     private const int MostCalls = 250;
@@ -69,13 +69,13 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     private int _calls;
     private bool _sawZero;
 
-    // In a second run, the number of calls that the first has put out. Otherwise 0.
+    // In a second run, the number of calls that the first run emitted. Otherwise 0.
     private int _done;
 
     /// <summary>Holds the group's key when an item begins.</summary>
     public RowWriter Key { get; } = new();
 
-    /// <summary>True when one of the user's selectors threw, or a pair could not be put out: the item cannot be passed over then.</summary>
+    /// <summary>Whether a user selector threw or a pair could not be emitted. Such an exception must not be ignored.</summary>
     public bool HasFailed { get; private set; }
 
     private bool IsRepeated => _done > 0 && _calls <= _done;
@@ -89,8 +89,8 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     }
 
     /// <summary>
-    /// Begins a second run, which answers 1 for 0, if a zero may have kept the item from further aggregates. This gets the item past the
-    /// guard in <c>weight == 0 ? 0 : g.Sum(...) / weight</c>.
+    /// Begins a second run, in which aggregates return 1 instead of 0, if a zero may have skipped later aggregates. This gets the item past
+    /// the guard in <c>weight == 0 ? 0 : g.Sum(...) / weight</c>.
     /// </summary>
     public bool TryBeginAgain()
     {
@@ -103,8 +103,8 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         return true;
     }
 
-    /// <summary>A group exists even when nothing but its key is asked for.</summary>
-    /// <param name="listsCalls">Lets the whole group notice when it asks for an aggregate that lacks this item.</param>
+    /// <summary>Finishes the item, and ensures that its group exists even if the function uses only the key.</summary>
+    /// <param name="listsCalls">Whether to emit the item's calls, so that the group can detect an aggregate that lacks the item.</param>
     public void End(bool listsCalls)
     {
         (_calls, _done) = (Math.Max(_calls, _done), 0);
@@ -183,14 +183,14 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         Ask(kind == AggregateKind.Least ? "Min" : "Max", selector);
         if (value is null)
         {
-            // As in LINQ, null is neither the least nor the greatest unless there is nothing else.
+            // As in LINQ, Min and Max ignore null unless all values are null.
             return value;
         }
 
         var codec = flow.Keys.Get<TValue>();
         if (!codec.IsWord || output.TakesBack)
         {
-            // Each different value is a pair of its own; they arrive sorted.
+            // Each distinct value is a separate pair, and the shuffle sorts them.
             HasFailed = true;
             codec.Write(Key, value);
             HasFailed = false;
@@ -260,7 +260,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         return value;
     }
 
-    /// <summary>Puts the aggregate's key behind the group's.</summary>
+    /// <summary>Appends the aggregate's key to the group's key.</summary>
     private int Ask(string aggregate, Delegate? function, PickKind pick = default)
     {
         // The selector has run, so the hash also shows whether it keeps state between items, as x => seen.Add(x) does.
@@ -302,7 +302,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     }
 
     /// <summary>
-    /// Tells functions apart by a number that other builds give them too, since streams store it. It is remembered, as finding it is slow.
+    /// Identifies a function by a number that is stable across builds, because streams store it. Cached, because computing it is slow.
     /// </summary>
     internal static int NumberOf(List<(Delegate? Function, int Number)> known, int call, Delegate? function)
     {

@@ -29,7 +29,7 @@ public sealed record CsvOptions
     /// </summary>
     public bool HasLineBreaks { get; init; }
 
-    // A stored stream knows its sources by their JSON, so the options below must not show there unless they are set.
+    // A stored stream identifies its sources by their JSON, so the options below must be omitted unless they are set.
 
     /// <summary>
     /// Gets whether 01/02/2024 means February 1 (true) or January 2 (false). If not set, an ambiguous date is read like the other dates in

@@ -4,15 +4,15 @@ using System.Numerics;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// A floating-point number as digits of 32 bits, from the least place that there is. Sums of these are whole numbers, so that they do not
-/// depend on the order, and the number nearest to the exact sum is made of them at the end.
+/// Splits a double into 32-bit fixed-point digits, numbered from the smallest representable place. Digits are added as integers, so the sum
+/// is exact and independent of order. It is rounded once, at the end.
 /// </summary>
 internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, long Digit)>
 {
     private const int DigitBits = 32;
     private const int MantissaBits = 52;
 
-    /// <summary>The least number greater than 0 is 2 to the power of the negative of this.</summary>
+    /// <summary>The smallest positive double is 2^-1074.</summary>
     private const int LeastPower = 1074;
 
     private const byte NotANumber = 253;
@@ -31,7 +31,7 @@ internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, l
         var exponent = (int)((bits >> MantissaBits) & 0x7FF);
         var mantissa = bits & ((1L << MantissaBits) - 1);
 
-        // Numbers below the normal ones have no hidden bit.
+        // Subnormal numbers have no hidden bit.
         var shift = Math.Max(0, exponent - 1);
         var digits = (UInt128)(ulong)(exponent == 0 ? mantissa : mantissa | (1L << MantissaBits)) << (shift % DigitBits);
         var place = (byte)(shift / DigitBits);
@@ -51,7 +51,7 @@ internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, l
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>The number nearest to the sum of digits; of two as near, the even one.</summary>
+    /// <summary>Returns the double nearest to the sum of the digits, rounding ties to even.</summary>
     public static double Sum(IReadOnlyCollection<(byte Place, long Digit)> digits)
     {
         var sum = BigInteger.Zero;

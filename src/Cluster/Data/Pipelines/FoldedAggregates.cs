@@ -14,10 +14,10 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
     private int _calls;
     private bool _isRefused;
 
-    // The hashes of the first calls, as far as all items that have listed theirs agree. Null if none has.
+    // The common prefix of the call hashes that the items listed. Null if no item listed any.
     private byte[]? _agreed;
 
-    // Known only where pairs are taken back. Those whose value is zero are then as good as none.
+    // The item count, known only if pairs can be retracted. Pairs with the value zero are then treated as absent.
     private long? _members;
 
     /// <summary>Adds a pair: the aggregate's part of its key, without the tail, and its value.</summary>
@@ -50,7 +50,7 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
         }
     }
 
-    /// <summary>Begins to answer. False when all items of the group were taken back.</summary>
+    /// <summary>Starts evaluating the group. Returns false if all its items were retracted.</summary>
     public bool Begin()
     {
         (_calls, _isRefused) = (0, false);

@@ -11,7 +11,7 @@ namespace Cluster.Data.Pipelines;
 /// <summary>How the items of a pipeline's result are written.</summary>
 internal abstract class ItemFormat<T>
 {
-    /// <summary>Writes what stands before the first item.</summary>
+    /// <summary>Writes the header that precedes the first item.</summary>
     public virtual void Begin(RowWriter to)
     {
     }
@@ -37,7 +37,7 @@ internal static class ItemFormats
     /// </summary>
     public const string Pages = "pages";
 
-    /// <exception cref="CannotTravelException">Items of the type cannot be written so.</exception>
+    /// <exception cref="CannotTravelException">The format does not support the item type.</exception>
     public static void Check<T>(string? name)
     {
         if (name == Parquet)
@@ -50,7 +50,7 @@ internal static class ItemFormats
         }
     }
 
-    /// <exception cref="CannotTravelException">Items of the type cannot be written so.</exception>
+    /// <exception cref="CannotTravelException">The format does not support the item type.</exception>
     public static ItemFormat<T> Of<T>(string? name) => name switch
     {
         Csv or EscapedCsv => new CsvFormat<T>(escapeFormulas: name == EscapedCsv),
@@ -67,7 +67,7 @@ internal sealed class RowFormat<T> : ItemFormat<T>
     public override void Write(RowWriter to, T item) => _rows.Write(to, item);
 }
 
-/// <summary>A JSON value a line.</summary>
+/// <summary>Writes one JSON value per line.</summary>
 internal sealed class JsonFormat<T> : ItemFormat<T>
 {
     private readonly JsonSerializerOptions _options = new()
@@ -78,7 +78,7 @@ internal sealed class JsonFormat<T> : ItemFormat<T>
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
     };
 
-    // Whatever a codec can carry can be written, and read again.
+    // Validates the type: if it has a codec, it can be written and read back.
     public JsonFormat() => new CodecSet(forKeys: false).Get<T>();
 
     public override void Write(RowWriter to, T item)
@@ -88,7 +88,7 @@ internal sealed class JsonFormat<T> : ItemFormat<T>
     }
 }
 
-/// <summary>Titles, and then a line for each item with a value for each of its properties, separated by commas.</summary>
+/// <summary>Writes a header row and then one row per item, with a comma-separated field for each property.</summary>
 internal sealed class CsvFormat<T> : ItemFormat<T>
 {
     private readonly IReadOnlyList<string> _titles;
@@ -137,7 +137,7 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
 internal static class Columns
 {
     /// <summary>The properties of an item, each a column.</summary>
-    /// <exception cref="CannotTravelException">One has several values.</exception>
+    /// <exception cref="CannotTravelException">A property is not a scalar.</exception>
     public static IReadOnlyList<MemberInfo> Of(Type type)
     {
         var members = RecordShape.Of(type).Members;
@@ -159,14 +159,14 @@ internal static class Columns
 }
 
 /// <summary>
-/// A line of a CSV file, as RFC 4180 has it but for its end, which is a line feed. Numbers and dates are written alike everywhere.
+/// Builds a CSV line that follows RFC 4180, except that it ends in a line feed. Numbers and dates use the invariant culture.
 /// </summary>
 /// <remarks>Null is an empty field, and an empty string is <c>""</c>.</remarks>
 internal sealed class CsvLine(bool escapeFormulas)
 {
     private const string Moment = "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK";
 
-    /// <summary>All that readers take for separators: a spreadsheet may be set to semicolons, and others guess.</summary>
+    /// <summary>Includes all common separators, because a spreadsheet may use semicolons and other readers auto-detect them.</summary>
     private static readonly SearchValues<char> NeedQuotes = SearchValues.Create(",;\t|\"\r\n");
     private readonly List<string> _values = [];
 

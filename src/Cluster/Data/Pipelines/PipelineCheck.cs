@@ -1,6 +1,6 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Finds out before a pipeline starts whether all its items and keys can be sent, by connecting it as the silos would.</summary>
+/// <summary>Checks that a pipeline's items and keys can be serialized, by connecting it in a dry run before it starts.</summary>
 internal static class PipelineCheck
 {
     /// <exception cref="ArgumentException">A type of the pipeline cannot be sent.</exception>

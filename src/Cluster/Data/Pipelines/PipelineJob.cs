@@ -51,8 +51,8 @@ internal static class PipelineJob
         }
     }
 
-    /// <summary>Uploads the code of a pipeline and runs it as a job, with the mapper of word counts where it begins as one.</summary>
-    /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
+    /// <summary>Uploads a pipeline's code and runs it as a job. A leading word count uses the specialized mapper.</summary>
+    /// <exception cref="ArgumentException">A function captures a value that cannot be sent.</exception>
     public static Task<JobResult> RunAsync(
         ClusterData data, Node node, string? output, string? format, bool escapeFormulas, CancellationToken cancellationToken) =>
             RunAsync(data, ClusterData.NewJobId(), node, output, format, escapeFormulas, cancellationToken);
@@ -100,7 +100,7 @@ internal static class PipelineJob
         }
     }
 
-    /// <summary>The same pipeline without its first steps when they are a word count, which has a mapper of its own; else null.</summary>
+    /// <summary>Rewrites a pipeline that begins with a word count for the specialized mapper. Returns null for other pipelines.</summary>
     private static Node? WordCount(Node node) => node switch
     {
         CountByKeyNode<string>

@@ -1,17 +1,17 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Takes the items of a dataset one by one: what a node's function does with them, and all that follows it, in one loop.</summary>
+/// <summary>Receives a dataset's items one at a time. Chained receivers run consecutive operators in a single loop.</summary>
 internal abstract class Receiver<T>
 {
     public abstract void Take(T item);
 
-    /// <summary>Called after the last item; of a dataset with several inputs, once for each.</summary>
+    /// <summary>Called after the last item, once for each input of the dataset.</summary>
     public abstract void Complete();
 }
 
-/// <summary>A receiver of text that needs no string.</summary>
+/// <summary>A receiver that accepts UTF-8 without allocating strings.</summary>
 internal interface IUtf8Receiver
 {
-    /// <summary>Takes a text as valid UTF-8, with the same effect as its string would have.</summary>
+    /// <summary>Receives valid UTF-8, with the same effect as the equivalent string.</summary>
     void Take(ReadOnlySpan<byte> text);
 }

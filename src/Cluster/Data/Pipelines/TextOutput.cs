@@ -35,7 +35,7 @@ public sealed class TextOutput
         }
     }
 
-    /// <summary>Most words are. The framework's checks take longer to begin than this takes.</summary>
+    /// <summary>A fast path for most words, which avoids the setup cost of the framework's validation.</summary>
     private static bool IsShortAscii(ReadOnlySpan<byte> text) =>
         text.Length <= sizeof(ulong) && (ShortBytes.Load(text) & 0x8080808080808080) == 0;
 }

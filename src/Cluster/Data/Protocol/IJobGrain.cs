@@ -1,31 +1,29 @@
 namespace Cluster.Data;
 
-/// <summary>One data job; the key is its identity. It plans, tracks and retries, and remembers the job after its end.</summary>
+/// <summary>Plans, tracks and retries one job, and retains its final status. The key is the job ID.</summary>
 [Alias("Cluster.Data.IJobGrain")]
 internal interface IJobGrain : IGrainWithStringKey
 {
-    /// <summary>Makes the job durable and starts it. A second time, with the same options, it does nothing.</summary>
-    /// <exception cref="ArgumentException">The identity belongs to a job with other options.</exception>
+    /// <summary>Persists and starts the job. Repeating the call with the same options has no effect.</summary>
+    /// <exception cref="ArgumentException">The ID belongs to a job with different options.</exception>
     [Alias("Submit"), Idempotent, ResponseTimeout("00:00:30")]
     Task SubmitAsync(JobOptions options, CancellationToken cancellationToken);
 
     /// <summary>
-    /// The job as it stands, or null when there is none. Answers after <paramref name="wait"/>, or sooner when the job has ended.
+    /// Returns the job's status after <paramref name="wait"/>, or sooner if the job finishes. Returns null if the job does not exist.
     /// </summary>
     [Alias("GetStatus"), Idempotent]
     Task<JobStatus?> GetStatusAsync(TimeSpan wait, CancellationToken cancellationToken);
 
-    /// <summary>What the job was started with, or null when there is none.</summary>
+    /// <summary>Returns the job's options, or null if the job does not exist.</summary>
     [Alias("GetOptions"), Idempotent]
     Task<JobOptions?> GetOptionsAsync(CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Ends the job without a result, unless it has ended or its result is being put in place. Returns when the end is durable.
-    /// </summary>
+    /// <summary>Cancels the job unless it has finished or is committing its result. Returns when the cancellation is durable.</summary>
     [Alias("Cancel"), Idempotent]
     Task CancelAsync(CancellationToken cancellationToken);
 
-    /// <summary>Erases what is remembered of a job that has ended.</summary>
+    /// <summary>Deletes the stored state of a finished job.</summary>
     [Alias("Forget"), Idempotent]
     Task ForgetAsync(CancellationToken cancellationToken);
 }

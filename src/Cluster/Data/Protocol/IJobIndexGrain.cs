@@ -1,12 +1,11 @@
 namespace Cluster.Data;
 
-/// <summary>The jobs that the cluster remembers. One grain, with key 0.</summary>
+/// <summary>The cluster's job history. A singleton with key 0.</summary>
 [Alias("Cluster.Data.IJobIndexGrain")]
 internal interface IJobIndexGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Adds a job, or updates what is listed of it. A job that has ended stays ended. When there are too many, those that ended first are
-    /// forgotten.
+    /// Adds or updates a job's entry. A finished job stays finished. When the history is full, the jobs that finished first are removed.
     /// </summary>
     [Alias("Record"), Idempotent]
     Task RecordAsync(JobStatus summary, CancellationToken cancellationToken);
@@ -15,11 +14,11 @@ internal interface IJobIndexGrain : IGrainWithIntegerKey
     [Alias("List"), Idempotent]
     Task<IReadOnlyList<JobStatus>> ListAsync(int limit, CancellationToken cancellationToken);
 
-    /// <summary>The newest jobs that a filter asks for, as <see cref="ListAsync"/> has them.</summary>
+    /// <summary>Like <see cref="ListAsync"/>, but returns only the jobs that match a filter.</summary>
     [Alias("Find"), Idempotent]
     Task<JobList> FindAsync(JobFilter filter, int limit, CancellationToken cancellationToken);
 
-    /// <summary>The jobs that had not ended when last heard of.</summary>
+    /// <summary>Lists the jobs whose last recorded state is not final.</summary>
     [Alias("ListUnfinished"), Idempotent]
     Task<IReadOnlyList<string>> ListUnfinishedAsync(CancellationToken cancellationToken);
 }

@@ -3,11 +3,11 @@ using System.Text;
 
 namespace Cluster.Data.Uploads;
 
-/// <summary>Takes the assemblies of a client into the silos' storage. Key 0.</summary>
+/// <summary>Stores a client's assemblies for the silos. The key is 0.</summary>
 [Alias("Cluster.Data.IUploadGrain")]
 internal interface IUploadGrain : IGrainWithIntegerKey
 {
-    /// <summary>Asks all silos whether they take uploads, and which of these packages they lack.</summary>
+    /// <summary>Asks all silos whether they accept uploads, and which of these packages they lack.</summary>
     [Alias("Offer"), Idempotent, ResponseTimeout("00:00:30")]
     Task<UploadTerms> OfferAsync(PackageAssembly[] packages, CancellationToken cancellationToken);
 
@@ -19,7 +19,7 @@ internal interface IUploadGrain : IGrainWithIntegerKey
     [Alias("Write"), Idempotent, ResponseTimeout("00:00:30")]
     Task WriteAsync(string hash, int piece, [Immutable] byte[] content, CancellationToken cancellationToken);
 
-    /// <summary>Makes a file usable if its pieces have its hash, and returns whether they do.</summary>
+    /// <summary>Verifies a file's pieces against its hash, and makes the file usable if they match.</summary>
     [Alias("Verify"), Idempotent, ResponseTimeout("00:01:00")]
     Task<bool> VerifyAsync(string hash, CancellationToken cancellationToken);
 }
@@ -28,15 +28,15 @@ internal interface IUploadGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("Cluster.Data.PackageAssembly")]
 internal sealed record PackageAssembly([property: Id(0)] string Name, [property: Id(1)] Version Version);
 
-/// <summary>The answer of silos to an offer.</summary>
-/// <param name="Refusal">Why they take no uploads, with the remedy; null if they do.</param>
+/// <summary>The silos' response to an upload offer.</summary>
+/// <param name="Refusal">Why the silos refuse uploads, and how to fix it; null if they accept them.</param>
 /// <param name="Lacking">The names of the packages to upload.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.UploadTerms")]
 internal sealed record UploadTerms([property: Id(0)] string? Refusal, [property: Id(1)] string[] Lacking);
 
 /// <summary>An assembly of a build.</summary>
 /// <param name="Name">Its simple name.</param>
-/// <param name="Module">The identity that the compiler gave it.</param>
+/// <param name="Module">Its module version ID.</param>
 /// <param name="Hash">The SHA-256 of its file.</param>
 /// <param name="Length">The file's size in bytes.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.BuildFile")]
@@ -46,7 +46,7 @@ internal sealed record BuildFile(
     public static string HashOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content));
 }
 
-/// <summary>What clients and silos agree on. A build is an assembly followed by those that it needs.</summary>
+/// <summary>Upload conventions shared by clients and silos. A build is an assembly followed by its dependencies.</summary>
 internal static class Builds
 {
     public const string GrainName = "cluster-upload";
@@ -67,11 +67,11 @@ internal static class Builds
     public static bool IsName([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] string? assembly) =>
         assembly?.Contains(Mark, StringComparison.Ordinal) == true;
 
-    /// <summary>Whether users' code has to share an assembly with the silo, where the silo has it: its types pass between both.</summary>
+    /// <summary>Whether user code must use the silo's copy of an assembly, if there is one, because they exchange its types.</summary>
     public static bool IsShared(string name) =>
         name.Split('.')[0] is "Cluster" or "Orleans" or "System" or "Microsoft" or "netstandard" or "mscorlib";
 
-    /// <summary>Whether a silo runs jobs and takes no uploads. A client's manifest also lists the client, without grains.</summary>
+    /// <summary>Whether any silo runs jobs but predates uploads. A client's manifest also lists the client, without grains.</summary>
     public static bool HasOldSilo(IClusterManifestProvider? manifest) => manifest?.Current.Silos.Values.Any(silo =>
         silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(GrainName))) == true;
 }

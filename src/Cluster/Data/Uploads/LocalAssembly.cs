@@ -13,7 +13,7 @@ internal sealed class LocalAssembly
     private readonly string[] _references;
     private BuildFile? _file;
 
-    /// <exception cref="BadImageFormatException">The file is no assembly.</exception>
+    /// <exception cref="BadImageFormatException">The file is not an assembly.</exception>
     public LocalAssembly(string path)
     {
         using var file = new PEReader(File.OpenRead(path));
@@ -31,10 +31,10 @@ internal sealed class LocalAssembly
 
     public Version Version { get; }
 
-    /// <summary>The identity that the compiler gave this build of it.</summary>
+    /// <summary>The module version ID, which identifies this build.</summary>
     public Guid Module { get; }
 
-    /// <summary>Whether a silo's own copy will do. The user's projects are always uploaded, since a silo's copy may be rebuilt.</summary>
+    /// <summary>Whether a silo may use its own copy. User projects are always uploaded, because a silo's copy may be rebuilt.</summary>
     public bool IsPackage { get; private set; }
 
     /// <summary>The first assembly, then the others and all that they reference outside .NET's shared frameworks.</summary>

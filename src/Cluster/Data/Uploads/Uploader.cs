@@ -10,7 +10,7 @@ namespace Cluster.Data.Uploads;
 /// <summary>Uploads a client's assemblies, without those that the silos have or have stored.</summary>
 internal sealed class Uploader(IGrainFactory grains)
 {
-    /// <summary>The files behind loaded assemblies, by the identities of these.</summary>
+    /// <summary>The files of loaded assemblies, cached by their module version IDs.</summary>
     private static readonly ConcurrentDictionary<string, List<LocalAssembly>> Programs = [];
 
     /// <summary>Whether the client knows of a silo of version 0.2 or earlier.</summary>
@@ -38,8 +38,8 @@ internal sealed class Uploader(IGrainFactory grains)
     }
 
     /// <summary>Uploads a build, and returns its name.</summary>
-    /// <exception cref="UploadRefusedException">The silos take no uploads, or the files cannot be read.</exception>
-    /// <exception cref="AccessDeniedException">This program is no developer.</exception>
+    /// <exception cref="UploadRefusedException">The silos do not accept uploads, or the files cannot be read.</exception>
+    /// <exception cref="AccessDeniedException">This program lacks the developer role.</exception>
     public async Task<string> UploadAsync(Func<List<LocalAssembly>> open, CancellationToken cancellationToken)
     {
         var (grain, assemblies) = (Grain(), Reading(open));
@@ -110,7 +110,7 @@ internal sealed class Uploader(IGrainFactory grains)
 
     private IUploadGrain Grain()
     {
-        // An old silo cannot even pass the call on as a gateway.
+        // An old silo cannot even forward the call as a gateway.
         if (HasOldSilo)
         {
             throw new UploadRefusedException(Builds.OldSilos);
@@ -134,7 +134,7 @@ internal sealed class Uploader(IGrainFactory grains)
 /// <param name="Refusal">Why the code was not uploaded, or null.</param>
 internal sealed record ShippedCode(string? Assembly, string? Refusal)
 {
-    /// <summary>Whether the folder failed after the upload had. Silos of all versions begin their reason with these words.</summary>
+    /// <summary>Whether the upload was refused and loading from the folder failed too. All silo versions use this wording.</summary>
     public bool Explains(Exception failure) => Refusal is not null && failure.Message.Contains(": The assembly ", StringComparison.Ordinal);
 
     public string Explain(Exception failure) => $"{failure.Message} It was not uploaded either: {Refusal}";

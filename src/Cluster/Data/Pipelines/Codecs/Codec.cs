@@ -3,12 +3,10 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>
-/// Turns values of a type into bytes and back. A value's end follows from its bytes, so values can be written one after the other.
-/// </summary>
+/// <summary>Encodes and decodes the values of a type. The encoding is self-delimiting, so values can be concatenated.</summary>
 internal abstract class Codec<T>
 {
-    /// <summary>True when a value is a number of at most eight bytes whose order is that of the values.</summary>
+    /// <summary>Whether values are encoded as order-preserving integers of at most eight bytes.</summary>
     public virtual bool IsWord => false;
 
     public abstract void Write(RowWriter to, T value);
@@ -29,7 +27,7 @@ internal sealed class IntegerCodec<T> : Codec<T>
     public override T Read(RowReader from) => T.CreateTruncating(from.ReadWord(Unsafe.SizeOf<T>())) ^ T.MinValue;
 }
 
-/// <summary>Other numbers, and what is one inside: they sort as their bytes do.</summary>
+/// <summary>An order-preserving codec for other values that fit in one integer.</summary>
 internal sealed class WordCodec<T>(int bytes, Func<T, ulong> encode, Func<ulong, T> decode) : Codec<T>
 {
     public override bool IsWord => true;
@@ -39,7 +37,7 @@ internal sealed class WordCodec<T>(int bytes, Func<T, ulong> encode, Func<ulong,
     public override T Read(RowReader from) => decode(from.ReadWord(bytes));
 }
 
-/// <summary>Values that are made of one of another type.</summary>
+/// <summary>Encodes a value by converting it to another type.</summary>
 internal sealed class ConvertedCodec<T, TInner>(Codec<TInner> inner, Func<T, TInner> encode, Func<TInner, T> decode) : Codec<T>
 {
     public override bool IsWord => inner.IsWord;
@@ -49,7 +47,7 @@ internal sealed class ConvertedCodec<T, TInner>(Codec<TInner> inner, Func<T, TIn
     public override T Read(RowReader from) => decode(inner.Read(from));
 }
 
-/// <summary>A value, or none: none comes first.</summary>
+/// <summary>Encodes a nullable value. Null sorts first.</summary>
 internal sealed class NullableCodec<T>(Codec<T> inner) : Codec<T?>
     where T : struct
 {
@@ -65,7 +63,7 @@ internal sealed class NullableCodec<T>(Codec<T> inner) : Codec<T?>
     public override T? Read(RowReader from) => from.ReadByte() == 0 ? null : inner.Read(from);
 }
 
-/// <summary>A type whose codec is being made: records may hold records of their own type.</summary>
+/// <summary>A placeholder for a codec that is still being built, for recursive record types.</summary>
 internal sealed class DeferredCodec<T>(CodecSet codecs) : Codec<T>
 {
     public override void Write(RowWriter to, T value) => codecs.Get<T>().Write(to, value);

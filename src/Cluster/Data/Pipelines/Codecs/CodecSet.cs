@@ -5,9 +5,8 @@ using Cluster.Shapes;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// The codecs of a job, made from the types when they are first asked for. Those of keys give equal values equal bytes, which sort as the
-/// values do; those of rows keep each value as it is. For one thread at a time. No type is remembered beyond the set, so that a job's
-/// assembly can be unloaded.
+/// A job's codecs, created on first use. Key codecs preserve order and give equal values equal bytes; row codecs preserve values exactly.
+/// No types are cached outside the set, so that a job's assembly can be unloaded. Not thread-safe.
 /// </summary>
 internal sealed class CodecSet(bool forKeys)
 {
@@ -96,7 +95,7 @@ internal sealed class CodecSet(bool forKeys)
     {
         if (type == typeof(DateTimeOffset))
         {
-            // Equal ones are the same moment, wherever they were taken.
+            // Values are equal if they denote the same instant, regardless of offset.
             return forKeys
                 ? new WordCodec<DateTimeOffset>(8, value => (ulong)value.UtcTicks, word => new DateTimeOffset((long)word, TimeSpan.Zero))
                 : new ConvertedCodec<DateTimeOffset, (long Ticks, short Minutes)>(
@@ -235,7 +234,7 @@ internal sealed class CodecSet(bool forKeys)
         word == 0 ? double.NaN : BitConverter.UInt64BitsToDouble(word >= SignOfLong ? word ^ SignOfLong : ~word);
 }
 
-/// <summary>Identifiers, in the order that .NET compares them in.</summary>
+/// <summary>Encodes GUIDs so that their bytes sort in .NET's comparison order.</summary>
 internal sealed class GuidCodec : Codec<Guid>
 {
     private const int Bytes = 16;
@@ -250,7 +249,7 @@ internal sealed class GuidCodec : Codec<Guid>
     public override Guid Read(RowReader from) => new(from.Read(Bytes), bigEndian: true);
 }
 
-/// <summary>Decimals in rows: with their decimal places, as 1.50 is printed.</summary>
+/// <summary>Encodes decimals in rows. Preserves the scale, so 1.50 stays 1.50.</summary>
 internal sealed class DecimalCodec : Codec<decimal>
 {
     public override void Write(RowWriter to, decimal value)

@@ -1,6 +1,6 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Arrays and lists, as whichever of these the type names.</summary>
+/// <summary>Encodes arrays and lists, and decodes them as the declared type.</summary>
 internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSequence> make) : Codec<TSequence?>
     where TSequence : class, IEnumerable<T>
 {
@@ -39,7 +39,7 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
     }
 }
 
-/// <summary>Sets and dictionaries. They look values up as the original does, so its comparer travels along.</summary>
+/// <summary>Encodes sets and dictionaries with their comparer, so that lookups behave as in the original.</summary>
 internal sealed class LookupCodec<TLookup, T, TKey>(
     Codec<T> items, Func<TLookup, IEqualityComparer<TKey>?> comparerOf, Func<List<T>, IEqualityComparer<TKey>?, TLookup> make)
         : Codec<TLookup?>

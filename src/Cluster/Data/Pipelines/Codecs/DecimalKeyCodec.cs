@@ -3,8 +3,8 @@ using System.Numerics;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Decimals within a key: equal ones have equal bytes (1.0 and 1.00), and the bytes sort as the numbers do. A fixed-point number with all
-/// the 28 decimal places that there can be.
+/// Encodes decimals in keys as fixed-point numbers with the maximum of 28 decimal places. Equal values (1.0 and 1.00) get equal bytes, and
+/// the bytes sort in numeric order.
 /// </summary>
 internal sealed class DecimalKeyCodec : Codec<decimal>
 {
@@ -25,15 +25,15 @@ internal sealed class DecimalKeyCodec : Codec<decimal>
         Decimals.Of(new BigInteger(from.Read(Bytes), isUnsigned: true, isBigEndian: true) - Offset, Places, keepPlaces: false);
 }
 
-/// <summary>Decimals as whole numbers and back.</summary>
+/// <summary>Converts between decimals and integers.</summary>
 internal static class Decimals
 {
     private const int MantissaBits = 96;
 
-    /// <summary>The number times ten to the power of <paramref name="places"/>, which are at least its own.</summary>
+    /// <summary>Multiplies the value by 10^<paramref name="places"/>. The exponent must be at least the value's scale.</summary>
     public static BigInteger Scaled(decimal value, int places) => Mantissa(value) * BigInteger.Pow(10, places - value.Scale);
 
-    /// <summary>The digits of a number as a whole number.</summary>
+    /// <summary>Returns the signed, unscaled integer value.</summary>
     public static BigInteger Mantissa(decimal value)
     {
         Span<int> bits = stackalloc int[4];
@@ -42,10 +42,8 @@ internal static class Decimals
         return bits[3] < 0 ? -mantissa : mantissa;
     }
 
-    /// <summary>
-    /// The decimal next to <paramref name="mantissa"/> / 10^<paramref name="places"/>; of two as near, the one with an even last digit.
-    /// </summary>
-    /// <exception cref="OverflowException">No decimal is as great.</exception>
+    /// <summary>Returns the decimal nearest to <paramref name="mantissa"/> / 10^<paramref name="places"/>, rounding ties to even.</summary>
+    /// <exception cref="OverflowException">The value is outside the range of decimal.</exception>
     public static decimal Of(BigInteger mantissa, int places, bool keepPlaces)
     {
         var isNegative = mantissa.Sign < 0;

@@ -144,7 +144,7 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
     }
 }
 
-/// <summary>A value after the byte 1, so that a 0 can stand for no value.</summary>
+/// <summary>Prefixes a value with the byte 1, so that 0 can represent a missing value.</summary>
 internal sealed class MarkedCodec<T>(Codec<T> inner) : Codec<T>
 {
     public override void Write(RowWriter to, T value)

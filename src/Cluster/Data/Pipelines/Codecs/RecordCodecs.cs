@@ -46,7 +46,7 @@ internal static class RecordCodecs
     private static ConstantExpression Constant(CodecSet codecs, Type type) => Expression.Constant(codecs.Get(type));
 }
 
-/// <summary>The members of a record, one after the other; those of a class behind a byte that tells it from null.</summary>
+/// <summary>Encodes a record's members in sequence. For a class, a leading byte distinguishes null.</summary>
 internal sealed class RecordCodec<T>(Action<RowWriter, T> write, Func<RowReader, T> read) : Codec<T>
 {
     private static bool CanBeNull => default(T) is null;

@@ -5,8 +5,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// How a record, struct, tuple, anonymous type or plain class is made of its properties. A type is taken only when all it holds can be read
-/// and set again: a service with fields of its own is refused, not hollowed out.
+/// Describes how to construct a record, struct, tuple, anonymous type or plain class from its members. All of a type's state must be
+/// readable and restorable, so a service with private fields is rejected rather than partly copied.
 /// </summary>
 internal sealed class RecordShape
 {
@@ -35,7 +35,7 @@ internal sealed class RecordShape
     public static RecordShape Of(Type type) => new(type);
 
     /// <summary>
-    /// A function from <paramref name="source"/> to a value of the type, whose members <paramref name="read"/> gets, in their order.
+    /// Builds a lambda that constructs a value from <paramref name="source"/>, using <paramref name="read"/> for each member in order.
     /// </summary>
     public LambdaExpression Making(ParameterExpression source, Func<MemberInfo, int, Expression> read)
     {
@@ -99,8 +99,7 @@ internal sealed class RecordShape
 
             if (type.IsGenericType && typeof(ITuple).IsAssignableFrom(type) && matches.Count == members.Count)
             {
-                // The parameters of tuples are called item1 and rest in some, and otherwise in others; they come in the order of the
-                // members.
+                // The parameter names of tuple constructors vary, but their order matches the members.
                 arguments = members;
                 return constructor;
             }

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Reads what a <see cref="RowWriter"/> wrote. For one thread at a time.</summary>
+/// <summary>Reads the output of a <see cref="RowWriter"/>. Not thread-safe.</summary>
 internal sealed class RowReader
 {
     private byte[] _buffer = [];
@@ -19,7 +19,7 @@ internal sealed class RowReader
     /// <summary>Reads an array in place. <see cref="Load"/> would overwrite it.</summary>
     public static RowReader Over(byte[] bytes) => new() { _buffer = bytes, _length = bytes.Length };
 
-    /// <summary>Begins anew with a copy of these bytes.</summary>
+    /// <summary>Resets the reader to a copy of these bytes.</summary>
     public void Load(ReadOnlySpan<byte> bytes)
     {
         if (_buffer.Length < bytes.Length)
@@ -76,7 +76,7 @@ internal sealed class RowReader
 
     public string ReadText(int bytes) => Encoding.UTF8.GetString(Take(bytes));
 
-    /// <summary>The bytes up to the first one of this value, which is passed, too.</summary>
+    /// <summary>Returns the bytes before the next delimiter, and skips the delimiter.</summary>
     public ReadOnlySpan<byte> ReadUntil(byte value)
     {
         var found = Rest.IndexOf(value);

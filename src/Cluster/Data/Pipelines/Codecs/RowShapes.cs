@@ -92,7 +92,7 @@ internal static class RowShapes
         }
         catch (CannotTravelException)
         {
-            // An initial value that cannot be stored, such as a derived record, is no default.
+            // An initial value that cannot be stored, such as a derived record, does not count as a default.
             return null;
         }
     }

@@ -5,14 +5,14 @@ using System.Text;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Collects the bytes of keys and rows. For one thread at a time.</summary>
+/// <summary>A buffer for encoding keys and rows. Not thread-safe.</summary>
 internal sealed class RowWriter
 {
     private const int LongestVarint = 5;
     private const int ShortText = 16;
     private byte[] _buffer = new byte[256];
 
-    /// <summary>The bytes written so far. Set it lower to take the last ones back.</summary>
+    /// <summary>The number of bytes written. Reduce it to truncate the buffer.</summary>
     public int Length { get; set; }
 
     public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
@@ -32,7 +32,7 @@ internal sealed class RowWriter
         Length += bytes.Length;
     }
 
-    /// <summary>Writes the length of what another writer holds, and then the bytes.</summary>
+    /// <summary>Writes another writer's contents, prefixed by their length.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteCounted(RowWriter other)
     {
@@ -49,7 +49,7 @@ internal sealed class RowWriter
         Length += other.Length;
     }
 
-    /// <summary>Writes the lowest bytes of a number, the greatest first, so that bytes compare as numbers do.</summary>
+    /// <summary>Writes the low bytes of a number in big-endian order, so that the bytes sort numerically.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteWord(ulong value, int bytes)
     {
@@ -72,7 +72,7 @@ internal sealed class RowWriter
         _buffer[Length++] = (byte)rest;
     }
 
-    /// <summary>Writes a number so that numbers sort as their bytes do, in few bytes when it is small.</summary>
+    /// <summary>Writes a number in a variable-length, order-preserving encoding.</summary>
     public void WriteNumber(ulong value)
     {
         var bytes = sizeof(ulong) - (BitOperations.LeadingZeroCount(value) / 8);
@@ -81,7 +81,7 @@ internal sealed class RowWriter
     }
 
     /// <summary>
-    /// Writes bytes of any length so that they sort as they are, whatever follows: each NUL is followed by FF, and two NULs end them.
+    /// Writes bytes in a self-delimiting, order-preserving encoding. Each NUL is followed by FF, and two NULs mark the end.
     /// </summary>
     public void WriteEnded(ReadOnlySpan<byte> bytes)
     {
@@ -122,7 +122,7 @@ internal sealed class RowWriter
         Length += Encoding.UTF8.GetBytes(text, _buffer.AsSpan(Length));
     }
 
-    /// <summary>Turns the bytes from a place on into their complements: what came first comes last.</summary>
+    /// <summary>Complements the bytes from an offset to the end, which reverses their sort order.</summary>
     public void Invert(int from)
     {
         foreach (ref var value in _buffer.AsSpan(from, Length - from))

@@ -5,7 +5,7 @@ using Cluster.Shapes;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>A type whose values an operator of a stream stores.</summary>
-/// <param name="Role">What the values are to the operator. The text is stored, and appears in messages.</param>
+/// <param name="Role">How the operator uses the values. The string is stored, and appears in messages.</param>
 /// <param name="Type">The type.</param>
 internal sealed record StoredType(string Role, Type Type)
 {
@@ -16,7 +16,7 @@ internal sealed record StoredType(string Role, Type Type)
     public const string Row = "row";
     public const string Late = "late event";
 
-    /// <summary>Begins the role of a value whose bytes must sort as it does, so that no other layout can serve.</summary>
+    /// <summary>The role prefix for values whose encoding must preserve order, and so cannot use another layout.</summary>
     public const string Ranked = "compared value";
 
     /// <summary>Whether a key is written by <see cref="CodecSet.ForEquality"/>.</summary>

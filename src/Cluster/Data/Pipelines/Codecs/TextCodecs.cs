@@ -67,9 +67,7 @@ internal sealed class TextKeyCodec : Codec<string?>
     }
 }
 
-/// <summary>
-/// Text that is a whole key: UTF-8 and nothing else, as word counts have it. A byte that no text has stands for null.
-/// </summary>
+/// <summary>Encodes a string that is an entire key as plain UTF-8, as word counts do. Null is a byte that is invalid in UTF-8.</summary>
 internal sealed class WholeTextCodec : Codec<string?>
 {
     private const byte Null = 0xFF;

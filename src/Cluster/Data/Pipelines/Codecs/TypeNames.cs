@@ -1,6 +1,6 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Names of types as people write them.</summary>
+/// <summary>Formats type names in C# syntax.</summary>
 internal static class TypeNames
 {
     private static readonly Dictionary<Type, string> Keywords = new()

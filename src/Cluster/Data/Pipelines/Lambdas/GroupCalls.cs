@@ -2,7 +2,7 @@ using System.Reflection;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Reads from a function's code what it asks its group for.</summary>
+/// <summary>Inspects a function's IL for the aggregates that it calls on its group.</summary>
 internal static class GroupCalls
 {
     /// <summary>

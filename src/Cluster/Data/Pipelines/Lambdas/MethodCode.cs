@@ -7,8 +7,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Reads a method's instructions. The compiler keeps all variables that functions of one block capture in one object, whichever of them
-/// uses which: what a single function needs is only seen in its code.
+/// Reads a method's IL. The compiler puts the captured variables of all lambdas in a block into one closure, so only the IL shows which of
+/// them a given lambda needs.
 /// </summary>
 internal static class MethodCode
 {
@@ -56,7 +56,7 @@ internal static class MethodCode
                         (int)token, TypeArguments(at), MethodArguments(at)) is MethodBase { DeclaringType: { } type } called
                     && called.Module == method.Module && (called.Name.StartsWith('<') || type.Name.StartsWith('<')))
                 {
-                    // A function within the function, or an iterator, whose code lies in a method beside the one that is called.
+                    // A nested function or an iterator. An iterator's code is in the other methods of the constructed type.
                     next.Push(called);
                     foreach (var beside in called.IsConstructor && !IsClosure(type) ? type.GetMethods(Everything) : [])
                     {
@@ -73,7 +73,7 @@ internal static class MethodCode
     public static MethodInfo? AsyncBodyOf(MethodBase method) => method.GetCustomAttribute<AsyncStateMachineAttribute>()
         ?.StateMachineType.GetMethod(nameof(IAsyncStateMachine.MoveNext), Everything);
 
-    /// <summary>How a field is found among those used, whatever its generic type's arguments are.</summary>
+    /// <summary>Identifies a field independently of its declaring type's generic arguments.</summary>
     public static (Module Module, int Token) Definition(FieldInfo field) => (field.Module, field.MetadataToken);
 
     /// <summary>Whether a function does nothing but call a method with its argument, or is that method.</summary>
@@ -97,7 +97,7 @@ internal static class MethodCode
 
     private static Type[]? MethodArguments(MethodBase method) => method.IsGenericMethod ? method.GetGenericArguments() : null;
 
-    /// <summary>A method's instructions with the members, texts and numbers that they name; none when its code cannot be read.</summary>
+    /// <summary>Returns a method's instructions with resolved operands, or none if its IL cannot be read.</summary>
     public static IEnumerable<(OpCode Code, object? Operand)> Resolved(MethodBase method) =>
         (Instructions(method) ?? []).Select(step => (step.Code, step.Code.OperandType switch
         {
@@ -118,7 +118,7 @@ internal static class MethodCode
         var instructions = new List<(OpCode, long)>();
         for (var at = 0; at < code.Length;)
         {
-            // Codes of two bytes begin with FE.
+            // Two-byte opcodes begin with FE.
             var value = (short)code[at++];
             value = value == 0xFE ? (short)((0xFE << 8) | code[at++]) : value;
             var opCode = OpCodesByValue[value];

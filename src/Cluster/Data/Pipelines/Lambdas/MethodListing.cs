@@ -24,9 +24,7 @@ internal static class MethodListing
     /// <summary>The instructions of a method and of those that it calls in its assembly.</summary>
     public static string Of(MethodBase method) => string.Join('\n', Reached(method, called => called.Module == method.Module).Select(Own));
 
-    /// <summary>
-    /// The user's methods that a method calls, directly or not, as far as a condition holds for them; the method itself first.
-    /// </summary>
+    /// <summary>Returns the method, followed by the user methods that it reaches through calls that satisfy the predicate.</summary>
     public static IReadOnlyList<MethodBase> Reached(MethodBase method, Func<MethodBase, bool> follows)
     {
         List<MethodBase> reached = [method];

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// A pipeline as it is sent. Types and functions are named by their numbers in the user's assemblies, each of which says which build it is.
+/// The wire format of a pipeline. Types and functions are identified by metadata tokens in specific builds of the user's assemblies.
 /// </summary>
 internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, PlanNode Root)
 {
@@ -18,7 +18,7 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     /// <summary>The setting of a job that holds its pipeline.</summary>
     public const string Setting = "cluster.pipeline";
 
-    /// <summary>What a job's mapper and reducer are called that a pipeline takes the place of.</summary>
+    /// <summary>The placeholder for the mapper and reducer names of a pipeline job.</summary>
     public const string Name = "Pipeline";
 
     private static readonly JsonSerializerOptions Compact = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
@@ -28,21 +28,21 @@ internal sealed record PipelinePlan(IReadOnlyList<PlanAssembly> Assemblies, Plan
     public static PipelinePlan Read(string text) => JsonSerializer.Deserialize<PipelinePlan>(text)!;
 }
 
-/// <summary>An assembly of the user's.</summary>
+/// <summary>A user assembly.</summary>
 /// <param name="Name">Its simple name.</param>
-/// <param name="Build">The identity that the compiler gave this build of it.</param>
+/// <param name="Build">Its module version ID.</param>
 internal sealed record PlanAssembly(string Name, Guid Build);
 
-/// <summary>A node with those below it.</summary>
+/// <summary>An operator and its inputs.</summary>
 internal sealed record PlanNode(
     string Operator, IReadOnlyList<PlanType> Types, IReadOnlyList<PlanFunction> Functions, string? Settings,
     IReadOnlyList<PlanNode> Inputs)
 {
-    /// <summary>Whether the keys contain times, and are compared without the kinds of these.</summary>
+    /// <summary>Whether the keys contain <c>DateTime</c> values that are compared without their kinds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoresKinds { get; init; }
 
-    /// <summary>The name that the state of a stream's operator follows from build to build, or null.</summary>
+    /// <summary>The name that identifies a stream operator's state across builds, or null.</summary>
     public string? StateName { get; init; }
 
     /// <summary>The operator without <see cref="PlanNames.Extended"/>.</summary>
@@ -57,10 +57,10 @@ internal sealed record PlanNode(
         Inputs.Count > 0 ? Inputs.SelectMany(input => input.Sources()) : [(Name, JsonSerializer.Deserialize<SourceSettings>(Settings!)!)];
 }
 
-/// <summary>A type: one that is known everywhere by its name, or one of an assembly of the plan by its number.</summary>
+/// <summary>References a well-known type by name, or a user type by assembly and metadata token.</summary>
 internal sealed record PlanType(string? Name, int? Assembly, int Number, IReadOnlyList<PlanType>? Arguments);
 
-/// <summary>A function of the user's: a method, and the variables that it uses.</summary>
+/// <summary>A user function: a method and its captured variables.</summary>
 internal sealed record PlanFunction(
     PlanType Type, int Assembly, int Number, PlanType Declaring, IReadOnlyList<PlanType>? Arguments, PlanClosure? Closure);
 

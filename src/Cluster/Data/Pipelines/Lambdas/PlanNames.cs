@@ -1,8 +1,6 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary>
-/// What may stand in a plan by its name: the operators, and the types of .NET that values are made of. Nothing else can be named.
-/// </summary>
+/// <summary>The allowlist of operators and platform types that a plan can reference by name.</summary>
 /// <param name="Operators">The operators by their names.</param>
 /// <param name="Types">The types by their names.</param>
 internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IReadOnlyDictionary<string, Type> Types)
@@ -95,6 +93,6 @@ internal sealed record PlanNames(IReadOnlyDictionary<string, Type> Operators, IR
         typeof(PredictedItem<>),
     }.ToDictionary(type => type.FullName!, StringComparer.Ordinal);
 
-    /// <summary>What the pipelines of datasets are made of.</summary>
+    /// <summary>The names allowed in dataset pipelines.</summary>
     public static PlanNames Datasets { get; } = new(OperatorsOfDatasets, TypesOfDatasets);
 }

@@ -5,13 +5,13 @@ using System.Text.Json;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Makes a pipeline from its plan. Its types and functions are those of the assemblies given, and those of .NET that
-/// <see cref="PlanNames"/> lists; there is no way to name others.
+/// Builds a pipeline from its plan. A plan can reference only the types and functions of the given assemblies, and the types that
+/// <see cref="PlanNames"/> lists.
 /// </summary>
 /// <param name="assemblies">The user's assemblies, in the order of the plan.</param>
-/// <param name="names">What may be named.</param>
+/// <param name="names">The allowed operators and types.</param>
 /// <param name="joinsEqual">
-/// Whether operators that are the same, with the same inputs, become one: what they yield is worked out once for all that follow.
+/// Whether to merge identical operators with identical inputs, so that their output is computed once for all consumers.
 /// </param>
 internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? names = null, bool joinsEqual = false)
 {

@@ -2,8 +2,8 @@ using System.Reflection;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>Writes a pipeline down, with its functions and the values that they use.</summary>
-/// <param name="names">What may be named.</param>
+/// <summary>Converts a pipeline to a plan, including its functions and their captured values.</summary>
+/// <param name="names">The allowed operators and types.</param>
 internal sealed class PlanWriter(PlanNames? names = null)
 {
     private const string Remedy = "Copy the value that you need into a local variable first, and use that.";
@@ -20,10 +20,10 @@ internal sealed class PlanWriter(PlanNames? names = null)
     /// <summary>Whether a key of the written plan contains a time.</summary>
     public bool HasTimeKeys { get; private set; }
 
-    /// <exception cref="ArgumentException">A function uses what cannot be sent.</exception>
+    /// <exception cref="ArgumentException">A function captures a value that cannot be sent.</exception>
     public PipelinePlan Write(Node root) => PlanOf(WriteNode(root));
 
-    /// <summary>Writes functions that are no part of a pipeline, as those of the plan's root.</summary>
+    /// <summary>Writes standalone functions as the functions of a plan's root.</summary>
     public PipelinePlan WriteFunctions(params Delegate[] functions) => PlanOf(new("", [], [.. functions.Select(WriteFunction)], null, []));
 
     private PipelinePlan PlanOf(PlanNode node) => new(
@@ -85,7 +85,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
                 $"A function in {TypeNames.Of(target.GetType())} uses 'this', which cannot be sent to the silos. {Remedy}");
         }
 
-        // The assembly comes before those of its types: it is the one that brings the others along.
+        // List the function's assembly before those of its types, because dependencies are resolved from the first assembly.
         var assembly = IndexOf(declaring.Assembly);
         return new PlanFunction(
             WriteType(function.GetType()),
@@ -101,7 +101,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         var variables = new List<PlanVariable>();
         foreach (var field in closure.GetType().GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic))
         {
-            // The compiler also keeps functions there that it has made once.
+            // Skip the delegates that the compiler caches in the closure.
             if (field.Name.StartsWith("<>9", StringComparison.Ordinal)
                 || (used is not null && !used.Contains(MethodCode.Definition(field))))
             {
@@ -154,7 +154,7 @@ internal sealed class PlanWriter(PlanNames? names = null)
         return index;
     }
 
-    /// <summary>Whether an assembly belongs to .NET or to Cluster: what is in there is not the user's to name.</summary>
+    /// <summary>Whether an assembly belongs to .NET or Cluster. Plans cannot reference its members by token.</summary>
     public static bool IsPlatform(Assembly assembly) =>
         assembly == typeof(PlanWriter).Assembly || assembly.GetName().Name is not { } name || name == "mscorlib" || name == "netstandard"
         || name.StartsWith("System.", StringComparison.Ordinal) || name.StartsWith("Microsoft.", StringComparison.Ordinal);

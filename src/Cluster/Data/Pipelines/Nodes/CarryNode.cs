@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// Carries items as they are to the next stage, in their order. With a number in the settings it is <see cref="Dataset{T}.Take"/>: no more
-/// than that many of the first items leave each task, and one task picks the first of all.
+/// Passes items to the next stage unchanged and in order. With a limit in its settings, it implements <see cref="Dataset{T}.Take"/>: each
+/// task emits only its first items, and one task selects the first overall.
 /// </summary>
 internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 {
@@ -12,9 +12,7 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 
     private long Limit => Parts.Settings is { } limit ? long.Parse(limit, CultureInfo.InvariantCulture) : long.MaxValue;
 
-    /// <summary>
-    /// Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.
-    /// </summary>
+    /// <summary>Excludes the item, because a retried task may compute a different one that must reach the same partition.</summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => Flow.LengthOfPosition(key);
 
     public override void Feed(Flow flow, MapOutput output) => flow.Connect(Input<T>(), new Carrying(flow, output, Limit));
@@ -28,7 +26,7 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 
         public override void Take(T item)
         {
-            // Items of one origin come in their order; those of several, as of two datasets that read the same file, do not.
+            // Items arrive in order only within one origin. Two datasets that read the same file are interleaved.
             if (limit < long.MaxValue)
             {
                 var taken = _taken.GetValueOrDefault(flow.Origin);

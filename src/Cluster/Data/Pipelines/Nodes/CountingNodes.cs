@@ -1,6 +1,6 @@
 namespace Cluster.Data.Pipelines;
 
-/// <summary><see cref="Dataset{T}.CountAsync"/>: one item, the number of those of the input.</summary>
+/// <summary><see cref="Dataset{T}.CountAsync"/>: produces the number of input items.</summary>
 internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
 {
     public override bool IsWhole => true;
@@ -32,7 +32,7 @@ internal sealed class CountNode<T>(NodeParts parts) : GatheringNode<long>(parts)
     }
 }
 
-/// <summary><see cref="Dataset{T}.CountByKey"/>: each different item with how often it occurs.</summary>
+/// <summary><see cref="Dataset{T}.CountByKey"/>: produces each distinct item with its count.</summary>
 internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyValuePair<T, long>>(parts)
 {
     public override Draining Drain(Flow flow, Receiver<KeyValuePair<T, long>> next) => Merged(new Counted(flow, Keys(flow), next));
@@ -43,7 +43,7 @@ internal sealed class CountByKeyNode<T>(NodeParts parts) : ItemKeyNode<T, KeyVal
 
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
-            // A stream may have taken all items of a key back.
+            // A stream may have retracted all items of a key.
             if (value != 0)
             {
                 flow.Begin(key);
@@ -101,7 +101,7 @@ internal abstract class ItemKeyNode<T, TResult>(NodeParts parts) : GatheringNode
         }
     }
 
-    /// <summary>A text that is a whole key is its UTF-8.</summary>
+    /// <summary>Emits UTF-8 directly, since that is the encoding of a string key.</summary>
     private sealed class OfText(Codec<T> keys, MapOutput output) : OfItems(keys, output), IUtf8Receiver
     {
         public void Take(ReadOnlySpan<byte> text) => Output.Emit(text, 1);

@@ -1,30 +1,29 @@
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// A node whose items come from pairs of a key and a value, which the silos shuffle, fold and sort by the key's bytes. Each silo has some
-/// of the partitions, and makes of them what the next shuffle needs.
+/// A node that needs a shuffle. The silos partition its key-value pairs, fold them and sort them by key bytes. Each silo then turns its
+/// partitions into input for the next shuffle.
 /// </summary>
 internal interface IGatheringNode
 {
     /// <summary>True when pairs of one key are folded by adding their values.</summary>
     bool Sums { get; }
 
-    /// <summary>True when all pairs must come to one partition, as few as they are.</summary>
+    /// <summary>Whether all pairs must go to one partition. Such nodes emit few pairs.</summary>
     bool IsWhole { get; }
 
-    /// <summary>Connects the inputs to what takes the pairs.</summary>
+    /// <summary>Connects the inputs to the output that receives the pairs.</summary>
     void Feed(Flow flow, MapOutput output);
 
-    /// <summary>The value that stands for both.</summary>
+    /// <summary>Combines two values of a key.</summary>
     long Fold(ReadOnlySpan<byte> key, long left, long right);
 
-    /// <summary>How many of a key's first bytes say which partition it belongs to.</summary>
+    /// <summary>Returns the length of the key prefix that determines the partition.</summary>
     int PlaceLength(ReadOnlySpan<byte> key);
 }
 
 /// <summary>
-/// Makes items of a partition's folded pairs, which come in the order of their keys. Calls <see cref="Flow.Begin"/> before it hands on what
-/// is made of a key.
+/// Converts a partition's folded pairs, which arrive in key order, to items. Calls <see cref="Flow.Begin"/> before it emits a key's items.
 /// </summary>
 internal abstract class Draining
 {
@@ -48,7 +47,7 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
 
     public virtual int PlaceLength(ReadOnlySpan<byte> key) => key.Length;
 
-    /// <summary>What turns the folded pairs into items for the receiver.</summary>
+    /// <summary>Creates the converter from folded pairs to items for the receiver.</summary>
     public abstract Draining Drain(Flow flow, Receiver<T> next);
 
     /// <summary>Connected by the flow, which has the pairs.</summary>
@@ -60,7 +59,7 @@ internal abstract class GatheringNode<T>(NodeParts parts) : Node<T>(parts), IGat
         (Parts.IgnoresKinds ? flow.KeysWithoutKinds : flow.Keys).Get<TKey>(Parts.LayoutOf(StoredType.Key));
 }
 
-/// <summary>Receives the items that pairs are made of.</summary>
+/// <summary>Converts input items to pairs.</summary>
 internal abstract class Feeding<T>(MapOutput output) : Receiver<T>
 {
     protected RowWriter Key { get; } = new();

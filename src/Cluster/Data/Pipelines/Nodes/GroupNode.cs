@@ -3,13 +3,13 @@ using System.Buffers.Binary;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// <see cref="GroupedDataset{TKey, T}.Select"/>. The user's function is called for each item as a group of its own, which shows the
-/// aggregates that it asks for and the item's share in them; and for each whole group, with the folded aggregates. A pair's key is the
-/// group's key, the aggregate's, the length of the group's, and the kind.
+/// <see cref="GroupedDataset{TKey, T}.Select"/>. The user's function first runs on each item as a single-item group, which reveals its
+/// aggregates and the item's contribution to them. It then runs on each whole group with the folded aggregates. A pair's key consists of
+/// the group key, the aggregate key, the group key's length and the aggregate kind.
 /// </summary>
 internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts)
 {
-    /// <summary>The function as the user has written it, where the node's own is a wrapper.</summary>
+    /// <summary>The user's original function, if the node's function wraps it.</summary>
     public Delegate? Written { get; init; }
 
     public override bool Sums => false;
@@ -89,8 +89,7 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             }
             catch (Exception) when (!_aggregates.HasFailed)
             {
-                // What the function makes of a single item's aggregates may fail where that of the whole group's does not, as a division by
-                // Count() - 1 does.
+                // The function may fail for a single item but succeed for the whole group, as when it divides by Count() - 1.
                 return false;
             }
         }

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Cluster.Data.Pipelines;
 
 /// <summary>
-/// <see cref="Dataset{T}.Join"/>: the pairs' keys are what is joined by, the side, the item's position, and the item. So of each key the
-/// items of the left side come first; they are kept until those of the right side have passed.
+/// <see cref="Dataset{T}.Join"/>. A pair's key holds the join key, the side, the item's position and the item. A join key's left items
+/// therefore arrive first, and are buffered while its right items are processed.
 /// </summary>
 internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode<T>(parts)
 {
@@ -87,7 +87,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             _row.Load(item[Flow.LengthOfPosition(item)..]);
             if (isLeft)
             {
-                // Equal items at one position, which a stream may have, are one pair with their number.
+                // In a stream, equal items can share a position. They fold into one pair whose value is their count.
                 _left.AddRange(Enumerable.Repeat(_lefts.Read(_row), (int)value));
                 return;
             }

@@ -27,7 +27,7 @@ internal sealed class SelectManyNode<TSource, T>(NodeParts parts) : Node<T>(part
             var items = selector(item);
             if (items is T[] array)
             {
-                // Without an enumerator and its two calls for each item.
+                // Avoids an enumerator and its two calls per item.
                 foreach (var selected in array)
                 {
                     next.Take(selected);

@@ -3,10 +3,10 @@ using Cluster.Shapes;
 
 namespace Cluster.Data.Pipelines;
 
-/// <summary>What a node is made of: the same on the client, which sends it, and on the silos, which make it anew.</summary>
+/// <summary>A node's constructor arguments. The client sends them, and the silos rebuild the node from them.</summary>
 /// <param name="Inputs">The datasets that it reads.</param>
 /// <param name="Functions">The user's functions.</param>
-/// <param name="Settings">What else it needs, as text, or null.</param>
+/// <param name="Settings">The operator's serialized settings, or null.</param>
 internal sealed record NodeParts(IReadOnlyList<Node> Inputs, IReadOnlyList<Delegate> Functions, string? Settings = null)
 {
     /// <inheritdoc cref="PlanNode.IgnoresKinds"/>
@@ -47,11 +47,11 @@ internal abstract class Node(NodeParts parts)
     /// <summary>A dataset with the same items in the same order, carried to the next stage.</summary>
     public abstract Node Carried();
 
-    /// <summary>Connects the node to where the pipeline's result goes.</summary>
+    /// <summary>Connects the node to the pipeline's result sink.</summary>
     public abstract void Connect(Flow flow, ResultSink result);
 }
 
-/// <summary>An operator that yields items of a type.</summary>
+/// <summary>An operator that produces items of a given type.</summary>
 internal abstract class Node<T>(NodeParts parts) : Node(parts)
 {
     /// <summary>Sends the items to a receiver once the flow runs.</summary>
@@ -77,15 +77,15 @@ internal abstract class ResultSink
     public abstract Receiver<T> Open<T>();
 }
 
-/// <summary>A run of nodes by one task: between the files or the last shuffle, and the next shuffles.</summary>
+/// <summary>One task's execution of the nodes between its input (files or a shuffle) and the next shuffles.</summary>
 internal abstract class Flow
 {
     private readonly RowWriter _origin = new();
 
-    /// <summary>Which of the pipeline's sources or shuffles the items come from that are at work, in the order of the datasets.</summary>
+    /// <summary>The index, in dataset order, of the source or shuffle that the current items come from.</summary>
     public byte Origin { get; set; }
 
-    /// <summary>What <see cref="Begin"/> was last given.</summary>
+    /// <summary>The last argument of <see cref="Begin"/>.</summary>
     public ReadOnlySpan<byte> CurrentPart => _origin.Written;
 
     /// <summary>How many positions were written since <see cref="Begin"/>.</summary>
@@ -100,7 +100,7 @@ internal abstract class Flow
     /// <summary>Codecs that keep values as they are.</summary>
     public CodecSet Rows { get; } = new(forKeys: false);
 
-    /// <summary>Whether <see cref="Fail"/> gets what the user's functions throw. Otherwise that ends the task.</summary>
+    /// <summary>Whether exceptions from user functions go to <see cref="Fail"/>. Otherwise they fail the task.</summary>
     public bool HandlesErrors { get; protected init; }
 
     /// <summary>Whether positions give all items one order that is the same in every run. In a stream they do not.</summary>
@@ -109,7 +109,7 @@ internal abstract class Flow
     /// <summary>Sets an item aside for which a function has thrown, or throws an exception that names it.</summary>
     public virtual void Fail<T>(T item, Exception error) => throw new NotSupportedException("This flow handles no errors.");
 
-    /// <summary>Connects a node to what receives its items.</summary>
+    /// <summary>Connects a node to the receiver of its items.</summary>
     public abstract void Connect<T>(Node<T> node, Receiver<T> next);
 
     /// <summary>Connects a source: its files will be read into the receiver.</summary>
@@ -122,8 +122,8 @@ internal abstract class Flow
     public virtual TaskModel OpenModel(PinnedModel model) => throw new NotSupportedException("This flow has no models.");
 
     /// <summary>
-    /// Says what the next items are made of: a part of the input, or what a shuffle brought together. It sorts as the items do, and no
-    /// other task of the stage has the same.
+    /// Identifies the input part or shuffle key that the next items derive from. The bytes must sort in item order, and be unique among the
+    /// stage's tasks.
     /// </summary>
     public void Begin(ReadOnlySpan<byte> part)
     {
@@ -133,8 +133,8 @@ internal abstract class Flow
     }
 
     /// <summary>
-    /// Writes a position that comes after all before, so that items can be brought back into their order. It does not depend on how the
-    /// work was shared, so an attempt that is made again writes the same.
+    /// Writes the next position, from which item order is restored after a shuffle. It does not depend on how the work was distributed, so
+    /// a retry writes the same positions.
     /// </summary>
     public void WritePosition(RowWriter to)
     {
@@ -146,7 +146,7 @@ internal abstract class Flow
     /// <summary>Writes the position by which a join sorts the items of a key.</summary>
     public virtual void WriteArrival(RowWriter to) => WritePosition(to);
 
-    /// <summary>How many bytes the position has that these begin with.</summary>
+    /// <summary>Returns the length of the position at the start of the bytes.</summary>
     public static int LengthOfPosition(ReadOnlySpan<byte> bytes)
     {
         var end = 1;

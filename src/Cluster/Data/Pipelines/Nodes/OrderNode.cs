@@ -15,19 +15,17 @@ internal sealed record OrderSettings(bool Descending, int? Limit)
 }
 
 /// <summary>
-/// <see cref="Dataset{T}.OrderBy"/>: the pairs' keys are what is sorted by, the item's position, and the item. When only some of the first
-/// are wanted, no more leave each part of the input.
+/// <see cref="Dataset{T}.OrderBy"/>. A pair's key holds the sort key, the item's position and the item. With a limit, each task emits at
+/// most that many items.
 /// </summary>
 internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 {
     private readonly OrderSettings _settings = JsonSerializer.Deserialize<OrderSettings>(parts.Settings!)!;
 
-    /// <summary>Some of the first leave each task, and one task picks the first of all.</summary>
+    /// <summary>With a limit, each task emits its top items, and one task selects the top items overall.</summary>
     public override bool IsWhole => _settings.Limit is not null;
 
-    /// <summary>
-    /// Without the item: a function may make another one of it when a task is repeated, and that must come to the same place.
-    /// </summary>
+    /// <summary>Excludes the item, because a retried task may compute a different one that must reach the same partition.</summary>
     public override int PlaceLength(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
 
     public override bool IsExtended => _settings.Then.Count > 0;
@@ -127,9 +125,7 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
     }
 }
 
-/// <summary>
-/// Sorts keys by how often they occur, the most frequent first; those that occur as often stay in the order of their keys.
-/// </summary>
+/// <summary>Sorts keys by descending count. Ties stay in key order.</summary>
 internal sealed class CountOrderNode<TKey>(NodeParts parts) : OrderNode<KeyValuePair<TKey, long>, long>(parts)
 {
     protected override Func<KeyValuePair<TKey, long>, long> Selector => pair => pair.Value;

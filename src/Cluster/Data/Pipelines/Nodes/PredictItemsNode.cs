@@ -78,7 +78,7 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
             next.Complete();
         }
 
-        // The flow has moved on while the items waited, and the next operator orders them by its position.
+        // Restores each buffered item's position, because the flow has advanced and the next operator orders by position.
         private void Flush()
         {
             var (origin, part, positions) = (flow.Origin, flow.CurrentPart.ToArray(), flow.Positions);

@@ -34,7 +34,7 @@ internal static class TimeKeys
         }
     }
 
-    /// <summary>Adds the counts of the keys that have the same first of their <see cref="Halves{T}"/>, and keeps the last key.</summary>
+    /// <summary>Sums the counts of keys with equal first <see cref="Halves{T}"/>, and keeps the last key.</summary>
     internal sealed class Merging(Draining next) : Draining
     {
         private readonly RowWriter _key = new();
