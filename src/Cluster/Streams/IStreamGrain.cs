@@ -2,21 +2,21 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams;
 
-/// <summary>One stream; the key is its name. It drives the silos from epoch to epoch.</summary>
+/// <summary>Drives one stream from epoch to epoch. The grain key is the stream's name.</summary>
 [Alias("Cluster.Streams.IStreamGrain")]
 internal interface IStreamGrain : IGrainWithStringKey
 {
-    /// <summary>Makes the stream durable and starts it, or lets it go on. Does nothing when it runs.</summary>
-    /// <exception cref="ArgumentException">Taking the stream over would drop other pieces than <paramref name="mayDrop"/>.</exception>
+    /// <summary>Stores and starts the stream, or resumes or upgrades it. Does nothing if the same build is already running.</summary>
+    /// <exception cref="ArgumentException">The upgrade would drop pieces that are not in <paramref name="mayDrop"/>.</exception>
     [Alias("Start"), Idempotent, ResponseTimeout("00:00:30")]
     Task StartAsync(StreamPlan plan, StreamPiece[] mayDrop, CancellationToken cancellationToken);
 
-    /// <summary>Starts a stream with the plan's life and revision, unless one exists. Returns the plan that has the name.</summary>
+    /// <summary>Starts a stream with the plan's life and revision, unless one exists. Returns the stored plan.</summary>
     /// <exception cref="ArgumentException">The plan cannot run, and was not stored.</exception>
     [Alias("Create"), Idempotent, ResponseTimeout("00:00:30")]
     Task<StreamPlan> CreateAsync(StreamPlan plan, CancellationToken cancellationToken);
 
-    /// <summary>Lets a stopped or failed stream go on with its stored plan. False when there is no stream with this life.</summary>
+    /// <summary>Resumes a stopped or failed stream with its stored plan. Returns false if no stream has this life.</summary>
     [Alias("Resume"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> ResumeAsync(Guid life, CancellationToken cancellationToken);
 
@@ -24,7 +24,7 @@ internal interface IStreamGrain : IGrainWithStringKey
     [Alias("Revise"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> ReviseAsync(Guid revision, StreamPlan plan, CancellationToken cancellationToken);
 
-    /// <summary>Stops and forgets the stream, if it has this life. False when it has not stopped yet: ask again.</summary>
+    /// <summary>Stops and forgets the stream if it has this life. Returns false while it is still stopping, so the caller polls.</summary>
     [Alias("Drop"), Idempotent, ResponseTimeout("00:00:30")]
     Task<bool> DropAsync(Guid life, CancellationToken cancellationToken);
 
@@ -32,28 +32,28 @@ internal interface IStreamGrain : IGrainWithStringKey
     [Alias("Locate"), Idempotent]
     Task<StreamLocation?> LocateAsync(CancellationToken cancellationToken);
 
-    /// <summary>The stream as it is now, or null when there is none.</summary>
+    /// <summary>Returns the stream's status, or null if the stream does not exist.</summary>
     [Alias("GetStatus"), Idempotent]
     Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken);
 
-    /// <summary>Stops the stream behind its next epoch. False when it has not come to its end yet: ask again.</summary>
+    /// <summary>Stops the stream after its next epoch. Returns false while it is still stopping, so the caller polls.</summary>
     [Alias("Stop"), Idempotent]
     Task<bool> StopAsync(CancellationToken cancellationToken);
 
-    /// <summary>Sets the event aside that holds the stream up, and returns it. Null when none does.</summary>
+    /// <summary>Sets aside the event that blocks the stream, and returns it. Returns null if there is none.</summary>
     [Alias("Skip"), ResponseTimeout("00:00:30")]
     Task<DeadLetter?> SkipAsync(CancellationToken cancellationToken);
 
-    /// <summary>Sets event time back to some ticks. False when there is no such stream.</summary>
+    /// <summary>Rewinds event time to the given ticks. Returns false if the stream does not exist.</summary>
     [Alias("Rewind"), ResponseTimeout("00:00:30")]
     Task<bool> RewindAsync(long time, CancellationToken cancellationToken);
 
-    /// <summary>Deletes all that is stored of a stream that does not run.</summary>
+    /// <summary>Deletes all stored data of a stream that is not running.</summary>
     [Alias("Forget"), Idempotent, ResponseTimeout("00:00:30")]
     Task ForgetAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>Takes in events and reads views, on whichever silo the caller is near to. Key 0.</summary>
+/// <summary>Accepts pushed events and reads views, on whichever silo receives the call. The key is 0.</summary>
 [Alias("Cluster.Streams.IStreamAccessGrain")]
 internal interface IStreamAccessGrain : IGrainWithIntegerKey
 {

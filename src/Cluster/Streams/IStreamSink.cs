@@ -1,15 +1,13 @@
 namespace Cluster.Streams;
 
-/// <summary>Where results go. An epoch that is published twice, after a silo died, stands there once.</summary>
+/// <summary>A destination for results. An epoch that is republished after a crash takes effect only once.</summary>
 internal interface IStreamSink<T> : IAsyncDisposable
 {
     /// <summary>The newest epoch that has been published, or 0.</summary>
     ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Publishes all items of an epoch, or none. Epochs come in their order. One that was published before changes nothing.
-    /// </summary>
-    /// <exception cref="BadResultsException">The sink can never take some items. It may get the epoch again without them.</exception>
+    /// <summary>Publishes an epoch's items atomically. Epochs arrive in order, and a duplicate has no effect.</summary>
+    /// <exception cref="BadResultsException">The sink permanently rejects some items. The epoch may be retried without them.</exception>
     ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken);
 }
 
@@ -21,7 +19,7 @@ internal interface IKeyedSink<T> : IStreamSink<T>
     ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken);
 }
 
-/// <summary>A sink refuses items for what they hold, so that trying again does not help.</summary>
+/// <summary>Thrown when a sink rejects items because of their content, so that a retry cannot succeed.</summary>
 /// <param name="refused">The reason for each, by its index among the items.</param>
 internal sealed class BadResultsException(IReadOnlyDictionary<int, string> refused) : Exception(refused.Values.First())
 {

@@ -1,38 +1,36 @@
 namespace Cluster.Streams;
 
-/// <summary>Where events come from: something that can be read again from a position.</summary>
+/// <summary>A source of events that can be replayed from a position.</summary>
 internal interface IStreamSource<T>
 {
     /// <summary>Whether any producer may write to any part, so that the silence of one part means nothing.</summary>
     bool HasSharedProducers => false;
 
     /// <summary>
-    /// The parts that silos can read apart from each other: files, partitions, ranges of a table. Asked again from time to time, since
-    /// parts may appear.
+    /// Lists the parts that silos can read independently: files, partitions or ranges of a table. Called periodically, because new parts
+    /// may appear.
     /// </summary>
     ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken);
 
     /// <summary>Whether the source is a path that matches no file, not even an empty one.</summary>
     ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) => new(false);
 
-    /// <summary>Opens a part behind a position that <see cref="IStreamReader{T}.Position"/> gave, or at its beginning.</summary>
+    /// <summary>Opens a part at a <see cref="IStreamReader{T}.Position"/>, or at its beginning if the position is null.</summary>
     ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken);
 }
 
 /// <summary>Reads one part of a source.</summary>
 internal interface IStreamReader<T> : IAsyncDisposable
 {
-    /// <summary>
-    /// Stands behind the last event that <see cref="ReadAsync"/> gave. From here, another reader gives the events that follow.
-    /// </summary>
+    /// <summary>The position after the last event that <see cref="ReadAsync"/> returned. Another reader can resume from it.</summary>
     string Position { get; }
 
-    /// <summary>Completes when there may be new events. Null when the reader cannot tell, and is polled.</summary>
+    /// <summary>Completes when there may be new events. Null if the reader must be polled.</summary>
     Task? Arrival => null;
 
     /// <summary>
-    /// Why the last read could not give events that exist or may exist, such as an open transaction or a broker that does not answer.
-    /// Null otherwise. A part that waits is not idle: it holds event time.
+    /// The reason why the last read could not return events that may exist, such as an open transaction or an unresponsive broker.
+    /// Otherwise null. A waiting part is not idle, so it holds back event time.
     /// </summary>
     string? Waiting => null;
 
@@ -45,13 +43,13 @@ internal interface IStreamReader<T> : IAsyncDisposable
     /// <summary>Whether only <c>cluster streams skip</c> may pass <see cref="Bad"/>, even if the stream has a dead-letter sink.</summary>
     bool NeedsSkip => false;
 
-    /// <summary>Whether the part has yet to give its first content, although a read finds nothing. A table join waits for it.</summary>
+    /// <summary>Whether the part's initial content is still missing, even if a read finds nothing. A table join waits for it.</summary>
     bool IsLoading => false;
 
     /// <summary>Whether the part's producer is known to write elsewhere now, as after a log was rotated.</summary>
     bool HasEnded => false;
 
-    /// <summary>What people call the part, if its name does not tell.</summary>
+    /// <summary>The part's display name, or null to use its name.</summary>
     string? Title => null;
 
     /// <summary>
@@ -72,8 +70,8 @@ internal interface IStreamReader<T> : IAsyncDisposable
     string? PlaceOf(int index) => null;
 
     /// <summary>
-    /// Adds the events that are there now, at most <paramref name="limit"/>, and does not wait for more. False when the part has been read
-    /// to its present end. A source of changes exceeds the limit to keep changes in one epoch.
+    /// Adds up to <paramref name="limit"/> available events, without waiting for more. Returns false if the reader has caught up. A change
+    /// source may exceed the limit to keep related changes in one epoch.
     /// </summary>
     ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken);
 }

@@ -74,7 +74,7 @@ public static class PipelineTest
         IReadOnlyList<TResult>? first = null;
         EventCounts? firstCounts = null;
 
-        // The first run has one early trouble, and its length tells the others how far to spread theirs.
+        // The first run has one early fault. Its length determines how far the other runs spread their faults.
         int? steps = null;
         for (var seed = 1; seed <= seeds; seed++)
         {

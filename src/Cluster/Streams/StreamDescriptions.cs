@@ -3,7 +3,7 @@ namespace Cluster.Streams;
 /// <summary>Describes where a stream's events come from. The silos read each event exactly once.</summary>
 public abstract record StreamSource<T>
 {
-    // The silos make an IStreamSource<T> of a description, which travels in the plan. They know their own only.
+    // Silos create an IStreamSource<T> from the description in the plan, and support only the built-in descriptions.
     private protected StreamSource()
     {
     }
@@ -18,12 +18,12 @@ public abstract record StreamSink<T>
 }
 
 /// <summary>
-/// Which output of which stream a sink is. Under this name it keeps the number of the epoch that it published last. A stream that is
-/// forgotten and started anew under the same name has later epochs than before.
+/// Identifies one output of one stream. A sink stores its last published epoch under this name. A stream that is forgotten and restarted
+/// under the same name continues with higher epochs.
 /// </summary>
 /// <param name="Stream">The stream's name: letters, digits, <c>-</c>, <c>_</c> and <c>.</c></param>
 /// <param name="Number">The output's slot in the stream.</param>
-/// <param name="Life">Tells the stream from forgotten ones of the same name, and from those of other clusters.</param>
+/// <param name="Life">Distinguishes the stream from forgotten ones with the same name, and from those of other clusters.</param>
 /// <param name="Format">See <see cref="Protocol.StreamPlan.Format"/>.</param>
 internal sealed record StreamOutput(string Stream, int Number, Guid Life = default, int Format = 0)
 {

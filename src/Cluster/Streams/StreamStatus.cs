@@ -172,7 +172,7 @@ public sealed record StreamOperator
 
     /// <summary>
     /// Gets the fraction of the last epoch, from 0 to 1, during which the stream waited for this stage or sink, on the silo that waited
-    /// longest. While an epoch is overdue, it is 1 for the operators that hold it up and 0 for the others.
+    /// longest. While an epoch is overdue, it is 1 for the operators that block it and 0 for the others.
     /// </summary>
     [Id(5)]
     public double? BackPressure { get; init; }

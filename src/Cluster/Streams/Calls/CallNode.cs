@@ -16,17 +16,17 @@ internal interface ICallNode
     Task CheckAsync(StreamCall call);
 }
 
-/// <summary>How many calls a silo makes at once, for how many events each, and how long it waits for an attempt.</summary>
+/// <summary>The concurrent calls per silo, the events per call, and the timeout of one attempt.</summary>
 internal sealed record CallLimits(int Concurrency, int Batch, TimeSpan Timeout);
 
 /// <summary>An event's result, or the error that makes it a bad event.</summary>
 internal readonly record struct CallOutcome<T>(T? Result, Exception? Error);
 
-/// <summary>What a task knows of the item at work, so that another task can go on with it.</summary>
-/// <param name="Time">Its time, and how far time was when it came.</param>
-/// <param name="Window">The window that it is a result of.</param>
-/// <param name="Place">Where it is, for a dead letter.</param>
-/// <param name="Order">Its place among the results, in a simulation.</param>
+/// <summary>The context of an item, which lets another task continue processing it.</summary>
+/// <param name="Time">The item's event time, and the clocks when it arrived.</param>
+/// <param name="Window">The window that produced the item.</param>
+/// <param name="Place">The item's location, for a dead letter.</param>
+/// <param name="Order">The item's sort key among the results, in a simulation.</param>
 /// <param name="IsEvent">False for a result of an operator with state.</param>
 internal readonly record struct ItemOrigin(ItemTime Time, TimeWindow? Window, string Place, byte[] Order, bool IsEvent);
 

@@ -14,8 +14,8 @@ public sealed partial class EventStream<T>
     /// a timeout or a transient failure, the stream repeats the call until it succeeds. Any other exception makes the event a bad event.
     /// </para>
     /// </summary>
-    /// <param name="selector">Returns the result for an event. It is called on several threads at once.</param>
-    /// <param name="concurrency">The most calls in progress on each silo, from 1 to 10,000.</param>
+    /// <param name="selector">Returns the result for an event. It is called concurrently.</param>
+    /// <param name="concurrency">The maximum number of calls in progress on each silo, from 1 to 10,000.</param>
     /// <param name="timeout">How long the stream waits for one attempt, from 1 ms to one hour. The default is 30 seconds.</param>
     public EventStream<TResult> SelectAsync<TResult>(
         Func<T, StreamCall, Task<TResult>> selector, int concurrency = 16, TimeSpan? timeout = null) =>

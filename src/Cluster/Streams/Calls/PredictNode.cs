@@ -3,7 +3,7 @@ using Cluster.Learning;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Asks the silo's server of a published model about batches of events. The settings are the model's name.</summary>
+/// <summary>Sends batches of events to the silo's server for a published model. The settings are the model's name.</summary>
 internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predicted<T>>(parts)
 {
     private readonly ModelRows<T, TRow> _rows = new(parts.Settings!, parts.Functions, EventJson.Create());
@@ -53,7 +53,7 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
         return await CallAsync(events, call).ConfigureAwait(false);
     }
 
-    /// <summary>What <see cref="CallAsync"/> throws concerns the model, whatever the exception: its storage may be down.</summary>
+    /// <summary>Any exception from <see cref="CallAsync"/> concerns the model, not an event. For example, its storage is down.</summary>
     public override bool IsTransient(Exception failure) => true;
 
     private Task<ModelDescription> DescribeAsync(StreamCall call) => call.Cluster.Models.DescribeAsync(Model, call.CancellationToken);

@@ -21,7 +21,7 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     private long _epochLimit = 4L * least;
     private long _mostRead;
 
-    /// <summary>How many events have come and have no result yet.</summary>
+    /// <summary>The number of received events that have no result yet.</summary>
     public long Pending { get; private set; }
 
     public void Add() => _busySince = Pending++ == 0 ? clock() : _busySince;

@@ -4,7 +4,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Calls a function of the user's for each event. The settings are its <see cref="CallLimits"/>.</summary>
+/// <summary>Calls a user function for each event. The settings are its <see cref="CallLimits"/>.</summary>
 internal sealed class SelectAsyncNode<T, TResult>(NodeParts parts) : CallNode<T, TResult>(parts)
 {
     public override string Title => $"SelectAsync of {TypeNames.Of(typeof(T))}";

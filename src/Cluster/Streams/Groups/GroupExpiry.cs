@@ -5,9 +5,9 @@ namespace Cluster.Streams.Protocol;
 /// <summary>
 /// Removes the running groups that had no event for too long. A table of times has, for each group, the end of its last step with an event.
 /// <para>
-/// With event time, a group counts an event at once, but only the watermark shows whether the group expired before that event. So the pairs
-/// of each step are also kept apart until the watermark reaches the step, and an expired group is folded anew from its later steps. The
-/// groups then depend on the events and the watermark alone, and not on where the epochs ended.
+/// With event time, a group counts an event immediately, but only the watermark shows whether the group expired before that event. So each
+/// step's pairs are also kept separately until the watermark reaches the step, and an expired group is rebuilt from its later steps. The
+/// groups then depend only on the events and the watermark, not on the epoch boundaries.
 /// </para>
 /// </summary>
 internal sealed class GroupExpiry(ExpirySettings settings)
@@ -116,7 +116,7 @@ internal sealed class GroupExpiry(ExpirySettings settings)
         _earliest = long.MinValue;
     }
 
-    /// <summary>Times are ends of steps, so this scan comes about once a step.</summary>
+    /// <summary>All times are step boundaries, so this scan runs about once per step.</summary>
     private void FindExpired(WindowPairs times, long now, PairTable expired)
     {
         var earliest = long.MaxValue;

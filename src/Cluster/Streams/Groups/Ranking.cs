@@ -16,7 +16,7 @@ internal sealed class Ranking(WindowPairs rows, int size)
     private readonly List<int> _pool = [];
     private readonly List<int> _shown = [];
 
-    /// <summary>Removes the rows below each top. They cannot return where no row is ever taken back.</summary>
+    /// <summary>Removes the rows below each top. Without retractions, they can never reenter it.</summary>
     public void Prune()
     {
         foreach (var changed in rows.ChangedGroups())
@@ -27,7 +27,7 @@ internal sealed class Ranking(WindowPairs rows, int size)
     }
 
     /// <summary>Updates the tops in another table, and keeps all rows.</summary>
-    /// <exception cref="InvalidOperationException">A row was taken back that had never come.</exception>
+    /// <exception cref="InvalidOperationException">A retracted row was never added.</exception>
     public void Update(WindowPairs tops, StreamRules rules)
     {
         var changed = rows.Changed();

@@ -13,7 +13,7 @@ internal interface ITopNode
 {
     TopSettings Settings { get; }
 
-    /// <summary>What a new build must leave unchanged to keep the state, besides the row type and the windows.</summary>
+    /// <summary>The settings that a new build must preserve to keep the state, besides the row type and the windows.</summary>
     IEnumerable<object?> Form { get; }
 
     /// <summary>The stored types besides the row.</summary>
@@ -93,7 +93,7 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
     {
         private readonly Delegate? _selector = node.Parts.Functions.ElementAtOrDefault(node.KeySelectors.Count());
 
-        // The state of changing rows hands out whole tops. One that is retracted may be from a build with a greater count.
+        // For changing rows, the state emits whole tops. A retracted top may come from a build with a greater count.
         private readonly int _count = node.Settings.Rows == RowKind.Changes ? int.MaxValue : node.Settings.Count;
         private readonly Codec<T> _rows = flow.Rows.Get<T>(node.Parts.LayoutOf(StoredType.Row));
         private readonly RowWriter _partition = new();

@@ -2,7 +2,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>What a <see cref="JoinRow"/> is. The numbers are stored.</summary>
+/// <summary>The role of a <see cref="JoinRow"/>. The numeric values are persisted.</summary>
 internal enum JoinRole : byte
 {
     /// <summary>An event of the left input.</summary>
@@ -54,7 +54,7 @@ internal sealed class JoinRow(JoinRole role, byte[] key, long time, DateTimeKind
     /// <summary>The first time at which a table row is no longer valid.</summary>
     public long Until { get; set; } = long.MaxValue;
 
-    /// <summary>Where the results of a waiting event belong; see <see cref="Stamper.Suspend"/>.</summary>
+    /// <summary>The sort position of a waiting event's results. See <see cref="Stamper.Suspend"/>.</summary>
     public byte[]? Stamp { get; set; }
 
     public bool IsMatched { get; set; }

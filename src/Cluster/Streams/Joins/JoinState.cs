@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>What all joins do alike: they receive and store rows, and project pairs of them.</summary>
+/// <summary>The base class of join states, which receive and store rows and project matching pairs.</summary>
 internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selector, long epoch) : OperatorState(epoch)
 {
     private readonly Func<TLeft, TRight?, T> _selector = (Func<TLeft, TRight?, T>)selector;
@@ -72,7 +72,7 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
     /// <summary>Adds a kept row to the join's indexes.</summary>
     protected abstract void Index(JoinRow row);
 
-    /// <summary>What a dead letter shows of a pair. It must be the same when the epoch runs again, or the pair cannot be skipped.</summary>
+    /// <summary>Describes a pair for a dead letter. The result must be the same on replay, or the pair cannot be skipped.</summary>
     protected abstract object? Describe(TLeft left, TRight? right);
 
     protected TRight ReadRight(JoinRow row) => Read(_rights, row);

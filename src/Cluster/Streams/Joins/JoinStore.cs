@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Stores the rows of a join one by one, so that an epoch costs what it changed, however many rows a key has.</summary>
+/// <summary>Stores a join's rows individually, so that an epoch writes only the changed rows, however many a key has.</summary>
 internal sealed class JoinStore
 {
     private const byte Dropped = 0;
@@ -89,7 +89,7 @@ internal sealed class JoinStore
         }
     }
 
-    /// <summary>Returns the rows that all loaded sections leave.</summary>
+    /// <summary>Returns the rows that remain after all sections are loaded.</summary>
     public IEnumerable<JoinRow> TakeLoaded()
     {
         (var rows, Count, _loaded) = (_loaded.Values, _loaded.Count, []);

@@ -4,7 +4,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>What a table is made of. The names and numbers are stored.</summary>
+/// <summary>The kind of input that a table is built from. The names and numeric values are persisted.</summary>
 internal enum TableKind
 {
     Upserts = 0,
@@ -14,7 +14,7 @@ internal enum TableKind
 }
 
 /// <summary>The arguments of a join with a table.</summary>
-/// <param name="Kind">What the table is made of.</param>
+/// <param name="Kind">The kind of the table's input.</param>
 /// <param name="IsLeft">Whether unmatched events are emitted.</param>
 /// <param name="IsAsOf">Whether an event gets the rows of its time instead of the latest.</param>
 /// <param name="IsDated">Whether event time orders the table's changes. Otherwise their arrival does.</param>

@@ -21,7 +21,7 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
     /// <summary>Whether the table still has the versions that a key had at a time.</summary>
     public bool Knows(byte[] key, long time) => !(time < _horizons.GetValueOrDefault(key)?.Time);
 
-    /// <summary>Forgets what has ended by a time, and returns the rows that a key has then.</summary>
+    /// <summary>Drops the versions that have ended by a time, and returns the key's rows at that time.</summary>
     public IEnumerable<JoinRow> AdvanceTo(byte[] key, long time)
     {
         Forget(time);

@@ -64,7 +64,7 @@ public sealed class KeyContext<TKey, TState, TResult>
 
     internal Codec<TResult> Results { get; } = new CodecSet(forKeys: false).Get<TResult>();
 
-    /// <summary>The results of the call, each after a byte: a result itself may have none.</summary>
+    /// <summary>The call's serialized results. Each has a prefix byte, because a result may serialize to nothing.</summary>
     internal RowWriter Emitted { get; } = new();
 
     private ref KeyEntry<TState> Entry

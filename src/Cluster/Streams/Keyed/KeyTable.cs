@@ -4,7 +4,7 @@ using Cluster.Shapes;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>What is stored of a key. Times are in ticks, and 0 means no timer.</summary>
+/// <summary>The stored state of a key. Times are in ticks, and 0 means no timer.</summary>
 internal struct KeyEntry<TState>
 {
     public TState State;
@@ -52,7 +52,7 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
         return index;
     }
 
-    /// <summary>Looks up keys in a block. In short loops, the processor waits for several cache misses at once.</summary>
+    /// <summary>Looks up keys in a block. Short loops let the processor overlap several cache misses.</summary>
     public void FindOrAdd(byte[] block, ReadOnlySpan<(int Start, int Length)> keys, int[] indexes, bool willChange)
     {
         Span<ulong> digests = stackalloc ulong[keys.Length];

@@ -220,7 +220,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         }
     }
 
-    /// <summary>Apart from <see cref="Take"/>, because a try block keeps a method's variables out of registers.</summary>
+    /// <summary>Separate from <see cref="Take"/>, because a try block keeps a method's variables out of registers.</summary>
     private void CallEvent(T item)
     {
         try

@@ -20,7 +20,7 @@ internal sealed class WaitingEvents
 
     public void Add(byte[] block, byte[]? stamps) => Add(block, stamps, null, long.MinValue);
 
-    /// <summary>Removes the events up to a watermark. The action gets each time and stamp, and reads on from the kind.</summary>
+    /// <summary>Removes the events up to a watermark. The action gets each time and stamp, and a reader positioned at the kind.</summary>
     public void Take(long watermark, Action<long, ArraySegment<byte>, RowReader> take)
     {
         for (; _runs.TryPeek(out var run, out var first) && first.Time <= watermark; Count--)

@@ -13,13 +13,13 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     private readonly Stamper? _stamper = OrderPlan.ReceivesStamps(flow.Code, edge.Edge.To) ? flow.Stamper : null;
     private readonly List<(int Silo, byte[] Block, byte[]? Stamps)> _full = [];
 
-    // Where each record begins of an item that may still be set aside.
+    // The start offsets of the current item's records, in case the item is set aside.
     private readonly Stack<(RowWriter Block, int Length)>? _pending = flow.Policy.MayUndo ? [] : null;
     private RowWriter[]? _blocks;
     private RowWriter[]? _stamps;
     private int[]? _owners;
 
-    /// <summary>1 if the item at work is added, -1 if it is retracted, and 0 if the operator must ignore it.</summary>
+    /// <summary>1 if the current item is added, -1 if it is retracted, and 0 if the operator must ignore it.</summary>
     public int Sign => edge.Sign;
 
     /// <summary>Whether the operator sorts the records by event time, so that their stamps must begin with it.</summary>

@@ -10,8 +10,8 @@ internal interface IOperatorNode : IGatheringNode
     string Title { get; }
 
     /// <summary>
-    /// What decides whether a new build keeps the state: strings that must be equal, each <see cref="StoredType"/>, and the key selector,
-    /// as a delegate, if a named operator may change it.
+    /// The values that determine whether a new build keeps the state: strings that must be equal, each <see cref="StoredType"/>, and the
+    /// key selector as a delegate if a named operator may change it.
     /// </summary>
     IEnumerable<object?> Form { get; }
 

@@ -2,13 +2,13 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Streams.Protocol;
 
-/// <summary>The state of an <see cref="IOperatorNode"/>. Each run loads it from storage. For one thread at a time.</summary>
+/// <summary>The state of an <see cref="IOperatorNode"/>. Each run loads it from storage. Not thread-safe.</summary>
 internal abstract class OperatorState(long epoch) : KeyedState(epoch)
 {
-    /// <summary>What the operator waits for, for the stream's status.</summary>
+    /// <summary>The reason why the operator is blocked, for the stream's status.</summary>
     public virtual string? Problem => null;
 
-    /// <summary>The event behind <see cref="Problem"/>, if it can be skipped.</summary>
+    /// <summary>The event that caused <see cref="Problem"/>, if it can be skipped.</summary>
     public virtual HeldEvent? Held => null;
 
     /// <summary>The stamps of the waiting events in the section that was just sealed, or that is loaded next. Null without any.</summary>
@@ -32,7 +32,7 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
     {
     }
 
-    /// <summary>Finishes an epoch whose blocks have all arrived. After false, it is called again.</summary>
+    /// <summary>Finishes an epoch whose blocks have all arrived. If it returns false, it is called again later.</summary>
     public abstract bool TryClose(EpochClose close);
 
     public sealed override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier) =>
@@ -45,13 +45,13 @@ internal abstract class OperatorState(long epoch) : KeyedState(epoch)
 /// <summary>The end of an epoch for one operator. <paramref name="IsWhole"/> says that all of its state will be stored.</summary>
 internal readonly record struct EpochClose(long Epoch, long Watermark, bool IsWhole);
 
-/// <summary>What operators know of the run on their silo.</summary>
+/// <summary>The context of the current run for the operators on one silo.</summary>
 /// <param name="Share">The silo's share.</param>
 /// <param name="Rules">The rules.</param>
 /// <param name="Connections">The silo, or a simulation.</param>
 /// <param name="Clock">The clock of timers and expiry, in ticks.</param>
 /// <param name="Wake">Lets the tasks continue after asynchronous work. Any thread may call it.</param>
-/// <param name="Stopping">Cancelled when the run ends.</param>
+/// <param name="Stopping">Canceled when the run ends.</param>
 internal sealed record StreamRun(
     StreamShare Share, StreamRules Rules, IConnections Connections, Func<long> Clock, Action Wake, CancellationToken Stopping)
 {

@@ -23,7 +23,7 @@ internal sealed class Stamper(StreamFlow flow, int task, StreamShare share)
     private const int DelayBytes = sizeof(long) + EpochBytes;
     private const int OriginBytes = sizeof(long) + sizeof(ushort) + sizeof(uint);
 
-    // What the stamps of the next items begin with.
+    // The prefix of the next items' stamps.
     private readonly RowWriter _cause = new();
     private readonly RowWriter _stamp = new();
     private readonly RowWriter _position = new();

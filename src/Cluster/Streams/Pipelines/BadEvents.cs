@@ -11,7 +11,7 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 {
     private const int ShortText = 300;
 
-    /// <summary>Whether an event may be set aside, so that what it has done so far must be undone.</summary>
+    /// <summary>Whether an event may be set aside, which requires undoing its partial effects.</summary>
     public bool MayUndo { get; } = hasSink || skipped?.Count > 0;
 
     public static string IdOf(DeadLetter letter) =>
@@ -25,12 +25,12 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
         }
         catch (Exception e)
         {
-            // A property of the user's type may throw anything. The letter says so.
+            // A property of the user's type may throw anything. The dead letter reports the error.
             return $"({typeof(T).Name}, which cannot be written as JSON: {e.Message})";
         }
     }
 
-    /// <summary>The letter in a form that any sink takes: short, and without control characters.</summary>
+    /// <summary>Truncates a dead letter and escapes its control characters, so that any sink accepts it.</summary>
     public static DeadLetter Shorten(DeadLetter letter) => new(Shorten(letter.Event), Shorten(letter.Place), Shorten(letter.Error));
 
     public static string Describe(DeadLetter letter) =>
@@ -50,7 +50,7 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
     }
 }
 
-/// <summary>A bad event holds the stream up.</summary>
+/// <summary>Thrown when a bad event blocks the stream.</summary>
 internal sealed class HeldException(DeadLetter letter, bool needsSkip = false)
     : Exception(BadEvents.Describe(letter) + (needsSkip ? SkipRemedy : Remedies))
 {
@@ -68,8 +68,8 @@ internal sealed class HeldException(DeadLetter letter, bool needsSkip = false)
             StringComparison.Ordinal);
 }
 
-/// <summary>An event that holds a stream up.</summary>
-/// <param name="Id">What the stream knows it by once it is skipped.</param>
+/// <summary>An event that blocks a stream.</summary>
+/// <param name="Id">The ID by which the stream recognizes the event after it is skipped.</param>
 /// <param name="Letter">The event, shortened.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.HeldEvent")]
 internal sealed record HeldEvent([property: Id(0)] string Id, [property: Id(1)] DeadLetter Letter);

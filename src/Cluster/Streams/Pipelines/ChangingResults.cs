@@ -2,7 +2,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>What the items of a node are. The numbers are stored.</summary>
+/// <summary>The kind of a node's items. The numeric values are persisted.</summary>
 internal enum RowKind
 {
     Events = 0,

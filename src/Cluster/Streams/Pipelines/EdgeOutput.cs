@@ -27,7 +27,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <summary>Takes the place of the pairs when the edge leads to an <see cref="IOperatorNode"/>.</summary>
     public EventOutput? Events { get; set; }
 
-    /// <summary>Multiplies the values: -1 takes pairs back, and 0 drops them.</summary>
+    /// <summary>Multiplies the values: -1 retracts pairs, and 0 drops them.</summary>
     public int Sign { get; set; } = 1;
 
     internal override bool TakesBack { get; } = flow.Code.IsRegrouped(edge.To) || (node is IOperatorNode && flow.Code.IsRunning(edge.From));
@@ -57,7 +57,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         }
     }
 
-    /// <summary>Lets the pairs of the item at work count.</summary>
+    /// <summary>Applies the pending pairs of the current item.</summary>
     public void Accept()
     {
         Events?.Accept();
@@ -71,7 +71,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         Discard();
     }
 
-    /// <summary>Drops the pairs of the item at work.</summary>
+    /// <summary>Drops the pending pairs of the current item.</summary>
     public void Discard()
     {
         Events?.Discard();
@@ -79,9 +79,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         _pendingKeys!.Length = 0;
     }
 
-    /// <summary>Hands out the pairs in blocks, each for one silo, and begins anew.</summary>
-    /// <param name="share">Says which silo owns which key group.</param>
-    /// <param name="send">Takes a silo's number and a block.</param>
+    /// <summary>Sends the pairs in blocks to the silos that own their keys, and clears the buffers.</summary>
     public void Take(StreamShare share, Action<int, byte[]> send)
     {
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
@@ -167,7 +165,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         return _key.Written;
     }
 
-    /// <summary>Folds pairs into a table: at once while it is small, and then in batches. Without a node it adds the values.</summary>
+    /// <summary>Folds pairs into a table: one by one while it is small, then in batches. Without a node, it sums the values.</summary>
     private sealed class Folding(IGatheringNode? node, int windowBytes)
     {
         private readonly bool _sums = node?.Sums ?? true;
@@ -191,7 +189,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
             }
         }
 
-        /// <summary>Folds what waits, and returns the table.</summary>
+        /// <summary>Folds the pending batch, and returns the table.</summary>
         public PairTable Complete()
         {
             _table.Prefetch(_batch);

@@ -27,7 +27,7 @@ internal abstract class EventInput
     /// <summary>Lets the source drop the events before a committed position, if it keeps any.</summary>
     public abstract ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken);
 
-    /// <summary>A part, to be read on from where an epoch had read to.</summary>
+    /// <summary>Creates the input for a part, which resumes at its committed position.</summary>
     public abstract PartInput PartOf(AssignedPart part, StreamCode code);
 }
 

@@ -7,7 +7,7 @@ using Cluster.Data.Pipelines;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
-/// How events and rows are written as JSON. Silos make options for each pipeline, since options keep the user's types from being unloaded.
+/// The JSON options for events and rows. Silos create them per pipeline, because options keep the user's types from being unloaded.
 /// </summary>
 internal static class EventJson
 {

@@ -3,14 +3,14 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Counts what becomes of a task's items, once for each item however many branches it takes.</summary>
+/// <summary>Counts the outcomes of a task's items. Each item counts once, however many branches it takes.</summary>
 internal sealed class ItemFates
 {
     private Fate _fate;
     private string? _error;
     private EventCounts _counts;
 
-    // Apart from the others, since a filter may drop most events.
+    // A separate field for speed, because a filter may drop most events.
     private long _filtered;
 
     [Flags]
@@ -23,7 +23,7 @@ internal sealed class ItemFates
         SetAside = 8,
     }
 
-    /// <summary>Whether the item at work went into a state or a result, and nothing else is to be said of it.</summary>
+    /// <summary>Whether the current item reached a state or a result, and was neither late nor set aside.</summary>
     public bool IsPlain => _fate == Fate.Used;
 
     public void Begin() => _fate = Fate.None;
@@ -34,7 +34,7 @@ internal sealed class ItemFates
 
     public void SetAside(string error) => (_fate, _error) = (_fate | Fate.SetAside, error);
 
-    /// <summary>Counts the item at work. Returns why it was set aside, or null.</summary>
+    /// <summary>Counts the current item. Returns why it was set aside, or null.</summary>
     /// <param name="isEvent">False for a result, which does not count as filtered.</param>
     public string? End(bool isEvent)
     {
@@ -65,14 +65,14 @@ internal sealed class ItemFates
     }
 }
 
-/// <summary>Hands each item of a source or an operator to all that follow, or to none if one of their functions throws.</summary>
+/// <summary>Passes each item of a source or operator to all downstream branches, or to none if a function throws.</summary>
 internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
 {
     private readonly ItemFates _fates = flow.Fates;
     private readonly bool _mayUndo = flow.Policy.MayUndo;
     private Receiver<T>[] _receivers = [];
 
-    /// <summary>The index of the item at work.</summary>
+    /// <summary>The index of the current item.</summary>
     public int Index { get; private set; }
 
     public void Add(Receiver<T> receiver) => _receivers = [.. _receivers, receiver];
@@ -111,7 +111,9 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
 
     public override void Complete() => Array.ForEach(_receivers, receiver => receiver.Complete());
 
-    /// <summary>Hands items on from <see cref="Index"/>. False when it stops after one that has to be accepted or counted.</summary>
+    /// <summary>
+    /// Forwards items from <see cref="Index"/>. Returns false if it stops after an item that must be accepted or counted.
+    /// </summary>
     private bool TakePlain(ReadOnlySpan<T> items)
     {
         var (fates, receivers, mayUndo) = (_fates, _receivers, _mayUndo);

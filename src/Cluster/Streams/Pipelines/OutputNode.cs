@@ -10,10 +10,10 @@ internal interface IOutputNode
     /// <summary>The description of its sink.</summary>
     object Sink { get; }
 
-    /// <summary>Whether a result replaces the one with the same key, so that results can be taken back.</summary>
+    /// <summary>Whether a result replaces the one with the same key, so that results can be retracted.</summary>
     bool HasKeys { get; }
 
-    /// <summary>Whether it takes what the stream sets aside. It has no input then.</summary>
+    /// <summary>Whether this is a dead-letter output, which has no input.</summary>
     bool TakesDeadLetters { get; }
 
     /// <summary>Writes the results to a buffer.</summary>
@@ -34,8 +34,8 @@ internal sealed class OutputsNode(NodeParts parts) : Node(parts)
 }
 
 /// <summary>
-/// Results that go to a sink. Each is written after its place among the results of its operator, which only simulations fill in. The place
-/// of a result that is taken back begins with <see cref="Publisher.Removed"/>.
+/// Writes results for a sink. Each result is prefixed with its place, a key among its operator's results that only simulations fill in. The
+/// place of a retraction begins with <see cref="Publisher.Removed"/>.
 /// </summary>
 internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IOutputNode
     where TSink : StreamSink<T>

@@ -9,7 +9,7 @@ internal sealed class PartClocks
 {
     private const long None = long.MinValue;
 
-    /// <summary>A shorter silence is not worth a word in the status.</summary>
+    /// <summary>The status does not report a shorter silence.</summary>
     private const long NotableSilence = 10 * TimeSpan.TicksPerSecond;
 
     private readonly Timelines _timelines;
@@ -44,7 +44,7 @@ internal sealed class PartClocks
     /// <summary>The clocks that the part's events reach.</summary>
     public int[] Own { get; }
 
-    /// <summary>For each clock of the pipeline, the latest time of an event less the lateness.</summary>
+    /// <summary>For each clock of the pipeline, the latest event time minus the allowed lateness.</summary>
     public long[] Times { get; }
 
     /// <summary>Whether the watermark depends on how recently the source confirmed that it has no unread event.</summary>
@@ -95,7 +95,7 @@ internal sealed class PartClocks
 
         if (time == None)
         {
-            // Its first event may be of any time.
+            // The part's first event may have any timestamp.
             var holds = _atEnd is null || (!_isShared && !_hasEnded && !IsIdle(clock));
             return others with { IsHeld = others.IsHeld || holds };
         }
@@ -111,8 +111,8 @@ internal sealed class PartClocks
     private long? SilenceOf(int clock) => _atEnd - _silentSince[clock];
 
     /// <summary>
-    /// Some parts would hold time in vain: without idleness, those that no producer has to itself; otherwise the logs of dead silos,
-    /// which each restart leaves.
+    /// Some parts become idle after a second, because waiting for them is pointless. Without idleness, these are the shared and the ended
+    /// parts. Otherwise they are the logs of dead silos, which every restart leaves behind.
     /// </summary>
     private bool IsIdle(int clock)
     {

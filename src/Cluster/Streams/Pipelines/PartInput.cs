@@ -3,10 +3,10 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>A part of a source that a silo reads: how far its events have been taken, and their time.</summary>
+/// <summary>A source part that a silo reads, with its position and its event-time clocks.</summary>
 internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsyncDisposable
 {
-    /// <summary>Sources wait for moments all the time.</summary>
+    /// <summary>Shorter waits are routine, and are not reported.</summary>
     private const long NotableWait = 3 * TimeSpan.TicksPerSecond;
 
     private (string Reason, long Since)? _waiting;
@@ -15,7 +15,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>The part's name among those of all sources.</summary>
     public string Key { get; } = part.Key;
 
-    /// <summary>How far the events have been taken; null before the first.</summary>
+    /// <summary>The position after the processed events, or null before the first read.</summary>
     public PartPosition? Position { get; private set; } = part.Position;
 
     /// <summary>The source's number in the pipeline.</summary>
@@ -29,16 +29,16 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <summary>Since when the part has had unread events, by the silo's clock.</summary>
     public long? BehindSince { get; private set; }
 
-    /// <summary>When the last read began, by the silo's clock. A slow read says nothing about the time that it took.</summary>
+    /// <summary>When the last read began, by the silo's clock. A read proves nothing about events that arrived while it ran.</summary>
     public long ReadBeganAt { get; set; }
 
     /// <summary>The unreadable event that the part waits at, or null.</summary>
     public HeldEvent? Held => (_failure as HeldException)?.Held;
 
-    /// <summary>What people call the part.</summary>
+    /// <summary>The part's display name.</summary>
     public abstract string Title { get; }
 
-    /// <summary>The place of the event that <see cref="Take"/> is handing on.</summary>
+    /// <summary>The location of the event that <see cref="Take"/> is processing.</summary>
     public abstract string Place { get; }
 
     /// <summary>The index of that event among those of its read.</summary>
@@ -47,23 +47,21 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
     /// <inheritdoc cref="IStreamReader{T}.Arrival"/>
     public abstract Task? Arrival { get; }
 
-    /// <summary>What keeps the part from being read, or null.</summary>
+    /// <summary>The reason why the part cannot be read, or null.</summary>
     public string? ProblemAt(long now) => _failure?.Message ?? (now - _waiting?.Since > NotableWait ? _waiting?.Reason : null);
 
-    /// <summary>Notes that a read has failed. That shows until the part gets on again.</summary>
+    /// <summary>Records a failed read. The status shows it until the part makes progress again.</summary>
     public void Fail(Exception failure, long now)
     {
         (_failure, _waiting, BehindSince) = (failure, null, BehindSince ?? now);
         Clocks.NoteRead(now, atEnd: null);
     }
 
-    /// <summary>
-    /// Reads events ahead, unless some have not been taken. After a failure, the next call begins anew from the position.
-    /// </summary>
+    /// <summary>Reads ahead, unless buffered events remain. After a failure, the next call reopens the part at its position.</summary>
     /// <exception cref="HeldException">The next event cannot be read, and the policy is to wait.</exception>
     public abstract ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken);
 
-    /// <summary>Hands the events that were read to the task. Yields how many.</summary>
+    /// <summary>Passes the buffered events to the task, and returns their number.</summary>
     /// <param name="flow">The task.</param>
     /// <param name="now">The silo's clock.</param>
     public abstract int Take(StreamFlow flow, long now);
@@ -89,7 +87,7 @@ internal abstract class PartInput(AssignedPart part, PartClocks clocks) : IAsync
         reader.Position, hasMore, reader.Waiting, reader.HasEnded, passed,
         !hasMore && Clocks.NeedsConfirmation ? reader.CheckStaleness() : TimeSpan.Zero);
 
-    /// <summary>What a reader said after a read. <paramref name="Bad"/> is an event that it has passed.</summary>
+    /// <summary>A reader's state after a read. <paramref name="Bad"/> is an event that the reader has skipped.</summary>
     protected sealed record ReadEnd(string Position, bool HasMore, string? Waiting, bool HasEnded, DeadLetter? Bad, TimeSpan Staleness);
 }
 

@@ -10,33 +10,33 @@ internal interface IStreamTable<T> : IStreamSink<T>
     ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, IEnumerable<byte[]> removed);
 }
 
-/// <summary>Hands an output's results to its sink. A result is known by its index among those that the silos wrote of its epoch.</summary>
+/// <summary>Publishes an output's results to its sink. A result is identified by its index among all results of its epoch.</summary>
 internal abstract class Publisher : IAsyncDisposable
 {
-    /// <summary>Begins the place of a result that is taken back.</summary>
+    /// <summary>The prefix of a retraction's place.</summary>
     public const byte Removed = 0xFF;
 
-    /// <summary>Begins a place that several results may share. None replaces another.</summary>
+    /// <summary>The prefix of a place that several results may share without replacing each other.</summary>
     public const byte Appended = 0xFE;
 
-    /// <summary>How many results the last published epoch had, without those that it took back.</summary>
+    /// <summary>The number of results in the last published epoch, excluding retractions.</summary>
     public int Count { get; protected set; }
 
-    /// <summary>The epoch that the sink has from an earlier stream of the name, or 0.</summary>
+    /// <summary>The sink's last epoch, from this stream or an earlier one with the same name, or 0.</summary>
     public abstract ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken);
 
     /// <summary>Publishes an epoch. If the sink refuses results, it publishes nothing and returns the reasons by the indexes.</summary>
     /// <param name="epoch">The epoch.</param>
-    /// <param name="parts">What the silos wrote.</param>
+    /// <param name="parts">The serialized results from the silos.</param>
     /// <param name="stamps">The <see cref="StampList"/> of each part. Without any, the parts follow each other.</param>
     /// <param name="without">The results to leave out.</param>
     /// <param name="letters">Further results, for a sink of dead letters.</param>
-    /// <param name="cancellationToken">Ends the attempt.</param>
+    /// <param name="cancellationToken">Cancels the attempt.</param>
     public abstract Task<Dictionary<int, string>> PublishAsync(
         long epoch, IEnumerable<byte[]> parts, IReadOnlyList<byte[]> stamps, IReadOnlySet<int> without, IReadOnlyList<DeadLetter> letters,
         CancellationToken cancellationToken);
 
-    /// <summary>Gives the text of a result by its index.</summary>
+    /// <summary>Returns a function that formats a result, given its index.</summary>
     public abstract Func<int, string> TextsOf(IEnumerable<byte[]> parts, IReadOnlyList<DeadLetter> letters, JsonSerializerOptions options);
 
     public abstract ValueTask DisposeAsync();
@@ -67,7 +67,7 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
             }
             catch (BadResultsException e)
             {
-                // A dead letter has the event that a sink could not take, and this sink may be of the same kind.
+                // A dead letter contains an event that another sink rejected, so this sink may reject it too. Retry with it shortened.
                 var refused = e.Refused.ToDictionary(result => indexes[result.Key], result => result.Value);
                 var whole = refused.Keys.Where(index => all[index].Value is DeadLetter && shortened.Add(index)).ToList();
                 whole.ForEach(index => all[index] = new([], (T)(object)BadEvents.Shorten((DeadLetter)(object)all[index].Value!)));

@@ -7,8 +7,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
-/// A stream's pipeline, cut into tasks that each silo has: task 0 reads the sources, and each operator that gathers items by their keys is
-/// a task of its own.
+/// A stream's pipeline, divided into tasks that run on every silo. Task 0 reads the sources, and each operator that gathers items by key is
+/// a separate task.
 /// </summary>
 internal sealed class StreamCode
 {
@@ -65,14 +65,14 @@ internal sealed class StreamCode
     /// <summary>The <see cref="StreamPiece.Slot"/> of each output.</summary>
     public IReadOnlyList<int> SinkSlots { get; }
 
-    /// <summary>How many tasks there are.</summary>
+    /// <summary>The number of tasks.</summary>
     public int Tasks => _gatherings.Count + 1;
 
-    /// <summary>Which tasks feed which.</summary>
+    /// <summary>The connections between the tasks.</summary>
     public IReadOnlyList<StreamEdge> Edges => _edges;
 
-    /// <summary>Writes a stream down, with the assemblies that its functions are in.</summary>
-    /// <exception cref="ArgumentException">A function uses, or an event is, what cannot be sent; or changes would be lost.</exception>
+    /// <summary>Serializes a pipeline, and lists the assemblies that contain its functions.</summary>
+    /// <exception cref="ArgumentException">A captured value or an event cannot be serialized, or changes would be lost.</exception>
     public static PipelinePlan Write(IEnumerable<Node> outputs, out IReadOnlyList<Assembly> assemblies)
     {
         var root = new OutputsNode(new NodeParts([.. outputs.Select(WordsNode.Replace)], []));
@@ -101,7 +101,7 @@ internal sealed class StreamCode
     public static StreamCode Read(PipelinePlan plan, IReadOnlyList<Assembly> assemblies, StreamPlan? slots = null) =>
         new(new PlanReader(assemblies, StreamNames.All, joinsEqual: true).Read(plan.Root), slots);
 
-    /// <summary>The operator whose items a task makes. Task 0 has none.</summary>
+    /// <summary>The operator that a task runs. Task 0 has none.</summary>
     public IGatheringNode NodeOf(int task) => _gatherings[task - 1];
 
     /// <summary>The tasks whose state a view shows.</summary>
@@ -149,5 +149,5 @@ internal sealed class StreamCode
     });
 }
 
-/// <summary>A way that pairs take from one task to another, between each two silos.</summary>
+/// <summary>A connection from one task to another. It has a channel between every two silos.</summary>
 internal sealed record StreamEdge(int Number, int From, int To);

@@ -4,8 +4,7 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>
-/// Connects what one task of a stream does: from its sources, or the windows that have closed, to the pairs and results that it puts out.
-/// For one thread at a time.
+/// The data flow of one task, from its sources or closed windows to the pairs and results that it emits. Not thread-safe.
 /// </summary>
 internal sealed class StreamFlow : Flow
 {
@@ -23,7 +22,7 @@ internal sealed class StreamFlow : Flow
     private ItemTime _markedTime;
     private ItemOrigin _resumed;
 
-    // A rebuild hands on the changed groups twice: for the sinks, and then among all groups for the operators.
+    // A rebuild emits the changed groups twice: first for the sinks, and then with all other groups for the operators.
     private HashSet<DeadLetter>? _setAsideInRebuild;
 
     /// <summary>A flow that serves a view and nothing else: the view connects itself.</summary>
@@ -74,7 +73,6 @@ internal sealed class StreamFlow : Flow
     /// <summary>The pairs for the tasks that come next.</summary>
     public IReadOnlyList<EdgeOutput> Edges => _edges;
 
-    /// <summary>Take the dead letters.</summary>
     public List<Receiver<DeadLetter>> LetterReceivers { get; } = [];
 
     /// <summary>Whether an operator or a sink takes the task's items. Views read the state when they are asked.</summary>
@@ -90,25 +88,25 @@ internal sealed class StreamFlow : Flow
     /// <summary>The part of a source that is being read, in task 0.</summary>
     public PartInput? Part { get; set; }
 
-    /// <summary>Whether the item at work comes from a source, with no state in between.</summary>
+    /// <summary>Whether the current item comes from a source, with no state in between.</summary>
     public bool IsEvent => Part is not null || _resumed.IsEvent;
 
     /// <summary>The silo's clock when the part was read, in ticks.</summary>
     public long Now { get; set; }
 
-    /// <summary>The time of the item at work.</summary>
+    /// <summary>The time of the current item.</summary>
     public ItemTime Time { get; set; }
 
-    /// <summary>The windows of the item at work.</summary>
+    /// <summary>The windows of the current item.</summary>
     public List<TimeWindow> Windows { get; set; } = WithoutWindow;
 
-    /// <summary>False if the item at work is known to have no window.</summary>
+    /// <summary>False if the current item is known to have no window.</summary>
     public bool HasWindows => Windows != WithoutWindow;
 
-    /// <summary>What is to be kept of the item at work in case its session finds it late; see <see cref="Stragglers"/>.</summary>
+    /// <summary>The data to keep in case the current item proves late for its session. See <see cref="Stragglers"/>.</summary>
     public byte[]? Straggler { get; set; }
 
-    /// <summary>What the items at work mean to sinks: 1 adds them, -1 takes them back, 0 is nothing.</summary>
+    /// <summary>How sinks treat the current items: 1 adds them, -1 retracts them, and 0 ignores them.</summary>
     public int Sign { get; private set; } = 1;
 
     public override bool IsOrdered => false;
@@ -136,14 +134,14 @@ internal sealed class StreamFlow : Flow
     /// <summary>Connects a receiver to the events that the sessions of a task find late.</summary>
     public void ReadLate(int task, Action<byte[]> take) => _late += task == _task ? take : null;
 
-    /// <summary>What takes the items of a source or an operator.</summary>
+    /// <summary>Returns the receiver for the items of a source or an operator.</summary>
     public Branches<T> BranchesOf<T>(Node<T> origin) =>
         (Branches<T>)(_branches.GetValueOrDefault(origin) ?? (_branches[origin] = new Branches<T>(this)));
 
-    /// <summary>The windows that a clock's events go to have closed up to here.</summary>
+    /// <summary>The watermark of the windows that receive a clock's events.</summary>
     public long WatermarkOf(int clock) => _watermarks[clock];
 
-    /// <summary>Says up to where the tasks that follow have closed their windows.</summary>
+    /// <summary>Sets the times up to which the downstream tasks have closed their windows.</summary>
     public void SetWatermarks(Watermarks watermarks)
     {
         _watermark = _edges.Where(edge => Code.Timelines.CarriesTime(edge.Edge))
@@ -154,7 +152,7 @@ internal sealed class StreamFlow : Flow
         }
     }
 
-    /// <summary>Makes items of a block of pairs from the task's state, and hands them on.</summary>
+    /// <summary>Converts a block of pairs from the task's state into items, and passes them downstream.</summary>
     /// <param name="pairs">The pairs.</param>
     /// <param name="sign">The items' <see cref="Sign"/>.</param>
     /// <param name="regroupSign">Their sign for the operators that follow changes.</param>
@@ -187,7 +185,7 @@ internal sealed class StreamFlow : Flow
         Windows = WithoutWindow;
     }
 
-    /// <summary>Says whether the next items are added or retracted; see <see cref="Drain"/>.</summary>
+    /// <summary>Sets whether the next items are added or retracted. See <see cref="Drain"/>.</summary>
     public void SetSign(int sign, int? regroupSign = null)
     {
         Sign = sign;
@@ -201,7 +199,7 @@ internal sealed class StreamFlow : Flow
         Time = new ItemTime(time, kind, 0, _watermark);
     }
 
-    /// <summary>Describes the item at work, for another task to <see cref="Resume"/> it.</summary>
+    /// <summary>Captures the current item's context, so that another task can <see cref="Resume"/> it.</summary>
     public ItemOrigin Suspend()
     {
         byte[] order = [];
@@ -219,7 +217,7 @@ internal sealed class StreamFlow : Flow
     public void Resume(ItemOrigin origin) =>
         (_resumed, Time, Windows) = (origin, origin.Time, origin.Window is { } window ? [window] : WithoutWindow);
 
-    /// <summary>Remembers how things are before an item.</summary>
+    /// <summary>Sets a savepoint before an item.</summary>
     public void Mark()
     {
         (_markedWindows, _markedTime) = (Windows, Time);
@@ -227,10 +225,10 @@ internal sealed class StreamFlow : Flow
         _outputs.ForEach(static output => output.Mark());
     }
 
-    /// <summary>Lets the pairs of the item count.</summary>
+    /// <summary>Applies the current item's pending pairs.</summary>
     public void Accept() => _edges.ForEach(static edge => edge.Accept());
 
-    /// <summary>Undoes what an item has done since <see cref="Mark"/>. A task that may not undo ends with the error.</summary>
+    /// <summary>Undoes an item's effects since <see cref="Mark"/>. If the policy allows no undo, the error ends the run instead.</summary>
     public void Undo()
     {
         if (Policy.MayUndo)
@@ -251,7 +249,7 @@ internal sealed class StreamFlow : Flow
             throw new HeldException(letter);
         }
 
-        // What is taken back was set aside when it came.
+        // A retracted item was already set aside when it was added.
         if (Sign > 0 || (Sign == 0 && _setAsideInRebuild?.Contains(letter) != true))
         {
             if (Sign > 0)
@@ -283,7 +281,7 @@ internal sealed class StreamFlow : Flow
         }
     }
 
-    /// <summary>Writes what tells a result from others. A newer value has the same place; results straight from events have none.</summary>
+    /// <summary>Writes the key that identifies a result. An update has the same key. Results directly from events have none.</summary>
     public void WritePlace(RowWriter to)
     {
         if (_resumed.Order is { } order)

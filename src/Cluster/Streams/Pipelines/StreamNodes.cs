@@ -4,7 +4,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Makes sources and sinks of their descriptions.</summary>
+/// <summary>Creates sources and sinks from their descriptions.</summary>
 internal interface IConnections
 {
     /// <summary>The silo's services.</summary>
@@ -21,10 +21,10 @@ internal interface IConnections
     IStreamSink<T> Open<T>(StreamSink<T> sink, int output);
 }
 
-/// <summary>Where events come from.</summary>
+/// <summary>A pipeline node that reads a source.</summary>
 internal interface IEventNode
 {
-    /// <summary>The cluster that the stream was described for; known where it was described.</summary>
+    /// <summary>The client that built the pipeline. Null in other processes.</summary>
     ClusterStreams? Owner { get; }
 
     /// <summary>The description of its source.</summary>
@@ -62,7 +62,7 @@ internal sealed class EventNode<T, TSource>(NodeParts parts) : EventNode<T>(part
     public override EventInput Open(IConnections connections) => new EventInput<T>(this, connections.Open((TSource)Source), connections);
 }
 
-/// <summary>What the pipelines of streams are made of.</summary>
+/// <summary>The operators and types that a serialized stream plan may name.</summary>
 internal static class StreamNames
 {
     public static PlanNames All { get; } = new(

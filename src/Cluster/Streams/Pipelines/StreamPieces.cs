@@ -38,12 +38,12 @@ internal static class StreamPieces
         ],
     };
 
-    /// <summary>What people call a source, a sink or an operator with state.</summary>
+    /// <summary>The display name of a source, a sink or a stateful operator.</summary>
     public static string TitleOf(Node node) => node is IGatheringNode
         ? StateOf(node).Title + (node.Parts.StateName is { } name ? $" named {name}" : "")
         : $"{KindOf(node)} {NameOf(node)}".TrimEnd();
 
-    /// <summary>Tells a type from those that the codecs write otherwise.</summary>
+    /// <summary>A short hash that distinguishes types with different serialized forms.</summary>
     public static string FormOf(Type type) => Hash(ShapeOf(type, []))[..(2 * sizeof(int))];
 
     /// <summary>Whether an operator is a group that asks for no aggregate but <c>Min</c> and <c>Max</c>.</summary>
@@ -63,7 +63,7 @@ internal static class StreamPieces
 
     private static StreamPiece Sink(Node node, int slot)
     {
-        // The titles of a CSV file are written once.
+        // A CSV file's header is written only once, so the row type is part of the sink's form.
         var row = ShapeOf(TypesOf(node)[0], []);
         return new(
             PieceKind.Sink, $"sink {TitleOf(node)}",
@@ -134,7 +134,7 @@ internal static class StreamPieces
         return extremes.Concat(late).Concat((node as ITopNode)?.Types ?? []);
     }
 
-    /// <summary>The aggregates that a function asks its group for, with their selectors. What it makes of them is not stored.</summary>
+    /// <summary>The aggregates that a function requests from its group, with their selectors. Only these affect the stored state.</summary>
     private static IEnumerable<string> AggregatesOf(MethodBase selector) => GroupCalls.Reached(selector)
         .SelectMany(MethodCode.Resolved)
         .Select(step => step.Operand switch

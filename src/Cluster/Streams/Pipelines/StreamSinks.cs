@@ -54,7 +54,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         }
         catch
         {
-            // The next attempt has a sink of its own: this one's connection may be broken.
+            // Open a new sink for the next attempt, because this one's connection may be broken.
             if (_publishers.Remove(output, out var broken))
             {
                 await broken.DisposeAsync().ConfigureAwait(false);

@@ -4,7 +4,7 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Gives events their time.</summary>
+/// <summary>Assigns event times.</summary>
 internal interface ITimeNode
 {
     TimeSettings Settings { get; }
@@ -17,7 +17,7 @@ internal interface ITimeNode
 internal sealed record TimeSettings(long Lateness, long? Idle = null, long Ahead = 365 * TimeSpan.TicksPerDay)
 {
     /// <summary>
-    /// Without a rule for idleness, the settings are the lateness alone: stored streams know their operators by that text.
+    /// Without an idleness rule, the settings are only the lateness, because stored streams identify their operators by that string.
     /// </summary>
     public static TimeSettings Read(string settings) =>
         long.TryParse(settings, CultureInfo.InvariantCulture, out var lateness)
@@ -26,7 +26,7 @@ internal sealed record TimeSettings(long Lateness, long? Idle = null, long Ahead
 
     public string Write() => Idle is null ? Lateness.ToString(CultureInfo.InvariantCulture) : JsonSerializer.Serialize(this);
 
-    /// <summary>After how long a silence an input is idle.</summary>
+    /// <summary>The length of silence after which an input is idle.</summary>
     public long Patience() => Idle ?? Math.Max(Lateness, TimeSpan.TicksPerSecond);
 }
 
@@ -78,7 +78,7 @@ internal sealed class TimeNode<T, TTime>(NodeParts parts) : Node<T>(parts), ITim
     }
 }
 
-/// <summary>The time of an item, and how far time was when it came. In ticks.</summary>
+/// <summary>An item's event time, and the clocks when it arrived, in ticks.</summary>
 /// <param name="Ticks">The item's time.</param>
 /// <param name="Kind">Its kind.</param>
 /// <param name="Own">The clock of its input. It follows from the order of the events, so it is the same when they are read again.</param>
@@ -89,7 +89,7 @@ internal readonly record struct ItemTime(long Ticks, DateTimeKind Kind, long Own
     public long Clock => Math.Max(Own, Watermark);
 }
 
-/// <summary>What follows from a pipeline's operators alone.</summary>
+/// <summary>Static analysis of a pipeline's event times and windows.</summary>
 internal static class EventTime
 {
     /// <summary>Whether a node's items have a time: that of events, or that of the window that they were gathered in.</summary>
@@ -119,7 +119,7 @@ internal static class EventTime
     public static bool HasWindows(Node node) =>
         node is IWindowNode { Settings.IsLate: false } || (PassesWindows(node) && node.Parts.Inputs.Any(HasWindows));
 
-    /// <summary>The windows that an operator gathers its items in, if they stand right before it.</summary>
+    /// <summary>The window settings of an operator whose direct input is a window node, or null.</summary>
     public static WindowSettings? WindowsOf(IGatheringNode node) =>
         ((Node)node).Parts.Inputs[0] is IWindowNode { Settings: { IsLate: false } settings } ? settings : null;
 

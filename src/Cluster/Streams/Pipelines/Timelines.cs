@@ -31,7 +31,7 @@ internal sealed class Timelines
         _lineOfTask = [.. ofTasks.Select(clocks => clocks.Count > 0 ? _lineOfClock[clocks[0]] : (int?)null)];
     }
 
-    /// <summary>How many clocks there are.</summary>
+    /// <summary>The number of clocks.</summary>
     public int Count => _clocks.Count;
 
     /// <summary>The number of a node's clock, or -1 if the node sees only results.</summary>
@@ -50,10 +50,10 @@ internal sealed class Timelines
     /// <summary>False for the edge to a table that has another time than the events that are joined with it.</summary>
     public bool CarriesTime(StreamEdge edge) => EventTime.InputsOf((Node)_code.NodeOf(edge.To)).Any(input => _code.IsIn(input, edge.From));
 
-    /// <summary>No window that a clock's events go to has closed after this.</summary>
+    /// <summary>The latest watermark of any operator that receives a clock's events.</summary>
     public long WatermarkOf(int clock, Watermarks watermarks) => SlotsOf(_lineOfClock[clock]).Max(slot => watermarks.Of(slot.Slot));
 
-    /// <summary>How far time is on a silo: over all clocks, and by the slots of the operators if these differ.</summary>
+    /// <summary>Reads a silo's event time: over all clocks, and by operator slot if the operators differ.</summary>
     public (SiloClock All, Dictionary<int, SiloClock>? Slots) Read(IReadOnlyList<PartInput> parts)
     {
         var lines = _lineOfClock.Distinct().ToList();
@@ -90,9 +90,7 @@ internal sealed class Timelines
     private IEnumerable<(int Task, int Slot)> SlotsOf(int line) => Enumerable.Range(1, _code.Tasks - 1)
         .Where(task => _lineOfTask[task] == line).Select(task => (task, _code.StateSlots[task - 1])).DefaultIfEmpty((0, -1 - line));
 
-    /// <summary>
-    /// A task's watermark when that of its timeline is at a time. An open window may still yield events from its start on.
-    /// </summary>
+    /// <summary>A task's watermark, given its timeline's. An open upstream window may still emit events as early as its start.</summary>
     private long Reaches(int task, long time) => _code.Edges.Where(edge => edge.To == task && edge.From > 0)
         .Where(CarriesTime)
         .Select(edge => _code.NodeOf(edge.From) is var node && KeepsTime(node)

@@ -9,12 +9,12 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>The arguments of <see cref="EventStream{T}.ToView"/>.</summary>
 internal sealed record ViewSettings(string Name, bool IsLatest);
 
-/// <summary>A view. It stores nothing: its rows are made of the state of the operators before it, when it is read.</summary>
+/// <summary>A view. It stores nothing: each read computes its rows from the state of the upstream operators.</summary>
 internal interface IViewNode
 {
     ViewSettings Settings { get; }
 
-    /// <summary>Makes rows of snapshots of the view's tasks.</summary>
+    /// <summary>Computes the rows from snapshots of the view's tasks.</summary>
     /// <exception cref="ClusterException">The view is too large, or one of its functions threw.</exception>
     ViewRows Read(StreamCode code, IEnumerable<(int Task, byte[] Pairs)> states);
 }
@@ -111,7 +111,7 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
 
     private sealed class Keeping(StreamFlow flow, MapOutput output, Codec<T> rows, long? keep) : Feeding<T>(output)
     {
-        /// <summary>Rows expire in so many steps, since each window is a table.</summary>
+        /// <summary>The number of steps per retention period. Rows expire in steps because each window needs its own table.</summary>
         private const int Steps = 16;
 
         private readonly List<TimeWindow> _window = [TimeWindow.Forever];

@@ -4,13 +4,13 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Gives events their windows.</summary>
+/// <summary>Assigns events to windows.</summary>
 internal interface IWindowNode
 {
     WindowSettings Settings { get; }
 }
 
-/// <summary>Says which windows items belong to, for the operators that gather them.</summary>
+/// <summary>Assigns items to windows for the downstream operators.</summary>
 internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNode
 {
     public WindowSettings Settings { get; } = WindowSettings.Read(parts.Settings);
@@ -20,7 +20,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         var stream = (StreamFlow)flow;
         if (Settings.IsLate && stream.Code.JudgeOf(this) is { } judge)
         {
-            // A straggler that an earlier build kept with another type is counted, and cannot be given.
+            // A straggler that an earlier build stored with another type is counted, but cannot be emitted.
             var (branch, (form, rows)) = (new Branches<T>(stream), LateRows(stream));
             branch.Add(next);
             stream.ReadLate(
@@ -32,7 +32,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         }
     }
 
-    /// <summary>How sessions keep the events that may be late: the mark of their type, and its codec.</summary>
+    /// <summary>The type tag and the codec with which sessions store events that may be late.</summary>
     private (byte[] Form, Codec<T> Rows) LateRows(StreamFlow flow)
     {
         var layout = ((Node)flow.Code.NodeOf(flow.Code.JudgeOf(this)!.Value)).Parts.LayoutOf(StoredType.Late);
@@ -78,7 +78,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
 
         public override void Complete() => next.Complete();
 
-        /// <summary>Only the silo with the key's sessions can tell whether an event from before the clock lies in an open one.</summary>
+        /// <summary>Only the key's owner can determine whether an event older than the clock falls into an open session.</summary>
         private void AddSession(T item, in ItemTime time)
         {
             var mayBeLate = time.Ticks + settings.Size <= time.Clock;
@@ -143,8 +143,8 @@ internal sealed class WindowGroupNode<TKey, T, TResult>(NodeParts parts) : Gathe
 internal interface IDistinctNode;
 
 /// <summary>
-/// Each different item of a window once. Where further windows follow, a pair's value is the item's earliest time, as a negative number.
-/// Other values give the item the time of the window's end.
+/// Emits the distinct items of each window. If more windows follow, a pair's value encodes the item's earliest time as a negative number.
+/// With any other value, the item gets the time of the window's end.
 /// </summary>
 internal sealed class WindowDistinctNode<T>(NodeParts parts) : GatheringNode<T>(parts), IDistinctNode
 {

@@ -4,12 +4,11 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>Which windows an event belongs to.</summary>
-/// <param name="Size">How long a window is in ticks; of a session, how long its key must be silent before it ends.</param>
+/// <summary>Defines the windows that an event belongs to.</summary>
+/// <param name="Size">The length of a window in ticks. For sessions, the gap that ends one.</param>
 /// <param name="Step">The ticks from the start of a window to that of the next one; 0 for sessions.</param>
-/// <param name="IsLate">Whether the events go on that come too late for all their windows, in place of the others.</param>
-/// <param name="Zone">The id of the time zone whose clock the windows follow, or null. Stored streams know their windows without
-/// it.</param>
+/// <param name="IsLate">Whether the node emits only the events that are too late for all their windows.</param>
+/// <param name="Zone">The ID of the windows' time zone. Omitted from the JSON if null, so that stored streams still match.</param>
 internal sealed record WindowSettings(
     long Size, long Step, bool IsLate = false, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Zone = null)
 {
@@ -39,7 +38,7 @@ internal sealed class FixedWindows(WindowSettings settings)
             return;
         }
 
-        // Short windows keep their length when the clocks change: the hour that comes twice is two hours.
+        // Short windows keep their length across daylight saving changes, so a repeated hour counts as two.
         var offset = _zone is null ? 0 : TimeSpan.TicksPerDay + _zone.BaseUtcOffset.Ticks;
         for (var start = time - ((time + offset) % _step); start > time - _size && start >= 0 && start + _size > clock; start -= _step)
         {
@@ -77,7 +76,7 @@ internal sealed class FixedWindows(WindowSettings settings)
         }
     }
 
-    /// <summary>When the zone's clock shows a time first. A time that the clock skips keeps the offset from before.</summary>
+    /// <summary>The first instant at which the zone has a given local time. A skipped local time uses the earlier offset.</summary>
     private long MomentOf(long local)
     {
         var before = OffsetAt(local - TimeSpan.TicksPerDay);

@@ -19,7 +19,7 @@ public sealed record CsvOutput<T>(string Path) : StreamSink<T>
     /// return, so that a spreadsheet does not run it as a formula. Strings of digits that a spreadsheet would alter, such as <c>007</c>,
     /// are also prefixed. Numbers are unchanged.
     /// </summary>
-    // A stored stream knows its sinks by their JSON, so a default must not show there.
+    // A stored stream identifies its sinks by their JSON, so the default value must be omitted.
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool EscapeFormulas { get; init; }
 }

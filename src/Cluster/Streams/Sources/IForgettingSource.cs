@@ -1,8 +1,8 @@
 namespace Cluster.Streams;
 
-/// <summary>A source that keeps events until a stream has read them for good.</summary>
+/// <summary>A source that retains events until the stream has committed them.</summary>
 internal interface IForgettingSource
 {
-    /// <summary>An epoch with this position has been committed: nobody will open the part before it again.</summary>
+    /// <summary>Called after a position is committed. The events before it will not be read again.</summary>
     ValueTask ForgetAsync(string part, string position, CancellationToken cancellationToken);
 }

@@ -21,7 +21,7 @@ internal enum SqlSourceKind
     Table,
 }
 
-/// <summary>What a SQL stream follows.</summary>
+/// <summary>The source of a SQL stream.</summary>
 /// <param name="Kind">The kind of source.</param>
 /// <param name="Name">The path, the topic, the pushed input or the table.</param>
 internal sealed record SqlSource(SqlSourceKind Kind, string Name) : StreamSource<SqlEvent>

@@ -7,7 +7,7 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>Carries segments between the silos of a SQL stream while they close an epoch, in order for each pair of silos.</summary>
 internal sealed class SqlExchange(int index, int silos, int home, Action wake)
 {
-    /// <summary>Segments travel in messages of this size. A shorter one is their last.</summary>
+    /// <summary>The size of the messages that carry segments. A shorter message ends a batch.</summary>
     public const int MessageBytes = 1 << 20;
 
     private const long MaxGatheredBytes = 512 << 20;
@@ -78,7 +78,7 @@ internal sealed class SqlExchange(int index, int silos, int home, Action wake)
 }
 
 /// <summary>An epoch that all silos close together.</summary>
-/// <param name="Exchange">The way to the others.</param>
+/// <param name="Exchange">The connection to the other silos.</param>
 /// <param name="Senders">The silos that may have rows for others.</param>
 /// <param name="MovesState">Whether it is the first such epoch of the run, which also divides the state.</param>
 internal sealed record SqlShuffle(SqlExchange Exchange, int[] Senders, bool MovesState);

@@ -4,11 +4,11 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Streams.Pipelines;
 
-/// <summary>What a SQL stream runs.</summary>
+/// <summary>The definition of a SQL stream.</summary>
 /// <param name="Stream">Its name.</param>
 /// <param name="Plan">Its steps, which only the silo reads.</param>
 /// <param name="Changes">Whether rows can leave its result.</param>
-/// <param name="Keep">How long its view keeps appended rows; null for ever.</param>
+/// <param name="Keep">How long its view keeps appended rows, or null to keep them forever.</param>
 /// <param name="Tables">The documents with the rows of the plan's tables.</param>
 internal sealed record SqlSettings(string Stream, string Plan, bool Changes, TimeSpan? Keep, string[] Tables);
 

@@ -15,7 +15,7 @@ internal enum SegmentKind : byte
     /// <summary>Final rows for the view, in JSON lines. They expire at the time, in ticks.</summary>
     Kept,
 
-    /// <summary>Stands for kept rows that were too many, until the last of them would have expired.</summary>
+    /// <summary>A placeholder for kept rows that exceeded the limit. It lasts until the last of them would have expired.</summary>
     Dropped,
 
     /// <summary>See <see cref="SqlSegment.Spread"/>.</summary>
@@ -28,7 +28,7 @@ internal enum SegmentKind : byte
 /// <summary>An immutable part of a SQL stream's state.</summary>
 internal sealed record SqlSegment(SegmentKind Kind, byte[] Bytes, long Rows = 0, long Time = long.MaxValue)
 {
-    /// <summary>No state has so many segments, so version 0.3 fails on this number. It would take a share for the whole state.</summary>
+    /// <summary>An out-of-range segment number, so that version 0.3 fails instead of mistaking a share for the whole state.</summary>
     private const int SpreadNumber = 1 << 24;
 
     /// <summary>Marks a state that has only some of the keys.</summary>

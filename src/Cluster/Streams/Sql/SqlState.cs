@@ -15,7 +15,7 @@ internal interface ISqlMerger
 
 /// <summary>An epoch of a SQL stream. Times are in ticks.</summary>
 /// <param name="State">The state before it.</param>
-/// <param name="Blocks">What the partial step gave for its events.</param>
+/// <param name="Blocks">The output of the partial step for its events.</param>
 /// <param name="Closed">The watermark of the epoch before.</param>
 /// <param name="Watermark">Its own watermark.</param>
 /// <param name="Now">The silo's clock.</param>
@@ -29,8 +29,8 @@ internal sealed record SqlEpoch(SqlSegment[] State, IReadOnlyList<byte[]> Blocks
 internal sealed record MergedEpoch(SqlSegment[] State, IReadOnlyList<string> Removed, IReadOnlyList<string> Added, long Late = 0);
 
 /// <summary>
-/// A silo's segments of a SQL stream. The home silo has them all, until a silo asks for a shuffle in the mark of an epoch. All silos see
-/// all marks, so they spread the state in the same epoch. At the end of each epoch, all rows of a key are on one silo.
+/// A silo's segments of a SQL stream. The home silo has them all, until a silo requests a shuffle in an epoch marker. All silos see all
+/// markers, so they spread the state in the same epoch. At the end of each epoch, all rows of a key are on one silo.
 /// </summary>
 internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
 {
@@ -56,7 +56,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
 
     public SqlExchange Exchange { get; private set; } = null!;
 
-    /// <summary>The silos whose marks ask for a shuffle in the epoch that closes next.</summary>
+    /// <summary>The silos whose markers request a shuffle in the epoch that closes next.</summary>
     public HashSet<int> Senders { get; } = [];
 
     private bool IsSpread => _state.Contains(SqlSegment.Spread);
