@@ -40,7 +40,7 @@ public static class SqliteSiloBuilderExtensions
         services.AddSingleton<IReminderTable, SqliteReminderTable>();
         builder.AddGrainDatabase(new SqliteGrainDatabase("Default", connectionString));
 
-        // The folder is the cluster: what the environment says of another one must not hide its data.
+        // The folder defines the cluster. Another cluster's IDs in the environment must not hide its data.
         services.Configure<ClusterOptions>(cluster => (cluster.ClusterId, cluster.ServiceId) = (Identity, Identity));
         services.AddOptions<ClusterRegistersOptions>().Configure(registers => registers.Folder ??= Path.Combine(path, "registers"));
         services.Configure<ClusterFilesOptions>(files => files.Databases.Add(Path.Combine(path, "cluster.db")));
@@ -49,7 +49,7 @@ public static class SqliteSiloBuilderExtensions
         return builder;
     }
 
-    /// <summary>Lets a silo of this machine have a name and ports without being told any.</summary>
+    /// <summary>Assigns a default name and ports to a silo in a single-machine cluster.</summary>
     internal static void AddLocalIdentity(this ISiloBuilder builder)
     {
         if (builder.Services.Any(service => service.ServiceType == typeof(LocalIdentity)))

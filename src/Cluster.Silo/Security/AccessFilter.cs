@@ -15,13 +15,11 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Security;
 
-/// <summary>
-/// Holds the calls of clients against <see cref="AccessRules"/>. Grains, and programs that a silo runs in, may do everything.
-/// </summary>
+/// <summary>Checks client calls against the <see cref="AccessRules"/>. Grains, and programs that host a silo, are unrestricted.</summary>
 internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials, IOptions<ClusterOptions> cluster, TimeProvider time)
     : IIncomingGrainCallFilter
 {
-    /// <summary>How Orleans names the client that a silo has in its own process.</summary>
+    /// <summary>The ID prefix of Orleans' hosted client, which runs in a silo's process.</summary>
     private const string OfASilo = "hosted-";
 
     private const int MostTickets = 10_000;
@@ -97,7 +95,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
             throw new AccessDeniedException(refusal);
         }
 
-        // The audit trails have the program's name from its certificate, whatever it calls itself.
+        // Audit trails record the name from the program's certificate, whatever name it claims.
         if (program is not null && name is not null)
         {
             context.Request.SetArgument(1, NameOf(program, context.Request.GetArgument(1) as string));
@@ -114,12 +112,10 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         await context.Invoke().ConfigureAwait(true);
     }
 
-    /// <summary>
-    /// Leaves out the changes that are not allowed, and answers them itself: others of the same message are not concerned.
-    /// </summary>
+    /// <summary>Rejects the denied writes individually, and passes the other operations of the batch through.</summary>
     private async Task InvokeRegistersAsync(IIncomingGrainCallContext context, GuardedCall call, RegisterOp[] ops)
     {
-        // To settle or to forget a promise takes nothing: whoever made it was allowed to.
+        // Settling or forgetting a promise needs no permission, because making the promise was already checked.
         var refusals = Array.Exists(ops, IsChange) ? Refuse(call, ops) : [];
         if (Array.TrueForAll(refusals, refusal => refusal is null))
         {
@@ -135,7 +131,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         context.Result = reply with { Replies = replies };
     }
 
-    /// <summary>For each operation why it is not allowed, or null.</summary>
+    /// <summary>Returns the reason for denying each operation, or null where it is allowed.</summary>
     private string?[] Refuse(GuardedCall call, RegisterOp[] ops)
     {
         try
@@ -145,7 +141,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         }
         catch (AccessDeniedException invalidTicket)
         {
-            // The client would take an exception for a lost silo, and try again until its time is over.
+            // The client would treat an exception as a lost silo, and retry until it times out.
             return Array.ConvertAll(ops, op => IsChange(op) ? invalidTicket.Message : null);
         }
     }
@@ -158,12 +154,12 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     private static string NameOf(string program, string? claimed) =>
         string.IsNullOrWhiteSpace(claimed) || claimed == program ? program : $"{program}, for {claimed}";
 
-    /// <summary>The program that the present call's ticket names; null for a silo's certificate, whose owner may do everything.</summary>
+    /// <summary>Returns the program named in the current call's ticket, or null for a silo certificate, which is unrestricted.</summary>
     private string? Identify()
     {
         var ticket = RequestContext.Get(Ticket.Key) as string;
 
-        // Calls that the grain makes are its own.
+        // The grain's own calls must not carry the client's ticket.
         RequestContext.Remove(Ticket.Key);
         return Identify(ticket);
     }
@@ -204,9 +200,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
 
 internal static class AccessServices
 {
-    /// <summary>
-    /// Has clients show tickets where <c>Cluster:Access</c> has rules. What is wrong with them is reported when the silo starts.
-    /// </summary>
+    /// <summary>Requires tickets from clients if <c>Cluster:Access</c> has rules. Invalid rules are reported at silo startup.</summary>
     public static void AddAccessRules(this ISiloBuilder silo, bool hasTls)
     {
         if (!silo.Configuration.GetSection(AccessRules.SectionName).GetChildren().Any())

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cluster.Silo.Security;
 
-/// <summary>What programs may do, by the names in their certificates: the section <c>Cluster:Access</c> of silos.</summary>
+/// <summary>The permissions of programs, by certificate name, from the silo's <c>Cluster:Access</c> section.</summary>
 internal sealed class AccessRules
 {
     public const string SectionName = "Cluster:Access";
@@ -22,10 +22,10 @@ internal sealed class AccessRules
             : new AccessRules(programs.ToDictionary(program => program.Key, program => Parse(program), StringComparer.OrdinalIgnoreCase));
     }
 
-    /// <summary>Why a program may not do something, or null when it may.</summary>
+    /// <summary>Returns the reason for denying a call, or null if it is allowed.</summary>
     /// <param name="program">The name in its certificate.</param>
-    /// <param name="call">What it does.</param>
-    /// <param name="name">With what; null where that has no name.</param>
+    /// <param name="call">The operation.</param>
+    /// <param name="name">The name of the target resource, or null if it has none.</param>
     public string? Refuse(string program, GuardedCall call, string? name)
     {
         var grants = _grants.GetValueOrDefault(program) ?? [];
@@ -54,7 +54,7 @@ internal sealed class AccessRules
                 + $"{string.Join(", ", GuardedCall.NamedAreas)} may have a name or the beginning of names, as in registers:billing/*.");
     }
 
-    /// <summary>A role, an area, or an area with the names that count.</summary>
+    /// <summary>A role, an area, or an area restricted to a name pattern.</summary>
     private sealed record Grant(string Text)
     {
         private readonly string _area = Text.Split(':', 2)[0];

@@ -2,11 +2,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Security;
 
-/// <summary>Lowers entries of Orleans to <see cref="LogLevel.Debug"/> while somebody says which ones. All others pass unchanged.</summary>
+/// <summary>Lowers the Orleans log entries that match a filter to <see cref="LogLevel.Debug"/>. Others pass unchanged.</summary>
 internal sealed class JoiningLog(ILoggerFactory inner) : ILoggerFactory
 {
     /// <summary>
-    /// Whether an entry, given as its message and its exception, repeats what is reported elsewhere; null when none does.
+    /// Tests whether an entry's message and exception repeat an error that is reported elsewhere. Null disables filtering.
     /// </summary>
     public Func<string, bool>? IsRepetition { get; set; }
 
@@ -19,7 +19,7 @@ internal sealed class JoiningLog(ILoggerFactory inner) : ILoggerFactory
 
     public void Dispose()
     {
-        // The container, which made the inner one, disposes it.
+        // The container owns and disposes the inner factory.
     }
 
     private sealed class Logger(ILogger inner, JoiningLog log) : ILogger

@@ -7,18 +7,17 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Security;
 
 /// <summary>
-/// Ends a silo that the others refuse with one line that says why. Orleans would try for minutes, or be voted dead meanwhile, and end with
-/// stack traces that do not name the certificate.
-/// Those traces are logged at the level Debug.
+/// Exits with a one-line explanation when the other silos reject this silo's connections. Otherwise Orleans would retry for minutes, or be
+/// voted dead, and fail with stack traces that do not mention the certificate. Those traces are lowered to Debug.
 /// </summary>
 internal sealed partial class RefusedSilo(
     IFatalErrorHandler otherwise, TlsConnections tls, JoiningLog log, ILocalSiloDetails local, TimeProvider time)
     : IFatalErrorHandler, ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>A silo that ends ends its connections, too: one refusal means nothing yet.</summary>
+    /// <summary>A single refusal proves nothing, because a stopping silo also closes its connections.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    /// <summary>Once it is a member, a refusal is another silo's trouble.</summary>
+    /// <summary>Once this silo has joined, a refusal indicates a problem with the other silo.</summary>
     private volatile bool _isMember;
 
     private bool IsRefused => !_isMember && !tls.WasAccepted && tls.Refusal is not null;
@@ -58,8 +57,8 @@ internal sealed partial class RefusedSilo(
     private static partial Regex Silo { get; }
 
     /// <summary>
-    /// Whether a log entry names silos that end this one's connections at the handshake, and no others. <see cref="TlsConnections"/> logs
-    /// each such end itself.
+    /// Whether a log entry mentions only peers that close this silo's connections during the handshake. <see cref="TlsConnections"/>
+    /// already logs those failures.
     /// </summary>
     private bool IsAboutRefusals(string entry)
     {
@@ -92,10 +91,10 @@ internal sealed partial class RefusedSilo(
 
 internal static class RefusedSiloServices
 {
-    /// <summary>Puts itself before what handles fatal errors otherwise, and before the log.</summary>
+    /// <summary>Decorates the fatal error handler and the logger factory.</summary>
     public static void AddRefusedSilo(this IServiceCollection services)
     {
-        // A program with a handler or a logger factory of its own making keeps it as it is.
+        // A handler or logger factory that the application constructs itself is left unchanged.
         if (Find(services, typeof(IFatalErrorHandler)) is not { } errors || Find(services, typeof(ILoggerFactory)) is not { } loggers)
         {
             return;
@@ -112,7 +111,7 @@ internal static class RefusedSiloServices
             ? registered
             : null;
 
-    /// <summary>The container makes the original one still, under a key.</summary>
+    /// <summary>Registers a decorator. The container still creates the original, as a keyed service.</summary>
     private static void PutBefore<TService, TOwn>(IServiceCollection services, ServiceDescriptor original)
         where TService : class
         where TOwn : class, TService

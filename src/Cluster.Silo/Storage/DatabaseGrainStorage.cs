@@ -7,9 +7,9 @@ using Orleans.Storage;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// Grain states in a database, each under the grain's type, its exact key and the state's name. It takes the place of Orleans'
-/// <see cref="AdoNetGrainStorage"/>, whose rows leave the type out and take different text keys for the same number, and goes on with those
-/// rows.
+/// Stores grain states in a database, keyed by grain type, exact grain key and state name. It replaces Orleans'
+/// <see cref="AdoNetGrainStorage"/>, which omits the type and maps different string keys to the same number. Rows written by that provider
+/// remain usable.
 /// </summary>
 internal sealed class DatabaseGrainStorage(
     GrainDatabase database, AdoNetGrainStorageOptions options, ClusterOptions cluster, IActivatorProvider activators) : IGrainStorage
@@ -22,7 +22,7 @@ internal sealed class DatabaseGrainStorage(
     {
         var key = Key(stateName, grainId, grainState);
 
-        // The driver of SQLite blocks its thread, which is not to be the grain's.
+        // The SQLite driver blocks its thread, so run it off the grain scheduler.
         var stored = await Task.Run(() => _rows.ReadAsync(key));
         grainState.State = stored?.Payload is { } payload
             ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(payload))
@@ -61,19 +61,19 @@ internal sealed class DatabaseGrainStorage(
     }
 
     /// <summary>
-    /// For a grain that can tell that a state of format 1 is its own: from here on no other grain reads it. The ETag stays.
+    /// Claims a format 1 state that the grain has recognized as its own, so that no other grain reads it. The ETag does not change.
     /// </summary>
     public Task AdoptAsync(string stateName, GrainId grainId) =>
         Task.Run(() => _rows.AdoptAsync(Key(stateName, grainId, new GrainState<object>())));
 
-    /// <summary>Connects for reading all states as of one moment.</summary>
+    /// <summary>Opens a connection for reading a consistent snapshot of all states.</summary>
     public async Task<GrainRowSnapshot> OpenSnapshotAsync(CancellationToken cancellationToken) =>
         new(database, await database.Source.OpenConnectionAsync(cancellationToken), cluster.ServiceId);
 
-    /// <summary>Writes documents, and replaces all other states where rows are given, in one transaction.</summary>
-    /// <param name="documents">They are written over whatever is there.</param>
-    /// <param name="eTag">The ETag that the first document must have; otherwise nothing changes, and the result is false.</param>
-    /// <param name="all">Rows that take the place of all states; null to keep those.</param>
+    /// <summary>Writes documents, and optionally replaces all other states, in one transaction.</summary>
+    /// <param name="documents">The documents, which overwrite any existing ones.</param>
+    /// <param name="eTag">The first document's expected ETag. On a mismatch, nothing changes and the result is false.</param>
+    /// <param name="all">The rows that replace all states, or null to keep the existing states.</param>
     public Task<bool> ReplaceAsync(
         IReadOnlyList<(string State, GrainId Grain, string Json)> documents, string eTag, IEnumerable<GrainRow>? all)
     {

@@ -4,7 +4,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Refuses to start a silo that could not keep a job's state.</summary>
+/// <summary>Fails silo startup if there is no default grain storage, which jobs need for their state.</summary>
 internal sealed class DefaultStorageValidator(IServiceProvider services) : IConfigurationValidator
 {
     private const string Name = "Default";

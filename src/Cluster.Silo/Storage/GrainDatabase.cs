@@ -3,31 +3,29 @@ using System.Globalization;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>A database that grain states are kept in.</summary>
+/// <summary>A database that stores grain states.</summary>
 internal abstract class GrainDatabase(string name)
 {
     /// <summary>The storage provider's name, as grains ask for it.</summary>
     public string Name { get; } = name;
 
-    /// <summary>For messages: what kind of database it is.</summary>
+    /// <summary>The database product's name, for messages.</summary>
     public abstract string Kind { get; }
 
     /// <summary>Opens connections to the database.</summary>
     public abstract DbDataSource Source { get; }
 
-    /// <summary>The part of the scripts' names that tells the databases apart.</summary>
+    /// <summary>The SQL dialect, as it appears in the scripts' file names.</summary>
     protected abstract string Dialect { get; }
 
-    /// <summary>
-    /// Creates the tables, or brings them to this version's format. One silo at a time does so; where it is done, nothing happens.
-    /// </summary>
+    /// <summary>Creates the tables, or migrates them to this version's format. Idempotent, and serialized across silos.</summary>
     /// <exception cref="ClusterException">A later version of Cluster has written to the database.</exception>
     public abstract Task UpgradeAsync(CancellationToken cancellationToken);
 
-    /// <summary>Whether a failure may pass by itself, as while the database starts.</summary>
+    /// <summary>Whether a failure is temporary, as during database startup.</summary>
     public abstract bool IsTransient(DbException failure);
 
-    /// <summary>Begins a transaction whose reads all see one state of the database, and that keeps no writer waiting.</summary>
+    /// <summary>Begins a transaction that reads a consistent snapshot without blocking writers.</summary>
     public abstract ValueTask<DbTransaction> BeginSnapshotAsync(DbConnection connection, CancellationToken cancellationToken);
 
     public async Task PingAsync(CancellationToken cancellationToken)
@@ -45,9 +43,7 @@ internal abstract class GrainDatabase(string name)
         await ExecuteAsync(connection, null, $"UPDATE ClusterStorage SET Format = {format} WHERE Format < {format}", cancellationToken);
     }
 
-    /// <summary>
-    /// Applies the scripts of the formats that the database does not have yet, within a transaction that keeps others from doing the same.
-    /// </summary>
+    /// <summary>Applies the missing migration scripts. The transaction must exclude concurrent migrations.</summary>
     protected async Task UpgradeAsync(DbConnection connection, DbTransaction transaction, CancellationToken cancellationToken)
     {
         await ExecuteAsync(

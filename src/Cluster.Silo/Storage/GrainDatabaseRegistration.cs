@@ -13,20 +13,18 @@ namespace Cluster.Silo.Storage;
 
 internal static class GrainDatabaseRegistration
 {
-    /// <summary>
-    /// Keeps the states of the storage provider of this name in the database. Their types need <c>[GenerateSerializer]</c>.
-    /// </summary>
+    /// <summary>Registers a grain storage provider under the database's name. State types need <c>[GenerateSerializer]</c>.</summary>
     public static void AddGrainDatabase(this ISiloBuilder builder, GrainDatabase database)
     {
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services.AddSingleton(_ => database);
         builder.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, GrainDatabaseUpgrade>());
 
-        // The options are those of Orleans' storage, so that a host can set another serializer where it did before.
+        // Reuse the options of Orleans' provider, so that a host's existing serializer setting still applies.
         builder.Services.AddOptions<AdoNetGrainStorageOptions>(database.Name).Configure<Serializer>((storage, serializer) =>
         {
-            // Orleans' own format rather than JSON: fields are known by their [Id] and types by their [Alias], so that code may be renamed
-            // over stored states.
+            // Use Orleans' binary format instead of JSON. It identifies fields by [Id] and types by [Alias], so stored states survive
+            // renames.
             storage.GrainStorageSerializer = new OrleansGrainStorageSerializer(serializer);
         });
         builder.Services.AddGrainStorage(database.Name, (services, name) => new DatabaseGrainStorage(

@@ -4,11 +4,11 @@ using Orleans.Runtime;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Brings the silo's grain databases to this version's format as it starts, before a grain reads from them.</summary>
+/// <summary>Migrates the grain databases to this version's format at silo startup, before any grain reads them.</summary>
 internal sealed partial class GrainDatabaseUpgrade(
     IEnumerable<GrainDatabase> databases, TimeProvider time, ILogger<GrainDatabaseUpgrade> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
-    /// <summary>Leaves a stage before the log of registers opens, in which a restore takes effect.</summary>
+    /// <summary>Leaves one stage free for applying a restore before the register log opens.</summary>
     public const int Stage = ServiceLifecycleStage.RuntimeStorageServices - 2;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -1,10 +1,10 @@
 namespace Cluster.Silo.Storage;
 
-/// <summary>A row of grain storage without its service id and version: what a backup keeps of it. See <see cref="GrainRowKey"/>.</summary>
+/// <summary>A grain storage row as a backup stores it, without service ID and version. See <see cref="GrainRowKey"/>.</summary>
 /// <param name="State">The state's name.</param>
 /// <param name="Owner">Null or empty for a state of format 1, see <see cref="GrainRows"/>.</param>
-/// <param name="TypeHash">Of the state's name.</param>
-/// <param name="IdHash">Of the key.</param>
+/// <param name="TypeHash">The hash of the state's name.</param>
+/// <param name="IdHash">The hash of the grain key.</param>
 /// <param name="N0">The first half of a GUID key.</param>
 /// <param name="N1">The second half of a GUID key, or a number.</param>
 /// <param name="Extension">The key's text.</param>

@@ -6,15 +6,15 @@ using Orleans.Storage;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The key of a grain's state: the state's name and the owner, which is the grain's type and exact key. Beside it, the address at which
-/// silos of format 1 look for the same state. Several owners can have one address there: it leaves the type out and takes the keys
-/// <c>07</c>, <c>7</c> and the number 7 for the same.
+/// The key of a grain state: the state's name and its owner, which is the grain's type and exact key. It also holds the address at which
+/// format 1 silos look for the state. Several owners can share an address, because it omits the type and treats the keys <c>07</c>,
+/// <c>7</c> and the integer 7 as equal.
 /// </summary>
-/// <param name="Service">The service id: clusters with the same one, one after the other, have the same states.</param>
+/// <param name="Service">The service ID. Successive clusters with the same ID share their states.</param>
 /// <param name="State">The state's name.</param>
 /// <param name="Owner">The grain's type and key, <c>type/key</c>.</param>
-/// <param name="TypeHash">Of the state's name.</param>
-/// <param name="IdHash">Of the key as format 1 reads it.</param>
+/// <param name="TypeHash">The hash of the state's name.</param>
+/// <param name="IdHash">The hash of the grain key, as format 1 parses it.</param>
 /// <param name="N0">The first half of a GUID key.</param>
 /// <param name="N1">The second half of a GUID key, or a number.</param>
 /// <param name="Extension">The key's text, or the text that follows a number or GUID.</param>
@@ -49,10 +49,10 @@ internal sealed partial record GrainRowKey(
             service, name, grain.ToString(), hasher.Hash(Encoding.UTF8.GetBytes(name)), hasher.Hash(bytes), n0, n1, extension ?? "");
     }
 
-    /// <summary>The key at an address that no other owner can have, for when the grain's own is taken.</summary>
+    /// <summary>Returns the key with an address unique to its owner, for when the format 1 address is taken.</summary>
     public GrainRowKey AtAddressOfItsOwn() => this with { N0 = 0, N1 = 0, Extension = Owner };
 
-    /// <summary>A state that is named by a generic type keeps its name when an assembly in that name gets another version.</summary>
+    /// <summary>Strips assembly versions from a generic type name, so that the state's name survives upgrades.</summary>
     private static string WithoutVersions(string state) =>
         state.Contains('`', StringComparison.Ordinal) ? Versions.Replace(OuterAssemblies.Replace(state, ""), "") : state;
 

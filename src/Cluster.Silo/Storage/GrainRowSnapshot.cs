@@ -2,12 +2,12 @@ using System.Data.Common;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>The rows of one service as they were at one moment, while others go on writing.</summary>
+/// <summary>A consistent snapshot of one service's rows, which does not block writers.</summary>
 internal sealed class GrainRowSnapshot(GrainDatabase database, DbConnection connection, string service) : IAsyncDisposable
 {
     private DbTransaction? _transaction;
 
-    /// <summary>Fixes the moment. Both databases take their snapshot at a transaction's first read.</summary>
+    /// <summary>Takes the snapshot. Both databases do so at a transaction's first read.</summary>
     public async Task TakeAsync(CancellationToken cancellationToken)
     {
         await EndAsync();
@@ -17,7 +17,7 @@ internal sealed class GrainRowSnapshot(GrainDatabase database, DbConnection conn
         await first.ExecuteScalarAsync(cancellationToken);
     }
 
-    /// <summary>All rows, in no order. Without their payloads they read as empty, or as null where the state was cleared.</summary>
+    /// <summary>Reads all rows, unordered. Omitted payloads are returned as empty, or as null for a cleared state.</summary>
     public async IAsyncEnumerable<GrainRow> ReadAsync(bool withPayloads = true)
     {
         const string Key = "GrainTypeString, Owner, GrainTypeHash, GrainIdHash, GrainIdN0, GrainIdN1, COALESCE(GrainIdExtensionString, '')";

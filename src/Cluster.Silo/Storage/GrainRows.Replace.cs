@@ -13,13 +13,11 @@ internal sealed partial class GrainRows
         VALUES (@IdHash, @TypeHash, @State, @Service, @N0, @N1, @Extension, @Payload, CURRENT_TIMESTAMP, @Version, @Owner)
         """;
 
-    /// <summary>
-    /// Changes many rows in one transaction. All get new versions, so that no write of an activation from before succeeds.
-    /// </summary>
-    /// <param name="guard">A state that is deleted first. It names the service.</param>
-    /// <param name="version">The version that it must have; otherwise nothing changes, and the result is false.</param>
-    /// <param name="all">Rows that take the place of all others of the service; null to keep those.</param>
-    /// <param name="states">States that are written last, over whatever is there.</param>
+    /// <summary>Replaces rows in one transaction. Each gets a new version, so writes from earlier activations fail.</summary>
+    /// <param name="guard">A state that is deleted first. It also identifies the service.</param>
+    /// <param name="version">The guard's expected version. On a mismatch, nothing changes and the result is false.</param>
+    /// <param name="all">The rows that replace all of the service's rows, or null to keep them.</param>
+    /// <param name="states">The states to write last, overwriting any existing ones.</param>
     public async Task<bool> ReplaceAsync(
         GrainRowKey guard, int version, IEnumerable<GrainRow>? all, IEnumerable<(GrainRowKey Key, byte[] Payload)> states)
     {

@@ -5,11 +5,11 @@ using System.Security.Cryptography;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// The rows of grain states. A row names its owner. It has the address at which silos of format 1 look for that grain, unless another
-/// grain's row has it already, so that silos of both formats work on the same rows during an upgrade.
+/// Reads and writes grain state rows. Each row records its owner. It uses the grain's format 1 address unless another grain's row has taken
+/// it, so silos of both formats share the same rows during an upgrade.
 /// <para>
-/// A row without an owner was written by format 1 and does not say which of the grains with its address wrote it. Each of them starts from
-/// it. The first one to write gets the row, and a copy with an empty owner stays for the others, at the inverse address.
+/// A format 1 row has no owner, so it could belong to any grain with that address, and each of them reads it. The first to write takes over
+/// the row, and leaves a copy with an empty owner for the others at the inverse address.
 /// </para>
 /// </summary>
 internal sealed partial class GrainRows(GrainDatabase database)
@@ -67,7 +67,7 @@ internal sealed partial class GrainRows(GrainDatabase database)
     private const string AdoptUnowned = $"{Adopt} WHERE {Unowned} AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
     private const string AdoptCopy = $"{Adopt} WHERE {Copy} AND NOT EXISTS (SELECT 1 FROM OrleansStorage WHERE {Own})";
 
-    /// <summary>The state and its version; null where there is none. A state that was cleared may have a version alone.</summary>
+    /// <summary>Returns the state and its version, or null if there is no row. A cleared state may have only a version.</summary>
     public async Task<StoredGrainState?> ReadAsync(GrainRowKey key)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
@@ -78,14 +78,14 @@ internal sealed partial class GrainRows(GrainDatabase database)
             : null;
     }
 
-    /// <summary>Writes a grain's first state. Gives its version, or null where another activation was faster.</summary>
+    /// <summary>Writes a grain's first state. Returns its version, or null if another activation wrote first.</summary>
     public async Task<int?> InsertAsync(GrainRowKey key, byte[] payload)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
         return await InsertAsync(connection, key, payload);
     }
 
-    /// <summary>Drawn at random, so that an activation that read a state which was cleared since cannot take this one for it.</summary>
+    /// <summary>Random, so that a stale activation cannot mistake a re-created state for the one that it read.</summary>
     private static int FirstVersion() => RandomNumberGenerator.GetInt32(1, 1 << 30);
 
     private static async Task<int?> InsertAsync(DbConnection connection, GrainRowKey key, byte[] payload)
@@ -95,10 +95,7 @@ internal sealed partial class GrainRows(GrainDatabase database)
             || await InsertAsync(connection, InsertFirst, key, key.AtAddressOfItsOwn(), payload, version) ? version : null;
     }
 
-    /// <summary>
-    /// Writes over the version that was read; a null payload clears the state. Gives the new version, or null where there is another by
-    /// now.
-    /// </summary>
+    /// <summary>Overwrites the given version. A null payload clears the state. Returns the new version, or null on a conflict.</summary>
     public async Task<int?> UpdateAsync(GrainRowKey key, byte[]? payload, int version)
     {
         await using var connection = await database.Source.OpenConnectionAsync();
@@ -106,9 +103,7 @@ internal sealed partial class GrainRows(GrainDatabase database)
         return await update.ExecuteNonQueryAsync() == 1 || await TakeOverAsync(connection, key, payload, version) ? version + 1 : null;
     }
 
-    /// <summary>
-    /// Deletes the version that was read. False where there is another by now, and where the grain would find what it shared with others.
-    /// </summary>
+    /// <summary>Deletes the given version. Returns false on a conflict, or if the grain would then read a shared format 1 state.</summary>
     public async Task<bool> DeleteAsync(GrainRowKey key, int version)
     {
         await using var connection = await database.Source.OpenConnectionAsync();

@@ -2,10 +2,10 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>A JSON document in grain storage, written by ETag.</summary>
+/// <summary>A JSON document in grain storage, updated conditionally on its ETag.</summary>
 internal sealed class JsonRow(IGrainStorage storage, string stateName, GrainId grain)
 {
-    /// <summary>The document, null before the first write, and the ETag to write over it.</summary>
+    /// <summary>Returns the document, which is null before the first write, and its ETag.</summary>
     public async Task<(string? Json, string? ETag)> ReadAsync()
     {
         var state = new GrainState<StoredDocument>(new StoredDocument());
@@ -14,7 +14,7 @@ internal sealed class JsonRow(IGrainStorage storage, string stateName, GrainId g
     }
 
     /// <summary>Replaces the document that has the ETag, and returns the new ETag.</summary>
-    /// <exception cref="InconsistentStateException">There is another document by now.</exception>
+    /// <exception cref="InconsistentStateException">The ETag does not match.</exception>
     public async Task<string?> WriteAsync(string json, string? eTag)
     {
         var state = State(json, eTag);

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Grain states in a PostgreSQL database, which is created where the server does not have it yet.</summary>
+/// <summary>Stores grain states in a PostgreSQL database, and creates the database if it does not exist.</summary>
 internal sealed class PostgresGrainDatabase(string name, string connectionString) : GrainDatabase(name), IAsyncDisposable
 {
     /// <summary>The advisory lock under which one silo at a time upgrades the tables: 'cluster' in ASCII.</summary>
@@ -62,7 +62,7 @@ internal sealed class PostgresGrainDatabase(string name, string connectionString
         }
         catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
         {
-            // Another silo was first.
+            // Another silo created the database first.
         }
     }
 }

@@ -8,8 +8,8 @@ using Orleans.Providers;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// Answers <c>Orleans:GrainStorage:NAME:ProviderType=PostgresDatabase</c>: the name that Aspire writes for a PostgreSQL database and that
-/// Orleans does not know.
+/// Handles <c>Orleans:GrainStorage:NAME:ProviderType=PostgresDatabase</c>. Aspire writes this provider type for a PostgreSQL database, but
+/// Orleans does not recognize it.
 /// </summary>
 internal sealed class PostgresGrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 {

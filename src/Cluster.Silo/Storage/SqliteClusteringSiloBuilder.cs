@@ -8,7 +8,7 @@ using Orleans.Providers;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Answers <c>Orleans:Clustering:ProviderType=Sqlite</c> in a silo.</summary>
+/// <summary>Handles <c>Orleans:Clustering:ProviderType=Sqlite</c> in a silo.</summary>
 internal sealed class SqliteClusteringSiloBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)

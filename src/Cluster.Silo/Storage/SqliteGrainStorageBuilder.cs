@@ -7,7 +7,7 @@ using Orleans.Providers;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Answers <c>Orleans:GrainStorage:NAME:ProviderType=Sqlite</c>.</summary>
+/// <summary>Handles <c>Orleans:GrainStorage:NAME:ProviderType=Sqlite</c>.</summary>
 internal sealed class SqliteGrainStorageBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection) =>

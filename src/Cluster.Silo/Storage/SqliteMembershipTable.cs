@@ -8,13 +8,13 @@ using Orleans.Runtime;
 namespace Cluster.Silo.Storage;
 
 /// <summary>
-/// Orleans' membership table in the embedded database. A change of a member and the step of the table's version are one transaction, and
-/// happen only from the version that the writer has read: the table is changed by compare-and-swap.
+/// Orleans' membership table in SQLite. One transaction updates a member and advances the table version, by compare-and-swap on the version
+/// that the writer read.
 /// </summary>
 internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOptions<ClusterOptions> cluster, TimeProvider time)
     : IMembershipTable
 {
-    /// <summary>A local cluster takes a new identity at each start; what earlier ones left is kept this long.</summary>
+    /// <summary>How long the rows of earlier clusters are retained. A local cluster gets a new ID at each start.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     private readonly string _clusterId = cluster.Value.ClusterId;
@@ -93,11 +93,11 @@ internal sealed class SqliteMembershipTable(SqliteClusterDatabase database, IOpt
         return new TableVersion(version, version.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Takes the table from the version whose tag the writer holds to the one it asks for.</summary>
+    /// <summary>Advances the table version if the writer's ETag is still current.</summary>
     private bool TryStepVersion(SqliteConnection connection, TableVersion next) => connection.Execute(
         "UPDATE ClusterVersion SET Version = $2 WHERE ClusterId = $1 AND Version = $3", _clusterId, next.Version, ParseETag(
             next.VersionEtag)) == 1;
 
-    /// <summary>No row has a tag below zero, so a tag that was not given out here matches nothing.</summary>
+    /// <summary>Maps an invalid ETag to -1, which matches no row.</summary>
     private static long ParseETag(string etag) => long.TryParse(etag, CultureInfo.InvariantCulture, out var value) ? value : -1;
 }

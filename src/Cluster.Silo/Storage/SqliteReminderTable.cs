@@ -18,7 +18,7 @@ internal sealed class SqliteReminderTable(SqliteClusterDatabase database, IOptio
 
     public async Task<ReminderTableData> ReadRows(uint begin, uint end)
     {
-        // The hashes lie on a ring: a range whose begin is not below its end goes through zero.
+        // The hashes form a ring, so a range with begin >= end wraps around.
         var range = begin < end ? "GrainHash > $2 AND GrainHash <= $3" : "(GrainHash > $2 OR GrainHash <= $3)";
         return new(await database.ReadAsync(connection => connection.Query(Read, Select + range, _serviceId, (long)begin, (long)end)));
     }

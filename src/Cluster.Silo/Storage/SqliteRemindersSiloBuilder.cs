@@ -8,7 +8,7 @@ using Orleans.Providers;
 
 namespace Cluster.Silo.Storage;
 
-/// <summary>Answers <c>Orleans:Reminders:ProviderType=Sqlite</c>.</summary>
+/// <summary>Handles <c>Orleans:Reminders:ProviderType=Sqlite</c>.</summary>
 internal sealed class SqliteRemindersSiloBuilder : IProviderBuilder<ISiloBuilder>
 {
     public void Configure(ISiloBuilder builder, string? name, IConfigurationSection configurationSection)

@@ -9,7 +9,7 @@ internal static class StorageFormatFile
     public const string Name = "storage-format";
 
     /// <summary>
-    /// Checks that this version can work with the folder, and records its own format there. Silos that share the folder may do so at once.
+    /// Checks that this version supports the folder's format, and records the current one. Silos may call this concurrently.
     /// </summary>
     /// <exception cref="ClusterException">A later version of Cluster has written to the folder.</exception>
     public static void Open(string folder)
@@ -20,7 +20,7 @@ internal static class StorageFormatFile
         if (found == StorageFormat.Current)
             return;
 
-        // Renamed into place when it is on the disk, so that no crash leaves half a file.
+        // Flush a temporary file and rename it, so that a crash cannot leave a partial file.
         Directory.CreateDirectory(folder);
         var written = $"{file}.{Guid.NewGuid():N}";
         using (var stream = new FileStream(written, FileMode.CreateNew))

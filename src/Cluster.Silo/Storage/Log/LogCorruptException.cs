@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// Data that had been synced is damaged or missing. The log does not open: going on without these records would forget what was
-/// acknowledged. Remove the whole folder to let the silo join as an empty replica, or restore the file.
+/// Thrown when synced data is damaged or missing. The log refuses to open, because continuing would lose acknowledged records. Restore the
+/// file, or remove the whole folder so that the silo joins as an empty replica.
 /// </summary>
 internal sealed class LogCorruptException(string file, long offset, string detail)
     : IOException(

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>The disk is full. The record was not appended, surely; the log goes on taking records as soon as there is room.</summary>
+/// <summary>The disk is full, and the record was definitely not appended. The log accepts records again once there is space.</summary>
 internal sealed class LogFullException(string path, Exception innerException)
     : IOException(
         $"No room for the log in {path}: {innerException.Message}. The record was not appended; free space and try again.", innerException)
@@ -11,7 +11,7 @@ internal sealed class LogFullException(string path, Exception innerException)
     private const int WindowsHandleDiskFull = unchecked((int)0x80070027);
     private const int WindowsDiskFull = unchecked((int)0x80070070);
 
-    /// <summary>Whether an I/O failure says that the disk or the quota is used up.</summary>
+    /// <summary>Whether an I/O failure means that the disk is full or a quota is exceeded.</summary>
     public static bool Describes(IOException exception) => exception.HResult switch
     {
         LinuxNoSpace => true,

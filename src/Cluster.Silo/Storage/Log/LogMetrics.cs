@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>What the silo's logs tell the meter <c>Cluster.Log</c>.</summary>
+/// <summary>The write-ahead log's instruments of the <c>Cluster.Log</c> meter.</summary>
 internal static class LogMetrics
 {
     private static readonly Meter Meter = new("Cluster.Log");

@@ -3,14 +3,13 @@ using System.Security.Cryptography;
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// Reads a log's folder after a start: the newest snapshot, then every record behind it. The tail that a crash tore is cut; damage to
-/// anything that had been synced is an error.
+/// Replays a log at startup: the newest snapshot, then every later record. A torn tail is truncated. Damage to synced data is an error.
 /// </summary>
 /// <remarks>
-/// What can be read is not always what is on the disk: after a killed process or a failed sync, pages of the last batch may live in
-/// memory only. Everything before the last batch was synced before that batch was written, so recovery writes the last batch once more
-/// and syncs it before it lets anybody act on it (Rebello et al., Can Applications Recover from fsync Failures?, ATC 2020).
-/// Damage to the very last batch cannot be told from a torn write by one copy alone (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
+/// Readable data is not always durable: after a killed process or a failed sync, the last batch may exist only in the page cache. All
+/// earlier batches were synced before it was written. So recovery rewrites and syncs the last batch before it returns (Rebello et al., Can
+/// Applications Recover from fsync Failures?, ATC 2020). A single replica cannot distinguish damage to the last batch from a torn write
+/// (Alagappan et al., Protocol-Aware Recovery, FAST 2018).
 /// </remarks>
 internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, bool notesStart = false)
 {
@@ -59,7 +58,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             var complete = false;
             while (!complete && reader.TryRead(out var batch, out var body) && batch.First == next)
             {
-                // The empty batch is the end mark: without it a snapshot that was cut short would pass for a whole one.
+                // An empty batch marks the end. Without it, a truncated snapshot would look complete.
                 complete = batch.Count == 0;
                 Replay(name, reader, batch, body, skip: 0);
                 next += batch.Count;
@@ -84,7 +83,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
     }
 
     /// <summary>
-    /// A segment takes its first batch only after its header was synced: one without a header and without batches never held any.
+    /// Deletes a last segment whose creation was interrupted. It never held records, because the header is synced before the first batch.
     /// </summary>
     private void DropUnbornSegment()
     {
@@ -129,7 +128,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             if (_last < _snapshot)
                 throw Missing(_last + 1);
 
-            // Before the cut, which leaves no other trace.
+            // Record the start before truncating, which leaves no other trace.
             LogStart? start = notesStart ? new LogStart(_last, IsCut: end > reader.Offset).Note(directory) : null;
             file.SetLength(reader.Offset);
             Rewrite(file, reader.LastBatch ?? 0, reader.Offset);
@@ -197,7 +196,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         };
     }
 
-    /// <summary>Creates a segment whose header and name are durable, so that it may take batches.</summary>
+    /// <summary>Creates a segment and makes its header and name durable, so that it is ready for batches.</summary>
     public static ILogFile CreateSegment(ILogDirectory directory, ulong identity, long first)
     {
         var file = directory.Create(LogFileNames.Segment(first));

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// Where a log stood when it was opened, kept as the name of an empty file until the owner has drawn its conclusions. Without the file,
-/// a second start would find the tail already cut, or the log grown past the position that shows it to be an old copy.
+/// A log's position when it was opened, stored in the name of an empty file until the owner has acted on it. Without the file, a second
+/// start would find the tail already truncated, or the log grown past the position that identifies it as an old copy.
 /// </summary>
 /// <param name="Last">The last record that the log had.</param>
 /// <param name="IsCut">Whether a batch after that record was cut off.</param>

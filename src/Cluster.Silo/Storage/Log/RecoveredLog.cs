@@ -1,12 +1,12 @@
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>What recovery found, and the segment at whose end the log goes on.</summary>
+/// <summary>The result of recovery, including the open segment for further appends.</summary>
 internal sealed record RecoveredLog
 {
-    /// <summary>Drawn when the log was created; a silo that lost its disk comes back with another one.</summary>
+    /// <summary>A random ID chosen when the log was created. A silo that lost its disk restarts with a different one.</summary>
     public required ulong Identity { get; init; }
 
-    /// <summary>Nothing was found: the log has been created just now.</summary>
+    /// <summary>Whether no log existed and a new one was created.</summary>
     public bool Created { get; init; }
 
     /// <summary>The last sequence that the newest snapshot contains; 0 without one.</summary>
@@ -23,7 +23,7 @@ internal sealed record RecoveredLog
     /// <summary>The end of the open segment.</summary>
     public required long SegmentLength { get; init; }
 
-    /// <summary>How many bytes of a batch that a crash had interrupted were cut off.</summary>
+    /// <summary>The number of bytes of a torn batch that were truncated.</summary>
     public long CutBytes { get; init; }
 
     /// <summary>This start and the earlier ones that were not forgotten; null for a new log, and if starts are not noted.</summary>

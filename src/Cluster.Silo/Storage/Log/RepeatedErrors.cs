@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// Keeps a lasting fault from flooding a log. The first error of a kind is logged at once, and then one a minute with the number of
-/// those that were left out. Safe for use by many threads.
+/// Keeps a persistent fault from flooding a log. The first error of a kind is logged immediately, and then one per minute with the number
+/// suppressed. Thread-safe.
 /// </summary>
 internal sealed partial class RepeatedErrors(ILogger logger, TimeProvider time)
 {
@@ -17,7 +17,7 @@ internal sealed partial class RepeatedErrors(ILogger logger, TimeProvider time)
 
     public static RepeatedErrors Of(ILogger logger) => ByLogger.GetValue(logger, static key => new(key, TimeProvider.System));
 
-    /// <summary>Whether the caller is to log this error. Errors are of one kind if their source and their type are the same.</summary>
+    /// <summary>Whether the caller should log this error. Errors with the same source and exception type are of one kind.</summary>
     public bool IsDue(Exception? failure, [CallerMemberName] string source = "")
     {
         var kind = (source, failure?.GetType());

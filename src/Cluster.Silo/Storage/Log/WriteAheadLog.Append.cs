@@ -4,46 +4,44 @@ internal sealed partial class WriteAheadLog
 {
     /// <summary>Appends a record and completes when it is durable.</summary>
     /// <param name="stream">Which user of the log the record belongs to.</param>
-    /// <param name="payload">Is copied.</param>
+    /// <param name="payload">The record's bytes, which are copied.</param>
     /// <param name="cancellationToken">
-    /// Ends the wait for room, and then the record is surely not appended. A record that has been admitted is written all the same.
+    /// Cancels the wait for buffer space, in which case the record is not appended. An admitted record is written regardless.
     /// </param>
     /// <returns>A sequence not lower than the record's own; everything up to it is durable.</returns>
     /// <remarks>
     /// Calls that do not overlap are recovered in their order. While more than <see cref="WriteAheadLogOptions.MaxPendingBytes"/> wait to
-    /// be synced, appends wait in line.
+    /// be synced, further appends are queued.
     /// </remarks>
     /// <exception cref="ArgumentException">The record is larger than the log's bound for pending bytes.</exception>
-    /// <exception cref="LogFullException">The disk is full; the record is surely not appended.</exception>
+    /// <exception cref="LogFullException">The disk is full, and the record was not appended.</exception>
     /// <exception cref="LogFailedException">The log failed; the record may or may not be found by recovery.</exception>
     public Task<long> AppendAsync(byte stream, ReadOnlyMemory<byte> payload, CancellationToken cancellationToken = default) =>
         AppendAsync(stream, payload.Span, canWait: false, cancellationToken);
 
     /// <summary>
-    /// Appends a record for which nobody waits, or not yet: it is written with the next one for which somebody does, when
-    /// <see cref="Hurry(Task)"/> is called, or after a second.
+    /// Appends a record without triggering a sync. It is written with the next urgent record, when <see cref="Hurry(Task)"/> is called, or
+    /// after a second.
     /// </summary>
     /// <inheritdoc cref="AppendAsync(byte, ReadOnlyMemory{byte}, CancellationToken)"/>
     public Task<long> AppendLaterAsync(byte stream, ReadOnlySpan<byte> payload, CancellationToken cancellationToken = default) =>
         AppendAsync(stream, payload, canWait: true, cancellationToken);
 
-    /// <summary>
-    /// Has what an append is waiting for written as soon as may be. Who appends many records and then calls this has them share one sync.
-    /// </summary>
+    /// <summary>Flushes a deferred append as soon as possible. Call this after a series of appends, so that they share one sync.</summary>
     /// <param name="durable">The task of the append.</param>
     public void Hurry(Task durable)
     {
         lock (_gate)
         {
-            // Anything else is being written already, or is in line and was hurried.
+            // Any other append is already being written, or is queued and urgent.
             if (_filling.Durable.Task == durable)
                 Hurry();
         }
     }
 
     /// <summary>
-    /// Hurries an append, and may end on the log's own thread after it: that saves waking another thread for each sync. The caller must not
-    /// block there, and still awaits the append for its outcome.
+    /// Flushes a deferred append. The task may complete on the log's thread, which saves a thread wakeup per sync. The caller must not
+    /// block that thread, and must still await the append for its outcome.
     /// </summary>
     /// <param name="durable">The task of the append.</param>
     public Task HurryAsync(Task durable)
@@ -125,7 +123,7 @@ internal sealed partial class WriteAheadLog
         Monitor.Pulse(_gate);
     }
 
-    /// <summary>Lets in those in line as far as there is room; the caller holds the gate.</summary>
+    /// <summary>Admits queued appends while there is buffer space. The caller holds the lock.</summary>
     private void AdmitWaiting()
     {
         while (_waiting.TryPeek(out var next))
@@ -134,7 +132,7 @@ internal sealed partial class WriteAheadLog
             {
                 if (_pendingBytes + LogBatch.SizeOf(next.Payload.Length) > _options.MaxPendingBytes)
                     return;
-                // Claimed before it is added: a cancellation that comes first must find the record nowhere.
+                // Claim the append before adding it, so that a canceled record is never written.
                 if (next.Admitted.TrySetResult(_filling.Durable.Task))
                     TryAdmit(next.Stream, next.Payload.Span, canWait: false, out _);
             }

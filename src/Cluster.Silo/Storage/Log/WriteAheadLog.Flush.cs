@@ -5,20 +5,19 @@ namespace Cluster.Silo.Storage.Log;
 
 internal sealed partial class WriteAheadLog
 {
-    /// <summary>How long a record waits for which nobody does.</summary>
+    /// <summary>The maximum delay before a deferred record is written.</summary>
     private static readonly TimeSpan AtMostWaits = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Whether the flushing thread waits without a limit, as it does after a second without records. Only then must a record that can wait
-    /// wake it.
+    /// Whether the flushing thread is waiting indefinitely, as it does after an idle second. Only then must a deferred append wake it.
     /// </summary>
     private bool _isAsleep;
 
-    // Touched by the flushing thread alone, but for _last, which others read.
+    // Only the flushing thread uses these, except that other threads read _last.
     private ILogFile _segment;
     private long _segmentLength;
 
-    // How far the segment's file goes: from the last batch to here, it holds zeros.
+    // The segment's preallocated length. The file holds zeros from the last batch up to here.
     private long _prepared;
     private byte[]? _zeros;
     private long _last;
@@ -99,7 +98,7 @@ internal sealed partial class WriteAheadLog
         if (_full is not null)
             EndWaitForRoom(hasRoom: refusal is null);
 
-        // A batch that is durable stays so, even if the segment for the snapshot's boundary can't be made.
+        // The batch is durable even if creating the segment for the snapshot boundary fails.
         var boundaryRefusal = batch.Boundary is null ? null : refusal ?? Attempt(batch, _ => BeginSegment());
         var (durable, boundary, waiters) = (batch.Durable, batch.Boundary, batch.Waiters);
         lock (_gate)
@@ -173,7 +172,7 @@ internal sealed partial class WriteAheadLog
         }
         catch (IOException exception) when (LogFullException.Describes(exception))
         {
-            // Only when nothing of the batch can come back after a crash may the callers be told that it was not appended.
+            // Truncate and sync first: "not appended" is true only if no part of the batch can reappear after a crash.
             _segment.SetLength(_segmentLength);
             _segment.Sync();
             _prepared = _segmentLength;
@@ -181,9 +180,7 @@ internal sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>
-    /// Has the segment go on with zeros when the batch that ends here made it longer; they become durable along with the batch.
-    /// </summary>
+    /// <summary>Preallocates zeros after a batch that extended the segment. They are synced with the batch.</summary>
     private void Prepare(long end)
     {
         if (end <= _prepared)
@@ -200,7 +197,7 @@ internal sealed partial class WriteAheadLog
         }
         catch (IOException exception) when (LogFullException.Describes(exception))
         {
-            // There is room for the batch, and that is what counts.
+            // The batch itself fits, and preallocation is optional.
             _segment.SetLength(end);
         }
     }
@@ -232,7 +229,7 @@ internal sealed partial class WriteAheadLog
             throw new LogFullException(_directory.Path, exception);
         }
 
-        // What a crash brings back of the zeros does no harm.
+        // The truncation needs no sync, because zeros that reappear after a crash are harmless.
         _segment.SetLength(_segmentLength);
         _segment.Dispose();
         _segment = next;

@@ -4,7 +4,7 @@ internal sealed partial class WriteAheadLog
 {
     private static readonly TimeSpan LooksForRoomEvery = TimeSpan.FromMilliseconds(250);
 
-    // Touched by the flushing thread alone, but for _full, which others read.
+    // Only the flushing thread uses these, except that other threads read _full.
     private LogBatch? _kept;
     private volatile LogFullException? _full;
     private bool _isFullLogged;
@@ -12,7 +12,7 @@ internal sealed partial class WriteAheadLog
     /// <summary>Set while a batch waits for room, see <see cref="WriteAheadLogOptions.WaitsForRoom"/>.</summary>
     public LogFullException? Full => _full;
 
-    /// <summary>Keeps a batch that found no room, to write it before any other. False if the log is closing and cannot wait.</summary>
+    /// <summary>Retains a batch that hit a full disk, to retry it before any other. Returns false if the log is closing.</summary>
     private bool TryKeep(LogBatch batch, LogFullException full)
     {
         lock (_gate)
@@ -31,7 +31,7 @@ internal sealed partial class WriteAheadLog
         return true;
     }
 
-    /// <summary>The kept batch, after a pause; the caller holds the gate.</summary>
+    /// <summary>Returns the retained batch after the retry delay. The caller holds the lock.</summary>
     private LogBatch TakeKept(LogBatch kept, bool wait)
     {
         if (wait && !_stopping)

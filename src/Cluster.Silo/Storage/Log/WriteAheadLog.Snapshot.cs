@@ -8,7 +8,7 @@ internal sealed partial class WriteAheadLog
     private int _snapshotting;
     private Task _snapshot = Task.CompletedTask;
 
-    /// <summary>How many segments a start would have to read behind the newest snapshot; the owner's cue to save another.</summary>
+    /// <summary>The number of segments after the newest snapshot. The owner uses it to decide when to save another.</summary>
     public int SegmentCount
     {
         get
@@ -18,11 +18,11 @@ internal sealed partial class WriteAheadLog
         }
     }
 
-    /// <summary>Replaces everything appended so far by records that stand for the same state, and frees the segments before them.</summary>
+    /// <summary>Replaces all records so far with a snapshot of the same state, and deletes the segments that it covers.</summary>
     /// <param name="capture">
-    /// Called once, before this method returns its task. What it returns must contain the effect of every record appended before this
-    /// call. It is enumerated later, on another thread, while appends go on; it may contain the effects of later records if replaying
-    /// those over it changes nothing.
+    /// Called once, before this method returns. The result must include the effect of every record appended before this call. It is
+    /// enumerated later on another thread, concurrently with appends. It may include the effects of later records if replaying them over it
+    /// changes nothing.
     /// </param>
     /// <param name="cancellationToken">Leaves the log as it was.</param>
     /// <returns>Completes when the snapshot is durable. Until then, and if it fails, the log recovers from what it had before.</returns>
@@ -43,7 +43,7 @@ internal sealed partial class WriteAheadLog
             lock (_gate)
             {
                 ThrowIfClosed();
-                // Records that come from now on stand behind the boundary, in a segment of their own.
+                // Later records go after the boundary, in a new segment.
                 _filling.Boundary = boundary;
                 _closed.Enqueue(_filling);
                 _filling = NextBatch();
@@ -68,8 +68,8 @@ internal sealed partial class WriteAheadLog
                 return;
             await Task.Run(() => WriteSnapshot(through, records, cancellationToken), cancellationToken);
 
-            // Effects of records after the boundary may stand in the snapshot: they must be durable before it replaces anything,
-            // or a crash could keep a later record and lose an earlier one.
+            // The snapshot may include effects of records after the boundary. Those records must be durable before it is installed, or a
+            // crash could keep a later record and lose an earlier one.
             Task written;
             lock (_gate)
             {
@@ -77,7 +77,7 @@ internal sealed partial class WriteAheadLog
                 written = _newest;
             }
 
-            // A record refused for want of room never counted as appended, so only the log's own failure matters here.
+            // A record rejected because of a full disk was never appended, so only a failure of the log matters here.
             await written.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
             lock (_gate)
@@ -138,7 +138,7 @@ internal sealed partial class WriteAheadLog
         {
             var name = LogFileNames.Snapshot(through);
             _directory.Rename(name + LogFileNames.Temporary, name);
-            // The new name first: were the old files gone before it is durable, a crash would leave neither.
+            // Make the rename durable before deleting the old files, or a crash could lose both.
             _directory.Sync();
             DeleteCovered(through);
         }

@@ -8,10 +8,10 @@ namespace Cluster.Silo.Storage.Log;
 /// share its sync.
 /// </summary>
 /// <remarks>
-/// <para>When the task of an append completes, the record and all appended before it survive the death of the process and of the machine.
-/// Records are recovered in the order in which they were appended; of those not acknowledged, a prefix may be.</para>
-/// <para>A failed sync is never repeated and believed: the log fails every pending append with <see cref="LogFailedException"/>, takes no
-/// more, and has to be opened again. A full disk is the one failure that the log survives, see <see cref="LogFullException"/>.</para>
+/// <para>When an append completes, its record and all earlier ones survive a crash of the process or the machine. Recovery replays records
+/// in append order, and may include a prefix of the unacknowledged ones.</para>
+/// <para>A failed sync is never retried. The log fails all pending appends with <see cref="LogFailedException"/> and rejects new ones until
+/// it is reopened. A full disk is the only failure that the log survives (<see cref="LogFullException"/>).</para>
 /// <para>All members may be called from any thread.</para>
 /// </remarks>
 internal sealed partial class WriteAheadLog : IAsyncDisposable
@@ -50,16 +50,16 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
         }
     }
 
-    /// <summary>What was found when the log was opened.</summary>
+    /// <summary>The result of recovery when the log was opened.</summary>
     public RecoveredLog Recovered { get; }
 
     /// <summary>Every record up to this sequence is durable.</summary>
     public long DurableSequence => Interlocked.Read(ref _last);
 
-    /// <summary>Called on the log's thread after each batch that became durable; must return at once.</summary>
+    /// <summary>Called on the log's thread after each batch becomes durable. Must not block.</summary>
     public Action? Advanced { get; set; }
 
-    /// <summary>Why the log takes no more records; null while it does.</summary>
+    /// <summary>The failure that closed the log to appends, or null.</summary>
     public LogFailedException? Failure
     {
         get
@@ -69,11 +69,11 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
         }
     }
 
-    /// <summary>Recovers what the folder holds, gives it to <paramref name="replay"/> in order, and opens the log behind it.</summary>
-    /// <param name="directory">Belongs to the log from now on, also when opening fails.</param>
-    /// <param name="options">Sizes.</param>
+    /// <summary>Passes the recovered records to <paramref name="replay"/> in order, and opens the log for appending.</summary>
+    /// <param name="directory">The log's folder. The log takes ownership of it, even if opening fails.</param>
+    /// <param name="options">The log's settings.</param>
     /// <param name="replay">Called for each record of the newest snapshot, then for each record after it.</param>
-    /// <param name="logger">Told of cut tails, failures and snapshots.</param>
+    /// <param name="logger">Logs truncated tails, failures and snapshots.</param>
     /// <exception cref="LogCorruptException">Synced data is damaged or missing; the message names file and offset.</exception>
     public static WriteAheadLog Open(ILogDirectory directory, WriteAheadLogOptions options, LogReplay replay, ILogger logger) =>
         Open(directory, options, replay, logger, flushes: true);
@@ -98,12 +98,10 @@ internal sealed partial class WriteAheadLog : IAsyncDisposable
         }
     }
 
-    /// <summary>The owner has drawn its conclusions from <see cref="RecoveredLog.Start"/>: the next start stands for itself.</summary>
+    /// <summary>Deletes the start markers once the owner has acted on <see cref="RecoveredLog.Start"/>.</summary>
     public void ForgetStart() => LogStart.Forget(_directory);
 
-    /// <summary>
-    /// Writes and syncs what was appended so far, then closes the files; a snapshot that is being saved is given up or finished first.
-    /// </summary>
+    /// <summary>Writes and syncs all appended records, waits for any running snapshot to complete or fail, and closes the files.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)

@@ -10,8 +10,8 @@ internal sealed class WriteAheadLogOptions
     public long SegmentBytes { get; set; } = 64L << 20;
 
     /// <summary>
-    /// How many zeros are written behind a batch for which the segment had to grow, in bytes; 1 MiB by default, 0 for none. A sync of what
-    /// is written over them has no new length or place of a block to make durable besides: on ext4 it took 1.8 ms in place of 3.0.
+    /// The number of zero bytes to preallocate after a batch that extends the segment. The default is 1 MiB, and 0 disables it. Overwriting
+    /// them changes neither the file length nor the block allocation, which cut a sync on ext4 from 3.0 ms to 1.8 ms.
     /// </summary>
     [Range(0, 64 << 20)]
     public int PreparedBytes { get; set; } = 1 << 20;
@@ -23,8 +23,8 @@ internal sealed class WriteAheadLogOptions
     public int MaxPendingBytes { get; set; } = 32 << 20;
 
     /// <summary>
-    /// Whether a batch that finds the disk full is kept and written as soon as there is room, instead of being refused. For an owner
-    /// that changes its memory before the append. It has to stop appending while <see cref="WriteAheadLog.Full"/> is set.
+    /// Whether a batch that hits a full disk is retried until there is space, instead of being rejected. Use this if the owner updates its
+    /// in-memory state before appending. The owner must stop appending while <see cref="WriteAheadLog.Full"/> is set.
     /// </summary>
     public bool WaitsForRoom { get; set; }
 

@@ -1,8 +1,7 @@
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// The folder of one log, and all that the log asks of a file system. It is a seam so that tests can stop the log
-/// between any two operations and take away whatever was not synced.
+/// The file system operations on one log's folder. This seam lets tests crash the log between any two operations and discard unsynced data.
 /// </summary>
 /// <remarks>
 /// Creations, renames and deletions survive a power failure only after <see cref="Sync"/>, and until then may survive in any
@@ -22,7 +21,7 @@ internal interface ILogDirectory : IDisposable
     /// <summary>Opens an existing file for reading and writing.</summary>
     ILogFile Open(string name);
 
-    /// <summary>Gives a file another name and replaces what had that name, in one step.</summary>
+    /// <summary>Renames a file atomically, replacing any file with the target name.</summary>
     void Rename(string from, string to);
 
     void Delete(string name);

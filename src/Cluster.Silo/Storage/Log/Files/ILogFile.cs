@@ -5,7 +5,7 @@ internal interface ILogFile : IDisposable
 {
     long Length { get; }
 
-    /// <summary>Fills the buffer from the offset on as far as the file goes, and returns how many bytes that were.</summary>
+    /// <summary>Reads from the offset until the buffer is full or the file ends. Returns the number of bytes read.</summary>
     int Read(long offset, Span<byte> buffer);
 
     /// <summary>Writes all bytes at the offset. When it throws, any part of them may have been written.</summary>

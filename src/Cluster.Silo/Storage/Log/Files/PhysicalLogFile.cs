@@ -29,8 +29,7 @@ internal sealed class PhysicalLogFile(string path, FileMode mode) : ILogFile
     public void SetLength(long length) => RandomAccess.SetLength(_handle, length);
 
     /// <summary>
-    /// On Linux without what reading the content does not need, such as the time of the last change: fdatasync is about a third cheaper
-    /// than fsync.
+    /// Uses fdatasync on Linux. It skips metadata such as the modification time, and is about a third cheaper than fsync.
     /// </summary>
     public void Sync()
     {

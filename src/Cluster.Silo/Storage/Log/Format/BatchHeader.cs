@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Cluster.Silo.Storage.Log;
 
 /// <summary>
-/// Stands before each batch, the unit that is written and synced as one. Batch n+1 is written only after batch n was synced,
-/// so whoever finds a later batch knows that everything before it had reached the disk.
+/// Precedes each batch, the unit of writing and syncing. Batch n+1 is written only after batch n is synced, so the presence of a batch
+/// proves that all earlier ones reached the disk.
 /// </summary>
 /// <param name="Identity">The log's identity: bytes left over from another log never look like a batch of this one.</param>
 /// <param name="First">The sequence of the first record.</param>

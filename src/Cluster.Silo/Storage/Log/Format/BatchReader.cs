@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>Reads the batches of a segment or snapshot in order and stops at the first one that is not whole.</summary>
+/// <summary>Reads the batches of a segment or snapshot in order, and stops at the first incomplete or damaged one.</summary>
 internal sealed class BatchReader(ILogFile file, ulong identity)
 {
     private const int ScanBytes = 1 << 20;
@@ -11,14 +11,13 @@ internal sealed class BatchReader(ILogFile file, ulong identity)
     /// <summary>Where the next batch begins; after a failed read, where the damage is.</summary>
     public long Offset { get; private set; } = LogHeader.Bytes;
 
-    /// <summary>Where the batch read last begins; where the file's own header ends if there was none.</summary>
+    /// <summary>The offset of the last batch read, or null if none has been read.</summary>
     public long? LastBatch { get; private set; }
 
     public bool AtEnd => Offset == _length;
 
     /// <summary>
-    /// Where the file's last byte that is no zero ends, if it stands behind <see cref="Offset"/>; otherwise <see cref="Offset"/>. A log
-    /// writes zeros ahead of its batches.
+    /// Returns the offset after the file's last nonzero byte, but at least <see cref="Offset"/>. The log preallocates space with zeros.
     /// </summary>
     public long EndOfContent()
     {
@@ -35,7 +34,7 @@ internal sealed class BatchReader(ILogFile file, ulong identity)
         return Offset;
     }
 
-    /// <summary>Reads the next batch if a whole one with a good checksum stands there. The body is valid until the next call.</summary>
+    /// <summary>Reads the next batch if it is complete and its checksum matches. The body is valid until the next call.</summary>
     public bool TryRead(out BatchHeader header, out ReadOnlySpan<byte> body)
     {
         body = default;
@@ -55,8 +54,8 @@ internal sealed class BatchReader(ILogFile file, ulong identity)
     }
 
     /// <summary>
-    /// Looks behind the damage at <see cref="Offset"/> for the header of a batch that follows the expected one. If there is one,
-    /// the damaged batch had been synced; if there is none, the damage is what a crash leaves of a batch being written.
+    /// Scans past the damage at <see cref="Offset"/> for the header of a later batch. If one exists, the damaged batch had been synced.
+    /// Otherwise the damage is treated as a torn write.
     /// </summary>
     public long? FindLaterBatch(long expected)
     {

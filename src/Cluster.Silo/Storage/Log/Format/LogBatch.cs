@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>Records that will be written and synced together, already laid out as they will stand in the file.</summary>
+/// <summary>Records that are written and synced together, buffered in their on-disk layout.</summary>
 internal sealed class LogBatch
 {
     private const int RecordOverhead = sizeof(int) + 1;
@@ -13,7 +13,7 @@ internal sealed class LogBatch
 
     public int Count { get; private set; }
 
-    /// <summary>Whether somebody waits for it, or soon will.</summary>
+    /// <summary>Whether a caller waits for the batch, or soon will.</summary>
     public bool IsUrgent { get; set; }
 
     public int BodyBytes => _length - BatchHeader.Bytes;
@@ -24,10 +24,10 @@ internal sealed class LogBatch
     /// <summary>Completed on the log's thread, after <see cref="Durable"/>.</summary>
     public List<TaskCompletionSource>? Waiters { get; set; }
 
-    /// <summary>Set when a snapshot begins behind this batch: completes with the last sequence before the snapshot's boundary.</summary>
+    /// <summary>Set if a snapshot boundary follows this batch. Completes with the last sequence before the boundary.</summary>
     public TaskCompletionSource<long>? Boundary { get; set; }
 
-    /// <summary>What a record of this size adds to a batch.</summary>
+    /// <summary>The number of bytes that a record with this payload size adds to a batch.</summary>
     public static int SizeOf(int payloadBytes) => RecordOverhead + payloadBytes;
 
     public void Add(byte stream, ReadOnlySpan<byte> payload)
@@ -44,7 +44,7 @@ internal sealed class LogBatch
         Count++;
     }
 
-    /// <summary>The bytes of the whole batch, its header filled in.</summary>
+    /// <summary>Fills in the header and returns the batch's bytes.</summary>
     public ReadOnlySpan<byte> Seal(ulong identity, long first)
     {
         var body = _buffer.AsSpan(BatchHeader.Bytes, BodyBytes);
@@ -52,7 +52,7 @@ internal sealed class LogBatch
         return _buffer.AsSpan(0, _length);
     }
 
-    /// <summary>Makes the batch empty again; a buffer that one burst made large is given back.</summary>
+    /// <summary>Empties the batch, and shrinks a buffer that grew during a burst.</summary>
     public void Reset()
     {
         if (_buffer.Length > KeptBufferBytes)

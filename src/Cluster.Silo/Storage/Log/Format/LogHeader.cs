@@ -2,12 +2,10 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Storage.Log;
 
-/// <summary>
-/// The first bytes of a segment or snapshot: what it is, which log it belongs to and where in the sequence it stands.
-/// </summary>
+/// <summary>The header of a segment or snapshot file.</summary>
 /// <param name="Kind">Segment or snapshot.</param>
-/// <param name="Identity">Drawn once for each log, so that files of another log are never taken for ours.</param>
-/// <param name="Sequence">Of a segment, the sequence of its first record; of a snapshot, the last sequence it contains.</param>
+/// <param name="Identity">The log's random ID, which distinguishes its files from those of other logs.</param>
+/// <param name="Sequence">The sequence of a segment's first record, or the last sequence that a snapshot covers.</param>
 internal readonly record struct LogHeader(LogHeader.FileKind Kind, ulong Identity, long Sequence)
 {
     public const int Bytes = 32;
