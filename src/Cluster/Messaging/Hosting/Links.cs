@@ -283,7 +283,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private static partial void LogFailed(ILogger logger, Exception failure, LinkKind kind);
 
     [LoggerMessage(4, LogLevel.Warning,
-        "A message from {Endpoint} has been handled for {Duration}, and later ones wait: a handler blocks, or the process has stalled")]
+        "Messages from {Endpoint} have been delayed for {Duration}: a handler blocks, or the process has stalled")]
     private static partial void LogBlocked(ILogger logger, string endpoint, TimeSpan duration);
 
     [LoggerMessage(5, LogLevel.Warning, "The link with {Endpoint} failed, and grain calls are used until it is open again")]

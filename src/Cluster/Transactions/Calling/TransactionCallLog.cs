@@ -4,13 +4,13 @@ namespace Cluster.Transactions.Calling;
 
 internal static partial class TransactionCallLog
 {
-    [LoggerMessage(1, LogLevel.Debug, "{Calls} requests to participants of transactions got lost on their way.")]
+    [LoggerMessage(1, LogLevel.Debug, "Failed to send {Calls} requests to transaction participants.")]
     public static partial void CallsLost(this ILogger logger, Exception exception, int calls);
 
-    [LoggerMessage(2, LogLevel.Warning, "Participant {Participant} failed in what it was to do for transaction {Transaction}.")]
+    [LoggerMessage(2, LogLevel.Warning, "Participant {Participant} failed to prepare, commit or abort transaction {Transaction}.")]
     public static partial void ParticipantFailed(this ILogger logger, Exception exception, string participant, string transaction);
 
-    [LoggerMessage(3, LogLevel.Debug, "A message with {Calls} declared transactions got lost on its way.")]
+    [LoggerMessage(3, LogLevel.Debug, "Failed to submit {Calls} declared transactions.")]
     public static partial void SubmissionLost(this ILogger logger, Exception exception, int calls);
 
     [LoggerMessage(4, LogLevel.Error, "A batch of {Count} messages for participants of transactions failed.")]
