@@ -66,7 +66,7 @@ public sealed class WordCountMapper : Mapper
         }
     }
 
-    /// <summary>What must be done to single words: decided for a whole chunk at once, since text that needs it is rare.</summary>
+    /// <summary>Determines which rewrites words may need. Decided once per chunk, because few inputs need any.</summary>
     private WordRewrite Rewrites(ReadOnlySpan<byte> lines)
     {
         var rewrite = WordRewrite.None;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Blocks;
 
-/// <summary>The memory that a silo's blocks may take together. Safe for many threads.</summary>
+/// <summary>The shared memory budget of a silo's blocks. Thread-safe.</summary>
 internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
 {
     private const long MostGarbage = 192 << 20;
@@ -24,8 +24,8 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
     }
 
     /// <summary>
-    /// Starts a background collection when the heap has grown while blocks take much memory. By itself the collector lets dead blocks grow
-    /// to a multiple of the live ones.
+    /// Starts a background garbage collection if block usage is high and the heap has grown. The GC would otherwise let dead blocks grow to
+    /// several times the size of the live ones.
     /// </summary>
     public void LimitGarbage()
     {

@@ -3,8 +3,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Data.Blocks;
 
 /// <summary>
-/// The output of one task: for each segment (a reduce partition, or one of the two orders of a reduce output) a list of blocks, in memory
-/// as long as the silo's budget allows, else in one file of the work folder. Written by one thread, then read by any number of them.
+/// One task's output: a list of blocks for each segment (a reduce partition, or one sort order of a reduce output). Blocks stay in memory
+/// while the silo's budget allows, and otherwise spill to one file. Written by one thread, then read concurrently.
 /// </summary>
 internal sealed class SegmentSet : IDisposable
 {
@@ -62,7 +62,7 @@ internal sealed class SegmentSet : IDisposable
     }
 
     /// <summary>The bytes of a block.</summary>
-    /// <exception cref="ObjectDisposedException">The output was given up.</exception>
+    /// <exception cref="ObjectDisposedException">The output was discarded.</exception>
     public byte[] Read(int segment, int block)
     {
         _memory.LimitGarbage();
@@ -82,7 +82,7 @@ internal sealed class SegmentSet : IDisposable
     }
 
     /// <summary>As <see cref="Read"/>, for callers that must not block.</summary>
-    /// <exception cref="ObjectDisposedException">The output was given up.</exception>
+    /// <exception cref="ObjectDisposedException">The output was discarded.</exception>
     public async ValueTask<byte[]> ReadAsync(int segment, int block, CancellationToken cancellationToken)
     {
         _memory.LimitGarbage();

@@ -3,15 +3,15 @@ using Cluster.Silo.Data.Blocks;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// The blocks of a segment until it is whole. One that comes in a single message is used as it came; a longer one is kept where outputs are
-/// kept, within the silo's memory budget or in its work folder.
+/// Buffers a segment's blocks until it is complete. A segment that fits in one message is used without copying. A longer one goes to the
+/// block store, which may spill it.
 /// </summary>
 internal sealed class ArrivingSegment(BlockStore store) : IDisposable
 {
     private IReadOnlyList<byte[]> _whole = [];
     private SegmentSet? _kept;
 
-    /// <summary>How many blocks have been kept: the one to ask for next.</summary>
+    /// <summary>The number of buffered blocks, which is also the index of the next block to fetch.</summary>
     public int BlockCount => _kept?.BlockCount(0) ?? 0;
 
     public void Add(IReadOnlyList<byte[]> blocks, bool isEnd)

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>What the tasks of a silo share.</summary>
+/// <summary>The services that a silo's tasks share.</summary>
 internal sealed class HostServices(
     WorkerSet workers,
     BlockStore blocks,

@@ -60,10 +60,10 @@ internal sealed class HostedJob : IDisposable
     /// <summary>When a driver last called, as a timestamp of the time provider.</summary>
     public long LastCall { get; private set; }
 
-    /// <summary>Loaded with the first task. Safe for many threads.</summary>
+    /// <summary>The job's code, loaded by the first task. Thread-safe.</summary>
     public JobCode Code => _code.Value;
 
-    /// <summary>Ends when another output becomes known.</summary>
+    /// <summary>Completes when the driver announces another output.</summary>
     public Task OutputsChanged => _outputsChanged.Task;
 
     public void Touch() => LastCall = Services.Time.GetTimestamp();
@@ -117,7 +117,7 @@ internal sealed class HostedJob : IDisposable
         }
     }
 
-    /// <summary>What changed since a version, and all that is at work; waits for a change when there is none.</summary>
+    /// <summary>Reports the tasks that are running or have changed since a version. Waits for a change if there is none.</summary>
     public async Task<HostReport> ReportAsync(long seen, TimeSpan wait)
     {
         if (_version <= seen && wait > TimeSpan.Zero)
@@ -186,7 +186,7 @@ internal sealed class HostedJob : IDisposable
         }
         catch (Exception e)
         {
-            // Not hidden: the driver tries elsewhere, and in the end the job fails with this error.
+            // The driver retries on another silo, or fails the job with this error.
             outcome = "failed";
             activity?.SetStatus(ActivityStatusCode.Error, e.Message);
             Services.Logger.TaskFailed(e, Plan.JobId, task.Attempt.Task.Stage, task.Attempt.Task.Index);

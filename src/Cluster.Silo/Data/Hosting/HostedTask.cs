@@ -4,7 +4,7 @@ using Cluster.Silo.Data.Messages;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// An attempt at a task on this silo. But for <see cref="AddBytes"/>, it is touched on the partition host's scheduler alone.
+/// A task attempt on this silo. Except for <see cref="AddBytes"/>, it is accessed only on the partition host's scheduler.
 /// </summary>
 internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
 
     public SegmentSet? Output { get; private set; }
 
-    /// <summary>Of a map task: what was no text in the encoding that it was read in.</summary>
+    /// <summary>For a map task: the input that was invalid in its encoding.</summary>
     public IReadOnlyList<GarbledText>? Garbled { get; set; }
 
     /// <inheritdoc cref="TaskReport.Warnings"/>
@@ -41,7 +41,7 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
 
     private WrittenResult? Result { get; set; }
 
-    /// <summary>Called by workers as they go on.</summary>
+    /// <summary>Called by workers to report progress.</summary>
     public void AddBytes(long bytes) => Interlocked.Add(ref _bytes, bytes);
 
     public void Changed() => Version = job.NextVersion();
@@ -103,7 +103,7 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
         Warnings = Warnings,
     };
 
-    /// <summary>Stops the attempt and gives its output up.</summary>
+    /// <summary>Stops the attempt and discards its output.</summary>
     public void Dispose()
     {
         Stopping.Cancel();

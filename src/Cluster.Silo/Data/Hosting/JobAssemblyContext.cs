@@ -4,9 +4,9 @@ using System.Runtime.Loader;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// Holds a job's assembly and what it brings along, apart from the silo's own and from other jobs', until the job has ended. Assemblies
-/// that the silo has loaded already are shared, so that <see cref="Cluster.Data.Mapper"/> is the same type on both sides. Files are read,
-/// not mapped: they can be replaced while a job runs.
+/// Isolates a job's assembly and its dependencies from the silo and other jobs until the job ends. Assemblies that the silo has already
+/// loaded are shared, so that <see cref="Cluster.Data.Mapper"/> is the same type on both sides. Files are read rather than mapped, so they
+/// can be replaced while a job runs.
 /// </summary>
 internal sealed class JobAssemblyContext(string path) : AssemblyLoadContext(Path.GetFileNameWithoutExtension(path), isCollectible: true)
 {

@@ -50,7 +50,7 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
 
     public void Dispose() => context?.Unload();
 
-    /// <summary>The file of an assembly, if it lies in the folder that alone is allowed.</summary>
+    /// <summary>Resolves an assembly's path, and throws unless the file exists in the allowed folder.</summary>
     internal static string AllowedPath(string file, ClusterDataOptions options)
     {
         if (options.JobAssemblies is not { Length: > 0 } folder)
@@ -126,7 +126,7 @@ internal abstract class JobCode(JobSpec spec, AssemblyLoadContext? context) : ID
         }
     }
 
-    /// <summary>Any exception of the user's code means that the settings do not suit it.</summary>
+    /// <summary>Treats any exception from user code as a rejection of the settings.</summary>
     private static void Configure(Type type, Action configure)
     {
         try

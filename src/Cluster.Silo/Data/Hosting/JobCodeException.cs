@@ -1,9 +1,9 @@
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>A job's mapper or reducer cannot be loaded or configured. Never worth a retry.</summary>
-/// <param name="option">The option of the job that it is about.</param>
-/// <param name="message">What is wrong, for people.</param>
-/// <param name="innerException">What it came from.</param>
+/// <summary>Thrown when a job's mapper or reducer cannot be loaded or configured. Not retryable.</summary>
+/// <param name="option">The job option that caused the error.</param>
+/// <param name="message">The message for the user.</param>
+/// <param name="innerException">The cause.</param>
 internal sealed class JobCodeException(string option, string message, Exception? innerException = null) : Exception(message, innerException)
 {
     public string Option { get; } = option;

@@ -3,12 +3,12 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>Fetches blocks of outputs from other silos (and, by the same way, from this one).</summary>
+/// <summary>Fetches output blocks from any silo, including this one.</summary>
 internal static class OutputFetcher
 {
     private static readonly CallRetries Retries = new() { MaxAttempts = 3, Pause = TimeSpan.FromMilliseconds(200) };
 
-    /// <summary>The answers to the first items, or null when the silo is gone or does not answer: its outputs are lost then.</summary>
+    /// <summary>Returns results for a prefix of the items, or null if the silo is gone or unresponsive and its outputs are lost.</summary>
     public static async Task<IReadOnlyList<FetchedItem>?> FetchAsync(
         HostedJob job, string host, IReadOnlyList<FetchItem> items, CancellationToken cancellationToken)
     {

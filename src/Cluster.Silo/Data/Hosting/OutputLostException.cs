@@ -1,4 +1,6 @@
 namespace Cluster.Silo.Data.Hosting;
 
-/// <summary>An output that a task needs cannot be fetched any more. The task's report names it; the attempt is not to blame.</summary>
+/// <summary>
+/// Thrown when a task cannot fetch an output. The task's report names the output, and the attempt does not count as failed.
+/// </summary>
 internal sealed class OutputLostException : Exception;

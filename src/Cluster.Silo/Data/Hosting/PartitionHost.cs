@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// Runs a silo's share of all data jobs. A grain service: one for each silo, addressed by silo, so no directory stands between a driver and
-/// the partition it placed, and no second activation can be. Its calls interleave; its state is touched on its own scheduler alone.
+/// Runs a silo's share of all data jobs. As a grain service it is addressed by silo, so it needs no directory lookup and cannot have
+/// duplicate activations. Its calls interleave, and its state is accessed only on its own scheduler.
 /// </summary>
 internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, HostServices services)
     : GrainService(id, silo, loggers), IPartitionHost
@@ -15,7 +15,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
     private const int FetchBytes = 1 << 20;
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(15);
 
-    /// <summary>A job whose driver is silent for so long is dropped; should it come back, the silo's outputs are made again.</summary>
+    /// <summary>A job is dropped if its driver does not call for this long. If the driver returns, the outputs are recomputed.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<string, HostedJob> _jobs = [];
@@ -150,7 +150,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
             return Standing.Current;
         }
 
-        // An epoch that this silo was not opened with is either stale, or its driver has not come round to this silo yet.
+        // An earlier epoch is stale. A later one belongs to a driver that has not yet opened the job on this silo.
         var standing = epoch < job.Epoch ? Standing.Fenced : Standing.Unknown;
         job = null;
         return standing;

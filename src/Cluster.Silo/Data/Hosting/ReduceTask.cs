@@ -5,10 +5,9 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Hosting;
 
 /// <summary>
-/// Takes a partition of a shuffle: fetches its segment of every output that has a part of it, folds them and sorts the result, or makes of
-/// it what the next stage of a pipeline needs. From each silo it fetches one message of blocks at a time, while it folds the one before. A
-/// segment is folded once it is there as a whole, so that one whose silo dies in between leaves nothing behind, and each output counts
-/// once.
+/// Reduces one partition of a shuffle. It fetches the partition's segment from each upstream output and folds the pairs, then sorts them or
+/// runs the pipeline's next stage. It prefetches one message per silo while folding the previous one. A segment is folded only when it is
+/// complete, so a silo's death during the transfer leaves no partial data, and each output counts once.
 /// </summary>
 internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 {
@@ -37,7 +36,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         }
         finally
         {
-            // However the shuffle ends, nothing may be folding any more when the table goes back to where others get it from.
+            // All folding must have stopped before the table is returned to the pool, even after a failure.
             await _ending.CancelAsync();
             await Task.WhenAll(_fetching.Values)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -81,7 +80,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
             }
         }
 
-        // Every output is spoken for; the last ones may still be folded.
+        // All outputs have arrived, but the last ones may still be folding.
         await Task.WhenAll(_fetching.Values);
     }
 
@@ -117,7 +116,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
                 return;
             }
 
-            // The next message is on its way while this one is folded.
+            // Prefetch the next message while folding this one.
             var (after, fromBlock) = PlaceAfter(fetched, next, segment.BlockCount);
             if (after < attempts.Count)
             {
@@ -131,7 +130,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         }
     }
 
-    /// <summary>Takes an answer for the attempt that is next, and says which one is next then.</summary>
+    /// <summary>Processes a result for the current attempt, and returns the index of the attempt to continue with.</summary>
     private async Task<int> TakeAsync(FetchedItem item, List<TaskAttempt> attempts, int next, ArrivingSegment segment)
     {
         if (item.IsMissing)
@@ -174,7 +173,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 
     private async Task FoldAsync(TaskId source, ArrivingSegment segment)
     {
-        // Another silo may have delivered the same meanwhile, when this one was thought to be lost.
+        // Another silo may have delivered the same output after this one was presumed lost.
         if (!_taken.Add(source))
         {
             return;

@@ -25,7 +25,7 @@ internal sealed class SegmentFeed
 
     public PairCursor Cursor { get; } = new();
 
-    /// <exception cref="OutputLostException">The silo is gone or gave the output up.</exception>
+    /// <exception cref="OutputLostException">The silo is gone or has discarded the output.</exception>
     public async Task RefillAsync()
     {
         if (await _ahead is not [{ IsMissing: false } item])

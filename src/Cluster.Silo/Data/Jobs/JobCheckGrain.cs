@@ -3,9 +3,7 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>
-/// Looks at a job before it starts. What takes long to find out, as a glob over very many folders may, is left to the job itself.
-/// </summary>
+/// <summary>Checks a job before it starts. Slow checks, such as a glob over many folders, are left to the job itself.</summary>
 [StatelessWorker]
 [GrainType("jobcheck")]
 internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Grain, IJobCheckGrain
@@ -20,7 +18,7 @@ internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Gra
         var token = stop.Token;
         try
         {
-            // Files may answer slowly, and the classes' constructors are the user's: neither may hold a grain's thread.
+            // File access and user constructors may be slow, so they must run off the grain scheduler.
             return await Task.Run(() => planner.CheckAsync(spec, token), token).WaitAsync(Patience, time, cancellationToken);
         }
         catch (TimeoutException)

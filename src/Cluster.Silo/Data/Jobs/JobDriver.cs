@@ -7,12 +7,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>
-/// Moves messages between a job's tracker and the silos, as membership has them. Runs on the scheduler of the job's grain.
-/// </summary>
+/// <summary>Relays messages between a job's tracker and the active silos. Runs on the job grain's scheduler.</summary>
 internal sealed class JobDriver
 {
-    /// <summary>How long tasks are held back for silos that have not answered yet and may have outputs of an earlier driver.</summary>
+    /// <summary>How long scheduling waits for silos that have not responded and may have outputs from an earlier driver.</summary>
     private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(1.5);
 
     private readonly JobTracker _tracker;
@@ -50,7 +48,7 @@ internal sealed class JobDriver
     /// <summary>The driver's own silo, which the job uses first.</summary>
     public required SiloAddress Home { get; init; }
 
-    /// <summary>On how many silos the job is opened. The others get no message.</summary>
+    /// <summary>The maximum number of silos on which the job is opened. Other silos receive no messages.</summary>
     public required int MaxSilos { get; set; }
 
     public TimeProvider Time { get; }
@@ -61,8 +59,7 @@ internal sealed class JobDriver
     public JobTracker Tracker => _tracker;
 
     /// <summary>
-    /// Drives the job to its end and yields the result, whose file then stands under its name. <paramref name="commit"/> is awaited before
-    /// the file gets it.
+    /// Runs the job to completion and returns its result. Awaits <paramref name="commit"/> before the result file gets its final name.
     /// </summary>
     /// <exception cref="JobErrorException">The job failed.</exception>
     /// <exception cref="DriverFencedException">Another driver has taken over.</exception>
@@ -132,7 +129,7 @@ internal sealed class JobDriver
         }
     }
 
-    /// <summary>Ends the job's share on its silos. What does not arrive, silos do by themselves after some minutes.</summary>
+    /// <summary>Closes the job on its silos. A silo that misses the message drops the job after a few minutes.</summary>
     public async Task CloseAsync()
     {
         foreach (var poller in _pollers.Values)
@@ -179,7 +176,7 @@ internal sealed class JobDriver
         Changed();
     }
 
-    /// <summary>Ends the drive with a failure that none of its parts expected.</summary>
+    /// <summary>Stops the driver with an unexpected exception.</summary>
     internal void BrokeOff(Exception failure)
     {
         _breakdown ??= ExceptionDispatchInfo.Capture(failure);

@@ -6,8 +6,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// What the next driver is to tell people of this one's work. It stands in a document of its own, written at most once a second while
-/// something changes and once more when the activation stops, so a short job writes none and a killed driver takes its last second along.
+/// Saves progress for the next driver's status reports. It is a separate document, written at most once a second while it changes and again
+/// when the activation stops. A short job therefore writes none, and a killed driver loses its last second of progress.
 /// </summary>
 internal sealed partial class JobGrain
 {
@@ -18,7 +18,7 @@ internal sealed partial class JobGrain
     private static JobProgress? ReadProgress(StoredDocument document) =>
         document.Json is { } json ? JsonSerializer.Deserialize<JobProgress>(json) : null;
 
-    /// <summary>What earlier drivers noted, as it stands in the storage now.</summary>
+    /// <summary>Rereads the progress that earlier drivers saved.</summary>
     private async Task<JobProgress?> EarlierProgressAsync()
     {
         try
@@ -27,14 +27,14 @@ internal sealed partial class JobGrain
         }
         catch (Exception e) when (!_stopping.IsCancellationRequested)
         {
-            // Not hidden: logged, and what was read at the activation stands.
+            // Fall back to the state in memory.
             logger.ProgressFailed(e, Id);
         }
 
         return ReadProgress(progress.State);
     }
 
-    /// <summary>Notes the progress until it is told to stop. Does not throw.</summary>
+    /// <summary>Saves progress periodically until canceled. Does not throw.</summary>
     private async Task NoteProgressAsync(JobTracker tracker, CancellationToken stop)
     {
         while (true)
@@ -70,13 +70,13 @@ internal sealed partial class JobGrain
         }
         catch (Exception e)
         {
-            // Not hidden: logged and tried again with the next note; the job does not need it.
+            // The next save retries. The job does not depend on this document.
             logger.ProgressFailed(e, Id);
         }
     }
 
     /// <summary>
-    /// An earlier driver wrote late, and the next note counts that in; or a later one did, and this one will stop by itself.
+    /// Merges progress that an earlier driver wrote late. Ignores a later driver's progress, because this driver will then be fenced.
     /// </summary>
     private async Task LearnAsync(JobTracker tracker)
     {

@@ -9,17 +9,17 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>The course of a job, from its plan to its end.</summary>
+/// <summary>A job's lifecycle, from planning to completion.</summary>
 internal sealed partial class JobGrain
 {
-    /// <summary>After so many failures of its drivers that nobody expected, the job fails.</summary>
+    /// <summary>The job fails after this many unexpected driver failures.</summary>
     public const int MaxBreakdowns = 5;
 
-    /// <summary>From here on the job is not cancelled any more: its file may stand under the final name at any moment.</summary>
+    /// <summary>Once set, the job cannot be canceled, because its file may get its final name at any moment.</summary>
     private bool _isCommitting;
 
     /// <summary>
-    /// Drives the job until it has ended, or until this activation must stop; another one takes it up then. Does not throw.
+    /// Drives the job until it finishes or this activation must stop, in which case another one resumes it. Does not throw.
     /// </summary>
     private async Task RunAsync(bool claim)
     {
@@ -35,11 +35,11 @@ internal sealed partial class JobGrain
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // This activation ends; the record says where the next one goes on.
+            // The grain is deactivating. The next activation resumes from the stored record.
         }
         catch (Exception e)
         {
-            // Not hidden: it is logged, and the job is not over. The watch of the silos activates it again, and the next driver goes on.
+            // JobWatch reactivates an unfinished job, and the next driver resumes it.
             logger.DrivingFailed(e, Id);
             await BreakOffAsync(e);
             if (!IsFinal)
@@ -49,7 +49,7 @@ internal sealed partial class JobGrain
         }
     }
 
-    /// <summary>Counts a failure of the driver itself; one too many ends the job, since it would come for ever. Does not throw.</summary>
+    /// <summary>Counts a driver failure, and fails the job at the limit so that it is not retried forever. Does not throw.</summary>
     private async Task BreakOffAsync(Exception failure)
     {
         try
@@ -69,7 +69,7 @@ internal sealed partial class JobGrain
         }
         catch (Exception e) when (e is InconsistentStateException || _stopping.IsCancellationRequested)
         {
-            // Another driver has taken over, or this activation ends; the failure is logged, and counts for no one.
+            // Another driver has taken over, or the grain is deactivating, so the failure may go uncounted.
             logger.Fenced(Id, e.Message);
         }
     }
@@ -122,7 +122,7 @@ internal sealed partial class JobGrain
         }
         catch (JobErrorException) when (_isCommitting && _job!.Tables?.Write is { } write)
         {
-            // A silo may have committed and died, and a task that was repeated for its sake may then have failed.
+            // A silo may have committed and died, and a task that was rerun because of that may then have failed.
             if (await Task.Run(() => tables.FindCommitAsync(write, cancellationToken), cancellationToken) is { } committed)
             {
                 return committed;
@@ -164,8 +164,7 @@ internal sealed partial class JobGrain
         }
         catch (Exception e) when (e is not (OperationCanceledException or InputException or ResultException or JobCodeException))
         {
-            // Planning reads the user's files and runs the user's code. What it stumbles over today it stumbles over tomorrow, so the job
-            // ends here.
+            // Planning reads user files and runs user code, so a retry would fail in the same way.
             throw new JobErrorException($"The job cannot be planned: {e.GetType().Name}: {e.Message}");
         }
 
@@ -187,7 +186,7 @@ internal sealed partial class JobGrain
         var tracker = _driver?.Tracker;
         if (tracker is { Epoch: > 1 })
         {
-            // The driver before this one may have noted its last counts after this one had begun.
+            // The previous driver may have saved its last counts after this one started.
             await LearnAsync(tracker);
         }
 

@@ -4,7 +4,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>How the job is made durable.</summary>
+/// <summary>Persists the job.</summary>
 internal sealed partial class JobGrain
 {
     private const string StateName = "job";
@@ -17,8 +17,8 @@ internal sealed partial class JobGrain
     private Task _ending = Task.CompletedTask;
 
     /// <summary>
-    /// The record, if it is this job's. Storage of format 1 took the identities 42 and 042 for the same, and its records do not name the
-    /// job. The index does: it has all jobs but those whose records are to be deleted.
+    /// Reads the record if it belongs to this job. Storage format 1 treated the IDs 42 and 042 as equal, and its records have no ID. The
+    /// index resolves this, because it lists all jobs except those whose records await deletion.
     /// </summary>
     private async Task<JobRecord?> ReadOwnAsync(CancellationToken cancellationToken)
     {
@@ -56,8 +56,8 @@ internal sealed partial class JobGrain
     }
 
     /// <summary>
-    /// Writes the record, again and again while the storage fails. A write that failed may have taken effect: the next one then finds
-    /// another ETag, and reading tells whether the record is this driver's own.
+    /// Writes the record, and retries while storage fails. A failed write may have taken effect. The retry then gets an ETag conflict, and
+    /// rereads the record to check whether it is this driver's own.
     /// </summary>
     /// <exception cref="InconsistentStateException">Another activation has written.</exception>
     private async Task SaveAsync(JobRecord job)
@@ -120,7 +120,7 @@ internal sealed partial class JobGrain
             }
             catch (Exception e)
             {
-                // Not hidden: logged and tried again; the job itself has ended well.
+                // Retried below. The job's outcome is already stored.
                 logger.IndexFailed(e, Id);
             }
 

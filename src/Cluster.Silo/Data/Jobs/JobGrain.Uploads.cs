@@ -16,8 +16,8 @@ internal sealed partial class JobGrain
     }
 
     /// <summary>
-    /// A silo can die before it reports its upload's ID, so this takes all open uploads of the path. It therefore looks only if an
-    /// attempt to write may have been lost, and before the job is seen to end and the next one can start.
+    /// Lists all open uploads of the output path, because a silo can die before it reports its upload ID. To spare other jobs' uploads, it
+    /// does so only if a write attempt may have been lost, and before this job's end becomes visible.
     /// </summary>
     private async Task<IReadOnlyList<string>> FindLostUploadsAsync(JobState state)
     {

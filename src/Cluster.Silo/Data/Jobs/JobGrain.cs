@@ -19,8 +19,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// A job. Its record in grain storage is the truth, and every write of it is ETag-checked: of two activations that drive the same job, the
-/// one with the later epoch goes on and the other stops at its next write, or when a silo refuses it.
+/// A job. Its record in grain storage is authoritative, and every write is ETag-checked. If two activations drive the same job, the one
+/// with the later epoch continues. The other stops at its next write, or when a silo rejects it.
 /// </summary>
 [Reentrant]
 [GrainType("job")]
@@ -44,7 +44,7 @@ internal sealed partial class JobGrain(
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
-    // The end of this activation, and the end of the job by request.
+    // Signal deactivation and a request to cancel the job, respectively.
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _cancelling = new();
     private readonly SemaphoreSlim _submitting = new(1);
@@ -119,7 +119,7 @@ internal sealed partial class JobGrain(
                     $"The job {Id} exists and has other options. Choose another ID, or get the existing job.", nameof(options));
             }
 
-            // Said again: the first time may have ended between the record and the index.
+            // This is a retry. The first call may have failed after writing the record but before updating the index.
             await RecordAsync(cancellationToken);
         }
         finally
@@ -174,7 +174,7 @@ internal sealed partial class JobGrain(
     {
         if (_job is null && JobRecord.Read(storage.State) is { Id: null, IsFinal: true } found)
         {
-            // The index asks for it, so it had this job and no longer lists it.
+            // The request comes from the index, which had this job and no longer lists it.
             _job = await AdoptAsync(found);
         }
 
@@ -188,7 +188,7 @@ internal sealed partial class JobGrain(
 
         if (_job is null)
         {
-            // At once: a new job with this ID must not inherit the old job's cancellation.
+            // Deactivate immediately, so that a new job with this ID does not inherit the old job's cancellation.
             DeactivateOnIdle();
         }
     }

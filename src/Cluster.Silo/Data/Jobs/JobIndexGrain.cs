@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>The index of jobs. A write that meets another activation's is redone upon what that one wrote.</summary>
+/// <summary>The job index. After a write conflict with another activation, it rereads the state and reapplies the change.</summary>
 [GrainType("jobindex")]
 internal sealed class JobIndexGrain(
     [PersistentState("jobs", "Default")] IPersistentState<StoredDocument> storage,
@@ -84,7 +84,7 @@ internal sealed class JobIndexGrain(
         }
         catch (Exception e)
         {
-            // Not hidden: the next activation of the index tries again.
+            // The next activation of the index retries.
             logger.ResumeFailed(e, jobId);
         }
     }

@@ -4,12 +4,12 @@ using Cluster.Silo.Storage;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>The jobs that are remembered, oldest first.</summary>
+/// <summary>The job history, oldest first.</summary>
 internal sealed record JobIndexRecord
 {
     public IReadOnlyList<JobStatus> Jobs { get; init; } = [];
 
-    /// <summary>The jobs that are remembered no more, but whose records may still be stored.</summary>
+    /// <summary>The jobs that were evicted from the history, but whose records may still be stored.</summary>
     public IReadOnlyList<string> Forgotten { get; init; } = [];
 
     public static JobIndexRecord Read(StoredDocument document) =>
@@ -17,7 +17,7 @@ internal sealed record JobIndexRecord
 
     public void WriteTo(StoredDocument document) => document.Json = JsonSerializer.Serialize(this);
 
-    /// <summary>Adds or updates a job; null when that changes nothing. Forgets the jobs that there is no room for any more.</summary>
+    /// <summary>Adds or updates a job, and evicts the oldest finished jobs above the limit. Returns null if nothing changes.</summary>
     public JobIndexRecord? With(JobStatus job, int limit)
     {
         var jobs = Jobs.ToList();

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>Finds out what a job has to read, and refuses at once what could only fail later.</summary>
+/// <summary>Determines a job's inputs, and rejects early a job that would fail later.</summary>
 internal sealed class JobPlanner(
     IOptions<ClusterDataOptions> options, FileGuard guard, OutputGuard outputs, FileStores stores, PipelineTables tables,
     SiloUploads uploads)
@@ -18,8 +18,8 @@ internal sealed class JobPlanner(
     private const int MostPartitions = 1024;
     private const int AssumedCompression = 8;
 
-    /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
-    /// <exception cref="ResultException">The output cannot be written where it is wanted.</exception>
+    /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
+    /// <exception cref="ResultException">The output path cannot be written.</exception>
     /// <exception cref="JobCodeException">The mapper or reducer cannot be loaded.</exception>
     public JobRecord Plan(JobRecord job, UploadedBuild? build, int silos, CancellationToken cancellationToken)
     {
@@ -56,8 +56,7 @@ internal sealed class JobPlanner(
     }
 
     /// <summary>
-    /// What can be seen of a job at one look that would keep it from being planned; null when there is nothing. Does not read the files,
-    /// and may miss what takes long to find.
+    /// Returns a problem that would prevent planning, or null. Does not read the files, and may miss problems that are slow to find.
     /// </summary>
     public async Task<JobProblem?> CheckAsync(JobSpec spec, CancellationToken cancellationToken)
     {

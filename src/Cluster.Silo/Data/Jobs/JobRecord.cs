@@ -8,24 +8,21 @@ using Cluster.Silo.Storage;
 namespace Cluster.Silo.Data.Jobs;
 
 /// <summary>
-/// What is durable of a job. Written at its acceptance, with its plan, before its file gets the final name, at its end, and whenever it
-/// changes drivers.
+/// A job's durable state. Written on acceptance, after planning, before the commit, on completion, and whenever the driver changes.
 /// </summary>
 internal sealed record JobRecord
 {
-    /// <summary>Beyond this the partitions of a job that ended are not remembered.</summary>
+    /// <summary>A finished job with more partitions than this does not store their statuses.</summary>
     public const int RememberedPartitions = 2000;
 
-    /// <summary>The job's identity; null in records of storage format 1.</summary>
+    /// <summary>The job ID; null in records of storage format 1.</summary>
     public string? Id { get; init; }
 
     public required JobSpec Spec { get; init; }
 
     public required JobState State { get; init; }
 
-    /// <summary>
-    /// The driver's number: each activation that takes the job over raises it, and silos refuse drivers of earlier epochs.
-    /// </summary>
+    /// <summary>The driver's epoch. Each activation that takes over the job increments it, and silos reject earlier epochs.</summary>
     public required long Epoch { get; init; }
 
     public required DateTimeOffset SubmittedAt { get; init; }
@@ -46,7 +43,7 @@ internal sealed record JobRecord
     /// <summary>Set before the file gets its final name: from here on the job can only succeed, or fail in the renaming itself.</summary>
     public bool IsCommitting { get; init; }
 
-    /// <summary>How often a driver broke off for a reason that nobody expected.</summary>
+    /// <summary>The number of unexpected driver failures.</summary>
     public int Breakdowns { get; init; }
 
     public string? Error { get; init; }

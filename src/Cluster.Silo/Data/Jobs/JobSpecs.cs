@@ -5,7 +5,7 @@ using Cluster.Silo.Data.Words;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>Brings the options of all kinds of jobs into one shape.</summary>
+/// <summary>Converts between job options and the common spec.</summary>
 internal static class JobSpecs
 {
     public static JobSpec Of(JobOptions options) => options switch
@@ -42,7 +42,7 @@ internal static class JobSpecs
         _ => throw new ArgumentException($"{options.GetType()} is not a kind of job.", nameof(options)),
     };
 
-    /// <summary>The options that a spec was made of.</summary>
+    /// <summary>Reconstructs the options from a spec.</summary>
     public static JobOptions OptionsOf(JobSpec spec) =>
         spec is { Kind: JobSpec.WordCountKind, Assembly: null } && spec.Mapper == typeof(WordCountMapper).FullName
             ? new WordCountOptions

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Data.Jobs;
 
-/// <summary>Sees to it that every job that has not ended has a driver.</summary>
+/// <summary>Ensures that every unfinished job has a driver.</summary>
 internal sealed class JobWatch(IGrainFactory grains, IClusterMembershipService membership, TimeProvider time, ILogger<JobGrain> logger)
     : DriverWatch<string>(membership, time)
 {

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>A segment of an output, from a block on.</summary>
+/// <summary>A request for a segment of an output, starting at a given block.</summary>
 /// <remarks>
 /// With <c>AcceptsLines</c>, a silo that has formatted this part of a pipeline's result sends the lines. Older silos send the items.
 /// </remarks>
@@ -11,7 +11,7 @@ internal readonly record struct FetchItem(
 
 /// <summary>Blocks of a segment.</summary>
 /// <param name="Blocks">
-/// Consecutive blocks, from the one asked for. Arrays, since Orleans copies those as a whole and other runs of bytes one by one.
+/// Consecutive blocks, starting at the requested one. They are arrays because Orleans copies other byte sequences bytewise.
 /// </param>
 /// <param name="IsEnd">The segment ends with these blocks.</param>
 /// <param name="IsMissing">The silo does not have the output (any more).</param>

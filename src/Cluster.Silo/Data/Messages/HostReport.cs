@@ -2,11 +2,11 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>What a silo says about its share of a job.</summary>
-/// <param name="Standing">How it takes the driver; unless current, the rest is empty.</param>
-/// <param name="Version">Send it with the next poll, to get what changed since.</param>
-/// <param name="Tasks">The attempts that changed, and those at work.</param>
-/// <param name="Workers">How many steps the silo does at once.</param>
+/// <summary>A silo's report on its share of a job.</summary>
+/// <param name="Standing">Whether the silo accepts the driver. If it does not, the other fields are empty.</param>
+/// <param name="Version">The version to send with the next poll, to get later changes.</param>
+/// <param name="Tasks">The attempts that have changed or are running.</param>
+/// <param name="Workers">The number of steps that the silo runs concurrently.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.HostReport")]
 internal sealed record HostReport(
     [property: Id(0)] Standing Standing,
@@ -14,10 +14,10 @@ internal sealed record HostReport(
     [property: Id(2)] IReadOnlyList<TaskReport> Tasks,
     [property: Id(3)] int Workers);
 
-/// <summary>How a silo takes a driver's message.</summary>
+/// <summary>Whether a silo accepts a driver's message.</summary>
 internal enum Standing
 {
-    /// <summary>It belongs to the newest driver that the silo knows of.</summary>
+    /// <summary>The sender is the newest driver that the silo knows.</summary>
     Current,
 
     /// <summary>A driver of a later epoch has taken over; the sender must stop.</summary>
@@ -27,7 +27,7 @@ internal enum Standing
     Unknown,
 }
 
-/// <summary>How an attempt stands.</summary>
+/// <summary>The status of an attempt.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TaskReport")]
 internal sealed record TaskReport
 {
@@ -37,7 +37,7 @@ internal sealed record TaskReport
     [Id(1)]
     public required TaskState State { get; init; }
 
-    /// <summary>Bytes handled: of a map task read, of a reduce task fetched, of the write task written.</summary>
+    /// <summary>The number of bytes read (map), fetched (reduce) or written (write).</summary>
     [Id(2)]
     public long Bytes { get; init; }
 
@@ -45,15 +45,15 @@ internal sealed record TaskReport
     [Id(3)]
     public long OutputBytes { get; init; }
 
-    /// <summary>Of a reduce task: everything is fetched and folded, and what is left is sorting.</summary>
+    /// <summary>For a reduce task: whether all input is fetched and folded.</summary>
     [Id(4)]
     public bool Shuffled { get; init; }
 
-    /// <summary>Why it failed.</summary>
+    /// <summary>The reason for a failure.</summary>
     [Id(5)]
     public string? Error { get; init; }
 
-    /// <summary>The failure would come again on any silo: the job fails without another attempt.</summary>
+    /// <summary>Whether the failure would recur on any silo, so that the job fails without a retry.</summary>
     [Id(6)]
     public bool IsFatal { get; init; }
 
@@ -61,32 +61,30 @@ internal sealed record TaskReport
     [Id(7)]
     public IReadOnlyList<TaskAttempt> Lost { get; init; } = [];
 
-    /// <summary>Of the write task, once ready: the result.</summary>
+    /// <summary>For a write task that is ready: the result.</summary>
     [Id(8)]
     public WrittenResult? Result { get; init; }
 
-    /// <summary>Of a map task, once done: what was no text in the encoding that it was read in.</summary>
+    /// <summary>For a finished map task: the input that was invalid in its encoding.</summary>
     [Id(9)]
     public IReadOnlyList<GarbledText>? Garbled { get; init; }
 
-    /// <summary>Of a map task, once done: what may be wrong with the records that it read.</summary>
+    /// <summary>For a finished map task: warnings about the records that it read.</summary>
     [Id(10)]
     public IReadOnlyList<string>? Warnings { get; init; }
 }
 
-/// <summary>How many bytes of a file were no text in the encoding that they were read in.</summary>
+/// <summary>The size of a file's chunks that contained text invalid in its encoding.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.GarbledText")]
 internal readonly record struct GarbledText([property: Id(0)] string Path, [property: Id(1)] long Bytes);
 
-/// <summary>How an attempt at a task stands on its silo.</summary>
+/// <summary>The state of a task attempt on its silo.</summary>
 internal enum TaskState
 {
-    /// <summary>Queued or at work.</summary>
+    /// <summary>Queued or executing.</summary>
     Running,
 
-    /// <summary>
-    /// Of the write task: the result is complete and its file durable under a temporary name; it waits for leave to rename it.
-    /// </summary>
+    /// <summary>The write task's result is complete and durable under a temporary name. The task awaits permission to rename it.</summary>
     Ready,
 
     /// <summary>Finished; its output can be fetched.</summary>

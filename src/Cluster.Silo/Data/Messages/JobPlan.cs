@@ -2,7 +2,7 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>What every silo needs to take part in a job. Splits are not listed: they follow from the files and the size.</summary>
+/// <summary>The description of a job that each silo receives. Splits are derived from the files and the split size.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobPlan")]
 internal sealed record JobPlan
 {
@@ -27,7 +27,7 @@ internal sealed record JobPlan
     [Id(5)]
     public string? TraceParent { get; init; }
 
-    /// <summary>How many shuffles there are, one after the other. The reduce tasks of the first come first.</summary>
+    /// <summary>The number of consecutive shuffles. Reduce tasks are numbered in shuffle order.</summary>
     [Id(6)]
     public int Shuffles { get; init; } = 1;
 
@@ -37,20 +37,20 @@ internal sealed record JobPlan
 
     public long TotalBytes => Files.Sum(file => file.Length);
 
-    /// <summary>The shuffle that a reduce task takes a partition of.</summary>
+    /// <summary>The shuffle that a reduce task reads.</summary>
     public int ShuffleOf(TaskId reduce) => reduce.Index / Partitions;
 
     public int PartitionOf(TaskId reduce) => reduce.Index % Partitions;
 
-    /// <summary>The tasks of a stage: 0 are the map tasks, and s + 1 those that take the partitions of shuffle s.</summary>
+    /// <summary>The tasks of a stage. Stage 0 has the map tasks, and stage s + 1 has the reduce tasks of shuffle s.</summary>
     public IEnumerable<TaskId> TasksOf(int stage, int splits) =>
         stage == 0
             ? Enumerable.Range(0, splits).Select(TaskId.Map)
             : Enumerable.Range((stage - 1) * Partitions, Partitions).Select(TaskId.Reduce);
 
     /// <summary>
-    /// The segment of a task's output that has a partition of a later shuffle. The result counts as the partition 0 of a shuffle behind the
-    /// last one.
+    /// The segment of a task's output that holds a partition of a later shuffle. The result counts as partition 0 of an extra shuffle after
+    /// the last one.
     /// </summary>
     public int SegmentOf(int shuffle, int partition, TaskId source)
     {

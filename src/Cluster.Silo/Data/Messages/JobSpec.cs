@@ -4,7 +4,7 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>A job's options in the one shape that all kinds of jobs come down to: a mapper, a reducer and their settings.</summary>
+/// <summary>The common form of all job options: a mapper, a reducer and their settings.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.JobSpec")]
 internal sealed record JobSpec
 {
@@ -47,13 +47,11 @@ internal sealed record JobSpec
     [Id(11)]
     public string? Encoding { get; init; }
 
-    /// <summary>
-    /// Word counts write their words as they are; keys of other jobs may hold what separates a TSV file, and are escaped.
-    /// </summary>
+    /// <summary>Word counts write words unchanged. Other jobs escape their keys, which may contain TSV delimiters.</summary>
     [JsonIgnore]
     public bool EscapesKeys => Kind != WordCountKind;
 
-    /// <summary>Whether two specs ask for the same job. (The equality of a record does not look into its collections.)</summary>
+    /// <summary>Whether two specs describe the same job. Record equality would compare the collections by reference.</summary>
     public bool SameAs(JobSpec other) =>
         JsonSerializer.SerializeToUtf8Bytes(this).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other));
 }

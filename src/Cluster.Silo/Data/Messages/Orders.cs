@@ -1,9 +1,9 @@
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>What a driver wants a silo to do. Taking the same orders twice is the same as once.</summary>
+/// <summary>A driver's instructions to a silo. Applying them is idempotent.</summary>
 /// <param name="Start">Attempts to start.</param>
 /// <param name="Outputs">Outputs that tasks on the silo fetch; a later one of a task replaces an earlier one.</param>
-/// <param name="Stop">Attempts to give up, with their outputs.</param>
+/// <param name="Stop">Attempts to stop, discarding their outputs.</param>
 /// <param name="Commit">The attempt of the write task that may give its file the final name.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.Orders")]
 internal sealed record Orders(
@@ -12,11 +12,11 @@ internal sealed record Orders(
     [property: Id(2)] IReadOnlyList<TaskAttempt> Stop,
     [property: Id(3)] TaskAttempt? Commit);
 
-/// <summary>Where the output of a finished attempt lies.</summary>
+/// <summary>The location of a finished attempt's output.</summary>
 /// <param name="Attempt">The attempt.</param>
 /// <param name="Host">
-/// The silo, as <see cref="Orleans.Runtime.SiloAddress.ToParsableString"/> gives it: with its generation, so that it never means a later
-/// incarnation.
+/// The silo, in the format of <see cref="Orleans.Runtime.SiloAddress.ToParsableString"/>. It includes the generation, so it never matches a
+/// later incarnation.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TaskOutput")]
 internal readonly record struct TaskOutput([property: Id(0)] TaskAttempt Attempt, [property: Id(1)] string Host);

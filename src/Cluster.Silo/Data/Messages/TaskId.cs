@@ -11,7 +11,7 @@ internal readonly record struct TaskId([property: Id(0)] TaskStage Stage, [prope
     public static TaskId Reduce(int partition) => new(TaskStage.Reduce, partition);
 }
 
-/// <summary>What a task of a job does.</summary>
+/// <summary>The kind of a task.</summary>
 internal enum TaskStage
 {
     /// <summary>Reads a split and folds its pairs by key, for each reduce partition.</summary>
@@ -24,6 +24,6 @@ internal enum TaskStage
     Write,
 }
 
-/// <summary>One try at a task. Numbers are never used twice within a job: the driver's epoch is their upper part.</summary>
+/// <summary>One attempt at a task. Numbers are unique within a job, because their high bits are the driver's epoch.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TaskAttempt")]
 internal readonly record struct TaskAttempt([property: Id(0)] TaskId Task, [property: Id(1)] long Number);

@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Data.Messages;
 
-/// <summary>What the write task found out while it merged the reduce outputs.</summary>
+/// <summary>The result that the write task computed while merging the reduce outputs.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.WrittenResult")]
 internal sealed record WrittenResult(
     [property: Id(0)] long Total,

@@ -5,8 +5,8 @@ using Cluster.Silo.Data.Words;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Where a map task's pairs go: a table that folds pairs of one key at once. When the table has grown over its limit, the owner's
-/// <c>flush</c> takes its entries away. For one thread at a time.
+/// Folds a map task's pairs by key in a hash table. When the table exceeds its limit, the owner's <c>flush</c> callback drains it. Not
+/// thread-safe.
 /// </summary>
 internal sealed class Combiner : MapOutput
 {
@@ -17,7 +17,7 @@ internal sealed class Combiner : MapOutput
     private readonly Action<KeyTable> _flush;
     private readonly long _limit;
 
-    // Pairs are folded some at a time, so that the processor fetches their slots at once.
+    // Pairs are folded in batches, so that the CPU prefetches their slots in parallel.
     private readonly Waiting[] _waiting = new Waiting[TableSink.BatchSize];
     private readonly byte[] _keys = new byte[WaitingBytes + sizeof(ulong)];
     private int _count;
@@ -78,10 +78,10 @@ internal sealed class Combiner : MapOutput
         }
     }
 
-    /// <summary>Folds the pairs that wait for others. Call it where an error of the reducer must show.</summary>
+    /// <summary>Folds the buffered pairs. Call it wherever reducer exceptions must surface.</summary>
     public void FoldWaiting()
     {
-        // Taken first: pairs that a reducer refuses are not folded again.
+        // Reset the buffer first, so that pairs are not folded again after the reducer throws.
         var count = _count;
         (_count, _used) = (0, 0);
         foreach (ref readonly var pair in _waiting.AsSpan(0, count))

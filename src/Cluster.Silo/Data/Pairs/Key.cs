@@ -6,8 +6,8 @@ using Cluster.Data;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// A key's bytes with what a look-up needs: the first eight of them as one number and a hash. The hash is the same on every silo and in
-/// every run, since it also says which reduce partition a key belongs to.
+/// A key's bytes, with its eight-byte prefix and hash for lookups. The hash is the same on every silo and in every run, because it also
+/// determines the reduce partition.
 /// </summary>
 internal readonly ref struct Key
 {
@@ -42,7 +42,7 @@ internal readonly ref struct Key
     public static Key Of(ReadOnlySpan<byte> bytes) => new(bytes, ShortBytes.Load(bytes));
 
     /// <summary>
-    /// The key at a place within a text. Faster than <see cref="Of"/>: the prefix is one load when the text goes on for eight bytes.
+    /// Creates a key from a slice of a buffer. Faster than <see cref="Of"/>, because the prefix takes one load if eight bytes remain.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static Key Within(ReadOnlySpan<byte> text, int start, int length)
@@ -65,7 +65,7 @@ internal readonly ref struct Key
     /// <summary>A key whose prefix and hash are known.</summary>
     public static Key Known(ReadOnlySpan<byte> bytes, ulong prefix, uint hash) => new(bytes, prefix, hash);
 
-    /// <summary>The reduce partition of a hash. It rests on the high bits, while a table's slot rests on the low ones.</summary>
+    /// <summary>The reduce partition of a hash. It uses the high bits, whereas table slots use the low bits.</summary>
     public static int PartitionOf(uint hash, int partitions) => (int)(((ulong)hash * (uint)partitions) >> 32);
 
     private static uint HashLong(ReadOnlySpan<byte> bytes)

@@ -7,13 +7,13 @@ namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
 /// A hash table from byte keys to 64-bit values: open addressing with linear probing over 32-byte slots, the keys' bytes in one arena.
-/// A look-up of a key of up to eight bytes touches one cache line. For one thread at a time.
+/// A lookup of a key of up to eight bytes touches one cache line. Not thread-safe.
 /// </summary>
 internal sealed class KeyTable
 {
     private const int SmallestCapacity = 1024;
 
-    /// <summary>How many entries lie between the one that is used and the one that is fetched.</summary>
+    /// <summary>The prefetch distance, in entries.</summary>
     private const int Ahead = 16;
 
     private Slot[] _slots;
@@ -26,8 +26,7 @@ internal sealed class KeyTable
     public int Count { get; private set; }
 
     /// <summary>
-    /// The memory that the table takes, in bytes, once it has grown for some more entries: while it grows, the old slots and keys are there
-    /// beside the new ones.
+    /// The estimated peak memory use in bytes after a few more insertions. During a resize, the old and new arrays coexist.
     /// </summary>
     public long Bytes
     {
@@ -68,7 +67,7 @@ internal sealed class KeyTable
         }
     }
 
-    /// <summary>Tells the processor that the slot of a hash will be looked at soon.</summary>
+    /// <summary>Prefetches the slot of a hash.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public unsafe void Prefetch(uint hash)
     {
@@ -81,9 +80,8 @@ internal sealed class KeyTable
     }
 
     /// <summary>
-    /// Tells the processor that <see cref="At"/> will be asked for these slots, in this order, and soon for the one at
-    /// <paramref name="next"/>. Call it for each: entries in the order of their keys lie anywhere in memory, and would be waited for one by
-    /// one.
+    /// Prefetches the entries that follow index <paramref name="next"/>. Call it before each <see cref="At"/> in a sorted traversal, whose
+    /// scattered entries would otherwise cause one cache miss after another.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public unsafe void PrefetchAhead(ReadOnlySpan<int> slots, int next)
@@ -93,7 +91,7 @@ internal sealed class KeyTable
             return;
         }
 
-        // First the slot, and when that is there, the key that it points to.
+        // Prefetch a distant slot, and the key of a nearer slot that is already cached.
         Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_slots), slots[next + (2 * Ahead)])));
         var offset = Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_slots), slots[next + Ahead]).Offset;
         Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_arena), offset)));
@@ -131,7 +129,7 @@ internal sealed class KeyTable
         return true;
     }
 
-    /// <summary>Forgets all entries and keeps the memory.</summary>
+    /// <summary>Removes all entries but keeps the memory.</summary>
     public void Clear()
     {
         Array.Clear(_slots);
@@ -219,7 +217,7 @@ internal sealed class KeyTable
         public int Offset;
     }
 
-    /// <summary>What a slot holds.</summary>
+    /// <summary>The contents of a slot.</summary>
     internal readonly ref struct Entry(ReadOnlySpan<byte> key, uint hash, ulong prefix, long value)
     {
         public ReadOnlySpan<byte> Key { get; } = key;

@@ -3,8 +3,7 @@ using System.Collections.Concurrent;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Lends tables that keep their memory from task to task: growing one anew for each split costs as much as a tenth of the mapping. Safe for
-/// many threads.
+/// Reuses tables across tasks, because growing a new table for each split costs up to a tenth of the map time. Thread-safe.
 /// </summary>
 internal sealed class KeyTablePool
 {
@@ -15,8 +14,7 @@ internal sealed class KeyTablePool
     public KeyTable Rent() => _free.TryTake(out var table) ? table : new KeyTable();
 
     /// <summary>
-    /// Takes a table back, unless it is far larger than its last use needed: emptying it would cost the next user more than growing a new
-    /// one.
+    /// Returns a table to the pool, unless it is far larger than its last use needed. Clearing it would cost more than growing a new one.
     /// </summary>
     public void Return(KeyTable table, int entries)
     {

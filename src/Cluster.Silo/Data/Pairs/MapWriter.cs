@@ -8,10 +8,10 @@ namespace Cluster.Silo.Data.Pairs;
 internal static class MapWriter
 {
     /// <param name="table">The entries.</param>
-    /// <param name="output">Where they go.</param>
+    /// <param name="output">The destination.</param>
     /// <param name="first">The segment of the first partition.</param>
-    /// <param name="partitions">How many partitions there are.</param>
-    /// <param name="place">Says which partition a pair goes to; null when its whole key does.</param>
+    /// <param name="partitions">The number of partitions.</param>
+    /// <param name="place">The partitioner, or null to partition by the whole key.</param>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static void Write(KeyTable table, SegmentSet output, int first, int partitions, PlacePair? place)
     {

@@ -1,15 +1,15 @@
 namespace Cluster.Silo.Data.Pairs;
 
-/// <summary>Sorts items by numbers, byte by byte from the lowest: several times as fast as comparing when there are many.</summary>
+/// <summary>An LSD radix sort on 64-bit keys. For large inputs it is several times as fast as a comparison sort.</summary>
 internal static class NumberSort
 {
     private const int Digits = sizeof(ulong);
     private const int DigitValues = 256;
 
-    /// <summary>From here on the passes cost less than comparisons.</summary>
+    /// <summary>The input size from which the radix sort is faster.</summary>
     private const int Many = 4096;
 
-    /// <summary>Sorts both arrays by the numbers; items of the same number stay in their order if there are many, else in any.</summary>
+    /// <summary>Sorts both arrays by the numbers. The sort is stable only for large inputs.</summary>
     public static void Sort(ref ulong[] numbers, ref int[] items)
     {
         if (numbers.Length < Many)

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Data.Pairs;
 
-/// <summary>Walks over the pairs of a sequence of blocks that may still be arriving. For one thread at a time.</summary>
+/// <summary>Iterates over the pairs in a sequence of blocks that may still be arriving. Not thread-safe.</summary>
 internal sealed class PairCursor
 {
     private readonly Queue<byte[]> _blocks = new();
@@ -17,9 +17,7 @@ internal sealed class PairCursor
     /// <summary>The pair's key. Valid until the next move.</summary>
     public ReadOnlySpan<byte> Key => _block.AsSpan(_keyStart, _keyLength);
 
-    /// <summary>
-    /// The key's first eight bytes, the first one highest, padded with zeros: keys sort by it, but for those that have the same.
-    /// </summary>
+    /// <summary>The key's first eight bytes, big-endian and zero-padded. Keys with different prefixes sort by prefix.</summary>
     public ulong Prefix { get; private set; }
 
     public long Value { get; private set; }
@@ -28,7 +26,7 @@ internal sealed class PairCursor
 
     public void Complete() => IsComplete = true;
 
-    /// <summary>Moves to the next pair; false when the blocks at hand are used up.</summary>
+    /// <summary>Moves to the next pair. Returns false when the buffered blocks are exhausted.</summary>
     public bool MoveNext()
     {
         while (_at == _block.Length)

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Merges sorted sequences into one, on a binary heap of cursors. It stops whenever a cursor has used up its blocks and is not complete,
-/// so that the caller can fetch more and go on. For one thread at a time.
+/// Merges sorted sequences with a binary heap of cursors. It pauses whenever an incomplete cursor runs out of blocks, so that the caller
+/// can fetch more. Not thread-safe.
 /// </summary>
 internal sealed class PairMerge
 {
@@ -23,7 +23,7 @@ internal sealed class PairMerge
     }
 
     /// <summary>
-    /// Hands pairs to <paramref name="take"/> until a cursor needs more blocks, which is returned, or all are used up: then null.
+    /// Passes pairs to <paramref name="take"/>. Returns a cursor that needs more blocks, or null when the merge is finished.
     /// </summary>
     public PairCursor? Run(TakePair take)
     {
@@ -100,7 +100,7 @@ internal sealed class PairMerge
         : left.Prefix != right.Prefix ? left.Prefix < right.Prefix
         : _cursors[left.Cursor].Key.SequenceCompareTo(_cursors[right.Cursor].Key) < 0;
 
-    /// <summary>What a cursor's pair is sorted by. It holds no reference, so moving it in the heap needs no write barrier.</summary>
+    /// <summary>A cursor's sort key. It holds no reference, so moving it in the heap needs no write barrier.</summary>
     private readonly record struct Head(long Value, ulong Prefix, int Cursor);
 
     /// <summary>Takes a pair; the key's bytes are valid during the call only.</summary>

@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// The two orders of a result: by key, and by value downwards, then by key. Keys compare byte by byte, a prefix before what it begins.
-/// Sorting is on numbers (eight bytes of a key, a value, a rank); whole keys are compared only where eight bytes do not tell.
+/// Sorts a result by key, or by descending value and then key. Keys compare lexicographically by byte. The sort works on integers (eight
+/// key bytes, a value or a rank), and compares whole keys only to break ties.
 /// </summary>
 internal static class PairOrder
 {
     private const ulong SmallValues = 1 << 16;
 
-    /// <summary>So few keys are compared whole.</summary>
+    /// <summary>Shorter runs are sorted by comparing whole keys.</summary>
     private const int Few = 64;
 
     /// <summary>The slots of a table's entries in the order of their keys.</summary>
@@ -33,7 +33,7 @@ internal static class PairOrder
         return slots;
     }
 
-    /// <summary>Eight bytes of a key from a place on, the first one highest, padded with zeros.</summary>
+    /// <summary>Returns eight bytes of a key from an offset, big-endian and zero-padded.</summary>
     public static ulong WordOf(ReadOnlySpan<byte> key, int from)
     {
         if (key.Length - from >= sizeof(ulong))
@@ -50,7 +50,7 @@ internal static class PairOrder
         return word;
     }
 
-    /// <summary>Sorts keys that begin with the same bytes by the next eight, and so on: addresses and paths have much in common.</summary>
+    /// <summary>Recursively sorts keys with a common prefix by their next eight bytes. URLs and paths often share long prefixes.</summary>
     private static void SortRun(KeyTable table, Span<int> slots, int from)
     {
         if (slots.Length < Few)
@@ -79,7 +79,7 @@ internal static class PairOrder
                 end++;
             }
 
-            // Keys that end here differ in NULs alone, which the padding looks like.
+            // Keys that end here differ only in trailing NULs, which are indistinguishable from padding.
             if (end - start > 1)
             {
                 var run = slots[start..end];
@@ -97,7 +97,7 @@ internal static class PairOrder
         }
     }
 
-    /// <summary>The slots of a table's entries by value downwards, then by key.</summary>
+    /// <summary>The slots of a table's entries by descending value, then by key.</summary>
     public static int[] ByValue(KeyTable table, int[] byKey)
     {
         var values = new ulong[byKey.Length];
@@ -122,10 +122,7 @@ internal static class PairOrder
         return Array.ConvertAll(ranks, rank => byKey[rank]);
     }
 
-    /// <summary>
-    /// The slots by value when all values are small, as counts mostly are: each goes straight to its place, behind those of greater values
-    /// and of lesser keys.
-    /// </summary>
+    /// <summary>A stable counting sort by descending value, used when all values are small, as most counts are.</summary>
     private static int[] BySmallValue(ulong[] values, int[] byKey)
     {
         const ulong Greatest = ~((SmallValues - 1) ^ (1UL << 63));

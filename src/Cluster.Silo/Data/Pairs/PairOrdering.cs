@@ -6,6 +6,6 @@ internal enum PairOrdering
     /// <summary>By the key's bytes.</summary>
     ByKey,
 
-    /// <summary>By value downwards, then by the key's bytes.</summary>
+    /// <summary>By descending value, then by the key's bytes.</summary>
     ByValue,
 }

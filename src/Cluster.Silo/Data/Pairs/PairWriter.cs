@@ -1,12 +1,12 @@
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Encodes pairs into blocks of about <see cref="BlockBytes"/> and hands each to <c>store</c>, which copies it. A pair is never cut, so a
-/// block with one long key may be larger. For one thread at a time.
+/// Encodes pairs into blocks of about <see cref="BlockBytes"/> and passes each to <c>store</c>, which must copy it. Pairs are never split,
+/// so a block with one long key may be larger. Not thread-safe.
 /// </summary>
 internal sealed class PairWriter(Action<ReadOnlySpan<byte>> store)
 {
-    /// <summary>The size aimed at for one block: the unit that is stored, spilled and sent.</summary>
+    /// <summary>The target size of a block, which is the unit of storage, spilling and transfer.</summary>
     public const int BlockBytes = 64 * 1024;
 
     internal const int LongestVarint = 10;

@@ -6,15 +6,15 @@ using Cluster.Silo.Data.Words;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// Folds the pairs of one reduce partition and puts out the result in both orders. A table that grows over its limit is written to a sorted
-/// run, so a partition may be larger than memory. For one thread at a time.
+/// Folds the pairs of one reduce partition and writes the result in both sort orders. A table that exceeds its limit is written to a sorted
+/// run, so a partition may be larger than memory. Not thread-safe.
 /// </summary>
 internal sealed class ReduceMerge : IDisposable
 {
     /// <summary>The segment of the output that is sorted by key.</summary>
     public const int ByKey = 0;
 
-    /// <summary>The segment of the output that is sorted by value downwards, then by key.</summary>
+    /// <summary>The segment of the output that is sorted by descending value, then by key.</summary>
     public const int ByValue = 1;
 
     private readonly KeyTablePool _tables;
@@ -29,7 +29,7 @@ internal sealed class ReduceMerge : IDisposable
 
     /// <param name="reducer">Folds the values of a key.</param>
     /// <param name="store">Where runs and the output are kept.</param>
-    /// <param name="tables">Lends the table.</param>
+    /// <param name="tables">The table pool.</param>
     /// <param name="limit">The size of the table, in bytes.</param>
     /// <param name="maxByValue">How many of the first pairs the order by value needs. Later ones may be missing from it.</param>
     public ReduceMerge(Reducer reducer, BlockStore store, KeyTablePool tables, long limit, long maxByValue = long.MaxValue)
@@ -47,7 +47,7 @@ internal sealed class ReduceMerge : IDisposable
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Add(ReadOnlySpan<byte> block)
     {
-        // Pairs are folded some at a time, so that the processor fetches their slots at once.
+        // Pairs are folded in batches, so that the CPU prefetches their slots in parallel.
         Span<Arrived> batch = stackalloc Arrived[TableSink.BatchSize];
         var count = 0;
         var reader = new PairReader(block);
@@ -70,7 +70,7 @@ internal sealed class ReduceMerge : IDisposable
         }
     }
 
-    /// <summary>Hands out the folded pairs in the order of their keys. Call it in place of <see cref="Finish"/>.</summary>
+    /// <summary>Enumerates the folded pairs in key order. Call it instead of <see cref="Finish"/>.</summary>
     public void ForEach(PairMerge.TakePair take)
     {
         if (_runs.Count > 0)

@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Blocks;
 namespace Cluster.Silo.Data.Pairs;
 
 /// <summary>
-/// The output of a task that later tasks fetch from: for each later shuffle a segment a partition, and behind them, if a pipeline ends
-/// here, one for its items and one for their lines. Pairs of a shuffle are folded by key first. For one thread at a time.
+/// Writes a task's output, with one segment per partition of each later shuffle. Two more segments hold the result's items and their
+/// formatted lines, if a pipeline ends here. Shuffle pairs are first folded by key. Not thread-safe.
 /// </summary>
 internal sealed class ShuffleWriter : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class ShuffleWriter : IDisposable
     /// <param name="targets">The shuffles to come, null for those that get nothing from the task.</param>
     /// <param name="partitions">How many partitions each shuffle has.</param>
     /// <param name="blocks">Where the output is kept.</param>
-    /// <param name="tables">Lends the tables.</param>
+    /// <param name="tables">The table pool.</param>
     /// <param name="tableBytes">The memory for the tables.</param>
     public ShuffleWriter(IReadOnlyList<ShuffleTarget?> targets, int partitions, BlockStore blocks, KeyTablePool tables, long tableBytes)
     {
@@ -38,7 +38,7 @@ internal sealed class ShuffleWriter : IDisposable
         _result = new PairWriter(block => _output.Append(targets.Count * partitions, block));
     }
 
-    /// <summary>Where the pairs of a shuffle go, 0 being the next one.</summary>
+    /// <summary>Returns the output for a shuffle, where 0 is the next shuffle.</summary>
     public Combiner At(int target) =>
         _combiners[target] ??= new Combiner(_rented[target] = _tables.Rent(), _targets[target]!.Reducer, _tableBytes, full =>
         {
@@ -46,7 +46,7 @@ internal sealed class ShuffleWriter : IDisposable
             MapWriter.Write(full, _output, target * _partitions, _partitions, _targets[target]!.Place);
         });
 
-    /// <summary>Where the pairs of a pipeline's result go, which come in the order of their keys.</summary>
+    /// <summary>Returns the output for a pipeline's result. Pairs must be emitted in key order.</summary>
     public MapOutput Result() => new InOrder(_result);
 
     /// <summary>The whole output; the caller disposes of it.</summary>

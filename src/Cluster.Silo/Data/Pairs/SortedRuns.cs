@@ -2,7 +2,7 @@ using Cluster.Silo.Data.Blocks;
 
 namespace Cluster.Silo.Data.Pairs;
 
-/// <summary>Sorted runs of pairs that did not fit into memory together, and their merge. For one thread at a time.</summary>
+/// <summary>Stores and merges the sorted runs of an external sort. Not thread-safe.</summary>
 internal sealed class SortedRuns(PairOrdering ordering, BlockStore store) : IDisposable
 {
     private readonly List<SegmentSet> _runs = [];
@@ -17,7 +17,7 @@ internal sealed class SortedRuns(PairOrdering ordering, BlockStore store) : IDis
         WriteTo(run, 0, table, slots);
     }
 
-    /// <summary>Hands out all pairs in order; the same key may come several times in succession, once from each run that has it.</summary>
+    /// <summary>Enumerates all pairs in order. A key appears once for each run that contains it.</summary>
     public void Merge(PairMerge.TakePair take)
     {
         var feeds = _runs.ConvertAll(run => new Feed(run));

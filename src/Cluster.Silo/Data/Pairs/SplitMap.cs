@@ -14,16 +14,16 @@ internal abstract class SplitMap(int maxLineBytes)
     private readonly List<GarbledText> _garbled = [];
     private readonly List<string> _warnings = [];
 
-    /// <summary>What was no text in the encoding that it was read in.</summary>
+    /// <summary>The input that was invalid in its encoding.</summary>
     public IReadOnlyList<GarbledText> Garbled => _garbled;
 
-    /// <summary>What may be wrong with the records that a pipeline read.</summary>
+    /// <summary>Warnings about the records that a pipeline read.</summary>
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>
-    /// The output; the caller disposes of it. <paramref name="read"/> is told of bytes as they are read, the split's length in all.
+    /// Returns the output, which the caller must dispose. <paramref name="read"/> receives byte counts that sum to the split's length.
     /// </summary>
-    /// <exception cref="InputException">A file is not what it was when the job was planned, or cannot be read.</exception>
+    /// <exception cref="InputException">A file has changed since the job was planned, or cannot be read.</exception>
     public SegmentSet Run(Split split, ShuffleWriter output, Action<long> read, CancellationToken cancellationToken)
     {
         var combiner = output.At(0);
@@ -68,7 +68,7 @@ internal abstract class SplitMap(int maxLineBytes)
     {
     }
 
-    /// <summary>Maps a range, and names its file where the mapper fails.</summary>
+    /// <summary>Maps a range, and adds the file's name to mapper errors.</summary>
     private void MapRange(FileRange range, Combiner combiner, Action<long> read, CancellationToken cancellationToken)
     {
         try

@@ -17,7 +17,7 @@ internal abstract class ParquetOutput<T>
     /// <summary>The column's name and type. For decimals, call it after the last item.</summary>
     public abstract DataField Describe();
 
-    /// <summary>Adds the item's value, and returns how many characters of text that has.</summary>
+    /// <summary>Adds the item's value. Returns its length if it is a string, and otherwise 0.</summary>
     public abstract int Add(T item);
 
     public abstract void MoveTo(RowWriter spilled);
@@ -76,10 +76,10 @@ internal sealed class ParquetOutput<T, TMember, TStored>(DataField described, Fu
 /// <summary>Finds the scale of a decimal column from its values.</summary>
 internal sealed class DecimalRange
 {
-    /// <summary>The most places. Values with more are rounded.</summary>
+    /// <summary>The maximum scale. Values with more decimal places are rounded.</summary>
     public const int MostPlaces = 18;
 
-    /// <summary>Digits of a decimal column, as many as readers take.</summary>
+    /// <summary>The highest precision that readers support.</summary>
     private const int Precision = 38;
 
     /// <summary>Enough for most data, so that files of one table have one type. SQL can still multiply three such numbers.</summary>
@@ -103,7 +103,7 @@ internal sealed class DecimalRange
             + "of a decimal in Parquet. Round the values, or select them as double or as text.");
 }
 
-/// <summary>Finds out how properties become columns.</summary>
+/// <summary>Maps properties to columns.</summary>
 internal static class ParquetOutputs
 {
     public static List<ParquetOutput<T>> Of<T>()
@@ -137,7 +137,7 @@ internal static class ParquetOutputs
 
         DateTimeDataField Moment(bool isUtc) => new(name, DateTimeFormat.Timestamp, isUtc, DateTimeTimeUnit.Micros, isOptional);
 
-        // The converter gets only the values that are there.
+        // The converter receives only non-null values.
         ParquetOutput<T> Make(DataField field, LambdaExpression convert)
         {
             var value = Expression.Parameter(member.Type);

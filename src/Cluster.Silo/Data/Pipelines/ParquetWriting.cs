@@ -13,7 +13,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// <param name="scratch">The scratch file, which the caller closes.</param>
 internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action counted, Lazy<Stream> scratch) : Receiver<T>
 {
-    /// <summary>What DuckDB takes for a row group, too.</summary>
+    /// <summary>Matches DuckDB's row group size.</summary>
     private const int RowsAGroup = 122_880;
 
     private const long TextAGroup = 64 << 20;

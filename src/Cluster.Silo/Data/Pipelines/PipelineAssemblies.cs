@@ -9,18 +9,18 @@ using Cluster.Silo.Data.Uploads;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// Loads the assemblies of a pipeline from its upload, or from the folder that is allowed. Each must be the very build that the program was
-/// compiled into: functions are named by their numbers, which mean others in another build.
+/// Loads a pipeline's assemblies from its upload or from the allowed folder. Each must be exactly the build that the client runs, because
+/// the plan identifies functions by metadata tokens, which change between builds.
 /// </summary>
 internal static class PipelineAssemblies
 {
     private const string Remedy = "Let the program upload its code, or put its own build there.";
 
     /// <param name="plan">Names the assemblies.</param>
-    /// <param name="file">The file of the first one in the folder; the others lie beside it.</param>
+    /// <param name="file">The first assembly's file. The others are in the same folder.</param>
     /// <param name="build">The upload, which takes the place of the folder; or null.</param>
     /// <param name="options">Names the folder.</param>
-    /// <exception cref="JobCodeException">One is missing, or is another build.</exception>
+    /// <exception cref="JobCodeException">An assembly is missing, or is a different build.</exception>
     public static (AssemblyLoadContext? Context, IReadOnlyList<Assembly> Assemblies) Load(
         PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options)
     {

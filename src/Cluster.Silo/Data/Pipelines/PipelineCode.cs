@@ -51,23 +51,23 @@ internal sealed class PipelineCode
     /// <summary>A number for each source and shuffle, which rises in the order of the datasets.</summary>
     public byte OriginOf(Node node) => _origins[node];
 
-    /// <summary>A source's number as the files of the plan have it.</summary>
+    /// <summary>The source number that the plan's input files use.</summary>
     public int IndexOf(Node source) => _sources.IndexOf(source);
 
-    /// <summary>The stage whose tasks take a node's pairs and make items of them.</summary>
+    /// <summary>The stage that converts a node's pairs to items.</summary>
     public int StageOf(Node node) => node == Result ? Shuffles + 1 : _channels[node].Shuffle + 1;
 
-    /// <summary>What a stage puts out pairs for.</summary>
+    /// <summary>The channels that a stage writes to.</summary>
     public IEnumerable<Channel> FedBy(int stage) => _channels.Values.Where(channel => channel.From.Contains(stage));
 
-    /// <summary>The stages that put out pairs for a shuffle.</summary>
+    /// <summary>The stages that write to a shuffle.</summary>
     public IReadOnlySet<int> StagesBefore(int shuffle) => ChannelsOf(shuffle).SelectMany(channel => channel.From).ToHashSet();
 
     /// <summary>The shuffles after a stage, null for those that it does not feed.</summary>
     public IReadOnlyList<ShuffleTarget?> TargetsOf(int stage) =>
         [.. Enumerable.Range(stage, Shuffles - stage).Select(shuffle => StagesBefore(shuffle).Contains(stage) ? TargetOf(shuffle) : null)];
 
-    /// <summary>Makes a reducer for a shuffle: that which the silo need not call, if pairs are just added.</summary>
+    /// <summary>Creates a shuffle's reducer. Pure sums get the word count reducer, for which folding has a fast path.</summary>
     public Reducer CreateReducer(int shuffle) => ChannelsOf(shuffle) is var channels && channels.TrueForAll(channel => channel.Node.Sums)
         ? new WordCountReducer()
         : new ChannelReducer(channels);
@@ -99,7 +99,7 @@ internal sealed class PipelineCode
     private static Node Gathered(Node node) =>
         node.IsMapped ? node.Carried() : node is IGatheringNode ? node : node.With([.. node.Parts.Inputs.Select(Gathered)]);
 
-    /// <summary>Takes in a node with all below it, and yields the stages that its items come from.</summary>
+    /// <summary>Registers a node and its inputs recursively, and returns the stages that produce its items.</summary>
     private HashSet<int> StagesOf(Node node)
     {
         HashSet<int> stages = node.Parts.Inputs.Count == 0 ? [0] : [.. node.Parts.Inputs.SelectMany(StagesOf)];
@@ -133,19 +133,19 @@ internal sealed class PipelineCode
 /// <param name="From">The stages that its items come from.</param>
 internal sealed record Channel(IGatheringNode Node, int Shuffle, IReadOnlySet<int> From);
 
-/// <summary>Folds pairs as the nodes say that they belong to. With several channels, a key's first byte is the channel's number.</summary>
+/// <summary>Folds each pair with its channel's node. With several channels, a key's first byte is the channel number.</summary>
 internal sealed class ChannelReducer(IReadOnlyList<Channel> channels) : Reducer
 {
     public override long Reduce(ReadOnlySpan<byte> key, long left, long right) =>
         channels.Count == 1 ? channels[0].Node.Fold(key, left, right) : channels[key[0]].Node.Fold(key[1..], left, right);
 }
 
-/// <summary>Puts the channel's number before keys, when there are several.</summary>
+/// <summary>Prefixes keys with the channel number if the shuffle has several channels.</summary>
 internal sealed class ChannelOutput(byte? channel) : MapOutput
 {
     private readonly RowWriter _key = new();
 
-    /// <summary>Where the pairs go. Set before anything is emitted.</summary>
+    /// <summary>The destination of the pairs. Must be set before any is emitted.</summary>
     public MapOutput Target { get; set; } = null!;
 
     public override void Emit(ReadOnlySpan<byte> key, long value)

@@ -14,7 +14,7 @@ internal static class PipelineInputs
     private const string Json = "json";
 
     /// <summary>The files in the order of their paths, with their formats.</summary>
-    /// <exception cref="InputException">An input is missing, unreadable, or no text.</exception>
+    /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
     public static IReadOnlyList<InputFile> List(
         PipelinePlan plan, Dictionary<int, InputFile[]> tables, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
     {

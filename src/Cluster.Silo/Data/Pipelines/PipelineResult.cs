@@ -8,7 +8,7 @@ using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>Takes the items of a pipeline's result in their written form, and counts and hashes them.</summary>
+/// <summary>Receives, counts and hashes the formatted items of a pipeline's result.</summary>
 internal abstract class PipelineResult : ResultSink, IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -93,10 +93,7 @@ internal sealed class FileResult(string? format, ResultFile file, BlockStore blo
     protected override void Write(ReadOnlySpan<byte> text) => file.Writer.Write(text);
 }
 
-/// <summary>
-/// Collects the items for the program that runs the pipeline. They travel with the job's status and are remembered with it, so they must be
-/// few.
-/// </summary>
+/// <summary>Collects the items for the client. Their size is limited, because they are sent and stored with the job's status.</summary>
 internal sealed class RowsResult : PipelineResult
 {
     private const int MostBytes = 4 << 20;

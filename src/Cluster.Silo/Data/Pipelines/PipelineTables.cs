@@ -10,7 +10,7 @@ using Cluster.Sql;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>Plans and commits what pipelines do with tables.</summary>
+/// <summary>Plans the table reads and writes of pipelines, and commits the writes.</summary>
 internal sealed class PipelineTables(TableCatalog catalog, TableWrites writes, FileStores stores, WriteRules rules)
 {
     /// <exception cref="AccessDeniedException">The job writes a table that the calling program may not write.</exception>

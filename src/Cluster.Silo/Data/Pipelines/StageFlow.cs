@@ -5,20 +5,18 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>
-/// Connects what one stage of a pipeline does: from its files, or the pairs that it takes, to the pairs that it puts out.
-/// </summary>
+/// <summary>Connects the operators of one pipeline stage, from its input files or pairs to its output pairs.</summary>
 internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables, int maxLineBytes) : Flow
 {
     private readonly List<(Node Node, ChannelOutput Output, int? Target)> _outputs = [];
 
-    /// <summary>What takes the stage's pairs, in the order of the channels.</summary>
+    /// <summary>The consumers of the stage's input pairs, in channel order.</summary>
     public SortedList<byte, (IGatheringNode Node, Draining Draining)> Drainings { get; } = [];
 
     /// <summary>The readers of the stage's files, by the number of the source.</summary>
     public SortedList<int, (byte Origin, RecordReader Reader)> Readers { get; } = [];
 
-    /// <summary>Connects all that the stage feeds.</summary>
+    /// <summary>Connects all channels that the stage writes to.</summary>
     public void ConnectOutputs()
     {
         foreach (var channel in code.FedBy(stage).ToList())
@@ -31,7 +29,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
         }
     }
 
-    /// <summary>Says where the pairs go that the stage puts out.</summary>
+    /// <summary>Directs the stage's output to a writer.</summary>
     public void WriteTo(ShuffleWriter writer)
     {
         foreach (var (_, output, target) in _outputs)

@@ -4,8 +4,8 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Pipelines;
 
 /// <summary>
-/// A later stage of a pipeline: takes the folded pairs of a partition, sorted, and makes of them what the next shuffles need, or the
-/// result. For one thread at a time.
+/// Runs a pipeline stage after a shuffle. Converts a partition's sorted, folded pairs to input for later shuffles, or to the result. Not
+/// thread-safe.
 /// </summary>
 internal sealed class StageRun
 {
@@ -76,7 +76,7 @@ internal sealed class StageRun
         var (node, draining) = _flow.Drainings.GetValueAtIndex(_channel++);
         if (!node.IsWhole || _partition == 0)
         {
-            // What one partition has alone is also empty in that one alone: a count of nothing is a single 0.
+            // A single-partition node completes only in partition 0, so that counting an empty input produces exactly one 0.
             draining.Complete();
         }
 

@@ -7,7 +7,7 @@ using Cluster.Silo.Tables;
 
 namespace Cluster.Silo.Data.Pipelines;
 
-/// <summary>Gives one task its models, the schemas of its tables, and a writer of data files. For one thread at a time.</summary>
+/// <summary>Provides one task's models, table schemas and data file writer. Not thread-safe.</summary>
 internal sealed class TaskTables(HostedJob job, CancellationToken cancellationToken) : IDisposable
 {
     private IDisposable? _writer;

@@ -1,15 +1,14 @@
 namespace Cluster.Silo.Data.Planning;
 
 /// <summary>
-/// What a person wants to know of a job and no silo can tell a driver that takes it over: how often its tasks were started, and since when
-/// its stages have been at work. The job itself does not need it.
+/// The status that a new driver cannot recover from the silos: attempt counts and stage start times. Used only for display.
 /// </summary>
 internal sealed record JobProgress
 {
     /// <summary>The epoch of the driver that wrote it.</summary>
     public required long Epoch { get; init; }
 
-    /// <summary>The last attempt that is counted. Numbers rise, so any later one is not.</summary>
+    /// <summary>The highest attempt number that the counts include.</summary>
     public required long LastAttempt { get; init; }
 
     /// <summary>How often each map split was started.</summary>

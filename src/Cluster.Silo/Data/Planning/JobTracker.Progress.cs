@@ -1,13 +1,13 @@
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What one driver hands on to the next for people to see.</summary>
+/// <summary>Carries progress for display from one driver to the next.</summary>
 internal sealed partial class JobTracker
 {
     private JobProgress? _earlier;
 
     private StageTimes[] Times => [_mapTimes, _shuffleTimes, _reduceTimes, _writeTimes];
 
-    /// <summary>Counts on from where earlier drivers were. May be called again, with what such a driver wrote late.</summary>
+    /// <summary>Merges the progress of earlier drivers. May be called again if one of them writes late.</summary>
     public void Learn(JobProgress earlier)
     {
         Add(_maps, earlier.Maps, _earlier?.Maps);

@@ -2,11 +2,11 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What is to be done next, and where.</summary>
+/// <summary>Assigns tasks to silos.</summary>
 internal sealed partial class JobTracker
 {
     /// <summary>
-    /// Which of equally loaded silos comes first. Jobs know nothing of each other, so with one order all small ones would run on one silo.
+    /// Breaks ties between equally loaded silos. Jobs are scheduled independently, so a fixed order would put all small jobs on one silo.
     /// </summary>
     public int FirstHost { get; set; }
 
@@ -27,7 +27,7 @@ internal sealed partial class JobTracker
             ScheduleMaps();
         }
 
-        // A shuffle begins when all that is before it is done, and waits again while some of that is lost.
+        // A shuffle starts when all earlier tasks are done, and pauses while any of their outputs is lost.
         var before = new List<TrackedTask>(_maps);
         for (var shuffle = 0; shuffle < _plan.Shuffles && before.TrueForAll(task => task.State == TrackedTaskState.Done); shuffle++)
         {
@@ -63,7 +63,7 @@ internal sealed partial class JobTracker
 
     private void ScheduleReduces(int shuffle, List<TrackedTask> before)
     {
-        // Reduce tasks that were at work when an output got lost hear of the new one here.
+        // Notify running reduce tasks of outputs that replace lost ones.
         foreach (var host in _hosts.Values.Where(host => host.Reduces[shuffle] > 0))
         {
             TellAll(host, before);
@@ -86,7 +86,7 @@ internal sealed partial class JobTracker
         }
     }
 
-    /// <summary>The write task goes where most of its input lies.</summary>
+    /// <summary>Places the write task on the silo that holds the largest share of its input.</summary>
     private void ScheduleWrite()
     {
         var host = _hosts.Values.MaxBy(host => _reduces.Where(reduce => reduce.Host == host.Key).Sum(reduce => reduce.OutputBytes))!;
@@ -105,7 +105,7 @@ internal sealed partial class JobTracker
     }
 
     /// <summary>
-    /// The silo with the most free slots, but for a task that failed not the silo where it did, unless there is no other.
+    /// Returns the silo with the most free slots. Avoids the silo on which the task last failed, unless no other has a free slot.
     /// </summary>
     private TrackedHost? LeastLoaded(TrackedTask task, Func<TrackedHost, int> free)
     {

@@ -3,7 +3,7 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What a person sees of the job.</summary>
+/// <summary>Reports the job's status.</summary>
 internal sealed partial class JobTracker
 {
     private readonly StageTimes _mapTimes = new();

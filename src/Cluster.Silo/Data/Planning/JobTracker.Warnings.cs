@@ -2,15 +2,15 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What may be wrong with the result of a job that succeeded.</summary>
+/// <summary>Collects warnings about a successful job's result.</summary>
 internal sealed partial class JobTracker
 {
     private const int MostWarnings = 20;
 
-    /// <summary>The share of a file, one in ten, from which on a warning names it.</summary>
+    /// <summary>A file gets a warning if more than one tenth of it is garbled.</summary>
     private const int GarbledShare = 10;
 
-    /// <summary>A line for each file that is no text in its encoding, apart from rare damage, and the warnings of readers.</summary>
+    /// <summary>Returns a warning for each file with substantial encoding errors, followed by the readers' warnings.</summary>
     public IReadOnlyList<string> Warnings()
     {
         var garbled = _maps.SelectMany(map => map.Garbled ?? [])

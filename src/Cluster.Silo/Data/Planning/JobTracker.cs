@@ -4,17 +4,16 @@ using Cluster.Silo.Files;
 namespace Cluster.Silo.Data.Planning;
 
 /// <summary>
-/// The state machine of a running job: which task is where, what is to be done next, what a silo's death undoes. It takes in silos and
-/// their reports and gives out orders and, in the end, an outcome. No clock but the one it is given, no message, no thread: for one caller
-/// at a time.
+/// The state machine of a running job. It places tasks and reschedules the work of dead silos. It consumes membership changes and reports,
+/// and produces orders and the outcome. It does no I/O, starts no threads and uses only the given clock. Not thread-safe.
 /// <para>
 /// Attempts are numbered within the driver's epoch. A report of an attempt that is not a task's current one is ignored, so a map split
-/// counts once whatever late silos say.
+/// counts once despite late reports.
 /// </para>
 /// </summary>
 internal sealed partial class JobTracker
 {
-    /// <summary>After so many attempts that ended in an error, the job fails.</summary>
+    /// <summary>The job fails when one task has failed this many times.</summary>
     public const int MaxFailures = 4;
 
     private const int EpochShift = 32;
@@ -40,7 +39,7 @@ internal sealed partial class JobTracker
         _reduces = [.. Enumerable.Range(0, plan.Partitions * plan.Shuffles).Select(i => new TrackedTask(TaskId.Reduce(i)))];
     }
 
-    /// <summary>The driver's number.</summary>
+    /// <summary>The driver's epoch.</summary>
     public long Epoch { get; }
 
     /// <summary>How often the write task was started.</summary>
@@ -52,14 +51,13 @@ internal sealed partial class JobTracker
     /// <summary>The result that waits for <see cref="Commit"/>, or null.</summary>
     public WrittenResult? Ready => _write.State == TrackedTaskState.Ready && !_committed ? _write.Result : null;
 
-    /// <summary>The result whose file stands under its final name, or null.</summary>
+    /// <summary>The committed result, or null.</summary>
     public WrittenResult? Completed => _write.State == TrackedTaskState.Done ? _write.Result : null;
 
     public IEnumerable<TrackedHost> Hosts => _hosts.Values;
 
     /// <summary>
-    /// Begins to give out tasks. Call it once the silos at hand have been taken in, so that no task is given to one of them whose output
-    /// another one has.
+    /// Starts scheduling. Add the available silos first, so that no task is rerun whose output already exists on one of them.
     /// </summary>
     public void Start()
     {
@@ -67,10 +65,10 @@ internal sealed partial class JobTracker
         Schedule();
     }
 
-    /// <summary>Gives out no more tasks until the next <see cref="Start()"/>.</summary>
+    /// <summary>Suspends scheduling until the next <see cref="Start()"/>.</summary>
     public void Pause() => _started = false;
 
-    /// <summary>Takes in a silo. What it has of the job from an earlier driver is taken over rather than done again.</summary>
+    /// <summary>Adds a silo, and adopts the tasks that an earlier driver started on it.</summary>
     public void AddHost(string key, string name, int workers, IEnumerable<TaskReport> reports)
     {
         RemoveHost(key);
@@ -85,7 +83,7 @@ internal sealed partial class JobTracker
     }
 
     /// <summary>
-    /// Takes out a silo that died or forgot the job: what ran there, and outputs there that are still needed, are to be done again.
+    /// Removes a silo that died or dropped the job. Reschedules its running tasks and those whose outputs are still needed.
     /// </summary>
     public void RemoveHost(string key)
     {
@@ -115,7 +113,6 @@ internal sealed partial class JobTracker
         Schedule();
     }
 
-    /// <summary>Takes in a silo's reports.</summary>
     public void Apply(string key, IEnumerable<TaskReport> reports)
     {
         if (!_hosts.TryGetValue(key, out var host))
@@ -131,7 +128,7 @@ internal sealed partial class JobTracker
         Schedule();
     }
 
-    /// <summary>Gives the write task leave to give its file the final name. From here on the job succeeds.</summary>
+    /// <summary>Permits the write task to give its file the final name.</summary>
     public void Commit()
     {
         _committed = true;
@@ -227,7 +224,7 @@ internal sealed partial class JobTracker
 
     private void Fail(TrackedTask task, TaskReport report)
     {
-        // An attempt that lacked another task's output is not to blame, and reports no error.
+        // An attempt that lacked another task's output reports no error, and does not count as a failure.
         var starved = report.Error is null;
         if (!starved && (report.IsFatal || ++task.Failures >= MaxFailures))
         {
@@ -239,7 +236,7 @@ internal sealed partial class JobTracker
         task.Reset();
     }
 
-    /// <summary>An output that could not be fetched any more is to be made again.</summary>
+    /// <summary>Reschedules a task whose output can no longer be fetched.</summary>
     private void Lose(TaskAttempt lost)
     {
         if (Find(lost.Task) is { State: TrackedTaskState.Done } task && task.Attempt == lost.Number && task.Id.Stage != TaskStage.Write)

@@ -2,7 +2,7 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What the driver of a job knows of one silo, and what it is to be told.</summary>
+/// <summary>The driver's view of one silo, with the pending orders for it.</summary>
 internal sealed class TrackedHost(string key, string name, int workers, int shuffles)
 {
     private readonly Dictionary<TaskId, long> _knownOutputs = [];
@@ -15,20 +15,18 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
 
     public string Name { get; } = name;
 
-    /// <summary>
-    /// Map tasks that it may have at once: one more for each worker than can run, so that no worker waits for the driver.
-    /// </summary>
+    /// <summary>The limit on assigned map tasks. Each worker has one extra queued, so that it never waits for the driver.</summary>
     public int MapSlots { get; } = workers * 2;
 
     /// <summary>
-    /// Reduce tasks of one shuffle that it may have at once. Each shuffle has its own slots: those of a later one may wait for a task of an
-    /// earlier one that was lost.
+    /// The limit on assigned reduce tasks per shuffle. Shuffles do not share slots, because a later shuffle's tasks may wait for a lost
+    /// task of an earlier one.
     /// </summary>
     public int ReduceSlots { get; } = workers;
 
     public int Maps { get; set; }
 
-    /// <summary>The reduce tasks at work, for each shuffle.</summary>
+    /// <summary>The number of running reduce tasks for each shuffle.</summary>
     public int[] Reduces { get; } = new int[shuffles];
 
     public void Start(TaskAttempt attempt) => _start.Add(attempt);
@@ -37,7 +35,7 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
 
     public void Commit(TaskAttempt attempt) => _commit = attempt;
 
-    /// <summary>Tells the silo where an output lies, unless it knows.</summary>
+    /// <summary>Queues an output's location for the silo, unless it was already sent.</summary>
     public void Tell(TrackedTask task)
     {
         if (_knownOutputs.GetValueOrDefault(task.Id) != task.Attempt)
@@ -47,7 +45,7 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
         }
     }
 
-    /// <summary>The orders that are to be sent, or null when there are none. The caller sees to it that they arrive.</summary>
+    /// <summary>Dequeues the pending orders, or returns null if there are none. The caller must ensure their delivery.</summary>
     public Orders? TakeOrders()
     {
         if (_start.Count == 0 && _outputs.Count == 0 && _stop.Count == 0 && _commit is null)

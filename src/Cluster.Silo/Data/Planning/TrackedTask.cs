@@ -2,7 +2,7 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>What the driver of a job knows of one task.</summary>
+/// <summary>The driver's view of one task.</summary>
 internal sealed class TrackedTask(TaskId id)
 {
     public TaskId Id { get; } = id;
@@ -17,7 +17,7 @@ internal sealed class TrackedTask(TaskId id)
 
     public int Attempts { get; set; }
 
-    /// <summary>How many of the attempts were counted for an earlier driver, which may still say so itself.</summary>
+    /// <summary>The number of adopted attempts that an earlier driver may still report, and that must not be counted twice.</summary>
     public int Presumed { get; set; }
 
     /// <summary>Attempts that ended in an error; attempts lost with their silo do not count.</summary>
@@ -40,7 +40,7 @@ internal sealed class TrackedTask(TaskId id)
 
     public bool IsAt(string host) => State != TrackedTaskState.Waiting && Host == host;
 
-    /// <summary>Takes the task back; it is to be done again.</summary>
+    /// <summary>Returns the task to the waiting state, so that it runs again.</summary>
     public void Reset()
     {
         State = TrackedTaskState.Waiting;

@@ -1,12 +1,12 @@
 namespace Cluster.Silo.Data.Planning;
 
-/// <summary>Where a task stands for the driver.</summary>
+/// <summary>A task's state as known to the driver.</summary>
 internal enum TrackedTaskState
 {
     Waiting,
     Running,
 
-    /// <summary>The write task waits for leave to give its file the final name.</summary>
+    /// <summary>The write task awaits permission to give its file the final name.</summary>
     Ready,
     Done,
 }

@@ -4,8 +4,8 @@ using Cluster.Silo.Stores.Results;
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>
-/// Takes all pairs in the order of their keys and yields the sums and the hash that a result carries: SHA-256 over the lines
-/// <c>key TAB value LF</c>, keys as they are. The empty key stands apart.
+/// Computes a result's totals and hash from its pairs in key order. The hash is the SHA-256 of the lines <c>key TAB value LF</c>, with
+/// unescaped keys. The empty key is reported separately.
 /// </summary>
 internal sealed class ResultDigest : IDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class ResultDigest : IDisposable
 
     public ResultDigest() => _writer = new ByteWriter(_hash.AppendData);
 
-    /// <summary>The sum of the values; beyond 64 bits the nearest that fits.</summary>
+    /// <summary>The sum of the values, clamped to 64 bits.</summary>
     public long Total => (long)Int128.Clamp(_total, long.MinValue, long.MaxValue);
 
     public long Distinct { get; private set; }

@@ -4,11 +4,11 @@ using Cluster.Data;
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>
-/// The first entries of a result that comes sorted by value: up to a number, and up to a size, since they travel with every status.
+/// Collects the first entries of a result sorted by value. Their count and size are limited, because every status includes them.
 /// </summary>
 internal sealed class TopEntries(int limit)
 {
-    /// <summary>The bytes that the keys may have together.</summary>
+    /// <summary>The maximum total size of the keys.</summary>
     public const int MostKeyBytes = 4 << 20;
 
     private readonly List<JobEntry> _entries = [];

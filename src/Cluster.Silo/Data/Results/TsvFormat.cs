@@ -3,8 +3,8 @@ using Cluster.Silo.Stores.Results;
 namespace Cluster.Silo.Data.Results;
 
 /// <summary>
-/// One <c>key TAB value LF</c> a line, the key's bytes as they are; or, when keys may hold anything, with backslash, TAB, LF and CR in a
-/// key written <c>\\</c>, <c>\t</c>, <c>\n</c> and <c>\r</c>, as PostgreSQL's COPY has it.
+/// Writes one <c>key TAB value LF</c> line per pair. Optionally escapes backslash, TAB, LF and CR in keys as <c>\\</c>, <c>\t</c>,
+/// <c>\n</c> and <c>\r</c>, as PostgreSQL's COPY does.
 /// </summary>
 internal sealed class TsvFormat(bool escapes) : IPairFormat
 {

@@ -21,10 +21,10 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
 
     private const string PieceState = "build-piece";
 
-    /// <summary>Uses that follow each other more closely are not written.</summary>
+    /// <summary>The minimum interval between updates of a build's last-use time.</summary>
     private static readonly TimeSpan UseStep = TimeSpan.FromMinutes(10);
 
-    /// <summary>Looked up when needed: a silo without storage says at its start what to do, and has to get that far.</summary>
+    /// <summary>Resolved lazily, so that a silo without storage reaches the startup check that explains the problem.</summary>
     private IGrainStorage Storage => services.GetRequiredKeyedService<IGrainStorage>("Default");
 
     private JsonRow IndexRow => new(Storage, "builds", GrainId.Create(Builds.GrainName, "index"));
@@ -131,7 +131,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     /// <param name="listUsed">Lists the assemblies of the jobs and streams that are stored.</param>
     public async Task SweepAsync(Func<Task<IReadOnlyCollection<string?>>> listUsed)
     {
-        // Read before the users are listed: a use that the list misses changes the build, which then stays.
+        // Read the index before listing the users. A use that the list misses then changes the build's timestamp, which protects it.
         var found = await ReadIndexAsync();
         var idle = found.Builds.Where(build => time.GetUtcNow() - build.Value.UsedAt > Grace).ToList();
         if (idle.Count > 0)
@@ -233,7 +233,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
             }
             catch (InconsistentStateException)
             {
-                // Another silo has written; the change is made again on top of that.
+                // Another silo changed the index. Reread it and reapply the change.
             }
         }
     }

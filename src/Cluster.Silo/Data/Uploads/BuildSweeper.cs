@@ -40,11 +40,11 @@ internal sealed class BuildSweeper(BuildStore store, IEnumerable<IBuildUsers> us
             }
             catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
             {
-                // The silo ends.
+                // The silo is stopping.
             }
             catch (Exception e)
             {
-                // Not hidden: logged, and the next sweep goes on.
+                // The next sweep retries.
                 logger.SweepFailed(e);
             }
         }

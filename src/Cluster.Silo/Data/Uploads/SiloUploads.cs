@@ -20,7 +20,7 @@ internal sealed class SiloUploads(
 
     private static readonly ConcurrentDictionary<string, LocalAssembly> Opened = [];
 
-    /// <summary>Why this silo takes and runs no uploads, or null if it does.</summary>
+    /// <summary>Why this silo refuses to accept and run uploads, or null if it allows them.</summary>
     public string? Refusal => RefusalOf(silo.Name, options.Value.AllowUploads, endpoints.Value);
 
     public static string? RefusalOf(string silo, bool? allowed, EndpointOptions endpoints)
@@ -69,7 +69,7 @@ internal sealed class SiloUploads(
     private static bool Lacks(PackageAssembly package) =>
         Builds.IsShared(package.Name) ? !Program.Contains(package.Name) : Own(package.Name)?.Version != package.Version;
 
-    /// <summary>Asks the loaded assembly, too, since the file may have been rebuilt under the running silo.</summary>
+    /// <summary>Also checks the loaded assembly, because the file may have been rebuilt while the silo was running.</summary>
     private static bool IsOwn(BuildFile file) => Own(file.Name)?.Module == file.Module
         && Assembly.Load(new AssemblyName { Name = file.Name }).ManifestModule.ModuleVersionId == file.Module;
 

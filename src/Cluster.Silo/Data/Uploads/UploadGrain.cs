@@ -58,7 +58,7 @@ internal sealed class UploadGrain(
         }
         catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
         {
-            // A dying silo must not keep jobs from starting. One that lives and cannot load the build says so then.
+            // A dying silo must not prevent jobs from starting. A live silo that cannot load the build reports that later.
             logger.OfferUnanswered(e, silo);
             return new UploadTerms(null, []);
         }

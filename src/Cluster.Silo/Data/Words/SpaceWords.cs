@@ -6,8 +6,8 @@ using System.Runtime.Intrinsics;
 namespace Cluster.Silo.Data.Words;
 
 /// <summary>
-/// Words as <c>line.Split(' ')</c> yields them, over lines that LF separates and that lose one CR at their end. Empty words are not handed
-/// to the sink but counted.
+/// Splits words as <c>line.Split(' ')</c> does, on LF-separated lines with one trailing CR removed. Empty words are counted but not passed
+/// to the sink.
 /// </summary>
 internal static class SpaceWords
 {

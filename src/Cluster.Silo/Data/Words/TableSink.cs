@@ -4,12 +4,11 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Silo.Data.Words;
 
 /// <summary>
-/// Counts words straight into a table, without a copy. Words are gathered first and looked up together: the look-ups of a batch do not
-/// depend on each other, so the processor waits for their cache lines at the same time instead of one after the other.
+/// Counts words directly in a table, without copying them. Lookups are batched and independent, so their cache misses overlap.
 /// </summary>
 internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSink.Found> batch) : IWordSink
 {
-    /// <summary>The size of batch that pays: more would not be waited for at once.</summary>
+    /// <summary>Larger batches would not overlap more cache misses.</summary>
     public const int BatchSize = 32;
 
     private readonly Span<Found> _batch = batch;
@@ -27,7 +26,7 @@ internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSin
         }
     }
 
-    /// <summary>Counts what is gathered; to be called after the last word of a text.</summary>
+    /// <summary>Counts the buffered words. Must be called after the last word of a text.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Flush(ReadOnlySpan<byte> text)
     {

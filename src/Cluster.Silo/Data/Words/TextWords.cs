@@ -4,9 +4,8 @@ using System.Text;
 namespace Cluster.Silo.Data.Words;
 
 /// <summary>
-/// Words as a reader sees them: what stands between two word boundaries of Unicode (UAX #29) and has a letter or a digit, without
-/// connectors around it. Scripts that write no spaces between words and need a dictionary (Thai, Lao, Khmer, Burmese) give what stands
-/// between spaces.
+/// Finds natural-language words: segments between Unicode word boundaries (UAX #29) that contain a letter or digit, without surrounding
+/// connectors. Scripts that need a dictionary for segmentation (Thai, Lao, Khmer, Burmese) are split at spaces instead.
 /// </summary>
 internal static class TextWords
 {
@@ -27,12 +26,12 @@ internal static class TextWords
         }
     }
 
-    /// <summary>Where the word ends that begins at a place with a character of some part and length.</summary>
+    /// <summary>Returns the end of a word, given the offset, class and byte length of its first character.</summary>
     private static int EndOfWord(ReadOnlySpan<byte> text, int start, WordPart last, int length)
     {
         var end = start + length;
 
-        // What stands between the last letter or digit and the next one, when it may join them.
+        // The punctuation after the last letter or digit, which may join it to the next one.
         var between = WordPart.None;
         for (var i = end; i < text.Length; i += length)
         {

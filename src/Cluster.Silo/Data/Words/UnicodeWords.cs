@@ -7,7 +7,7 @@ namespace Cluster.Silo.Data.Words;
 
 /// <summary>
 /// Words as maximal runs of characters that Python's <c>str.split()</c> does not take for white space: 09-0D, 1C-1F, 20, 85, A0, 1680,
-/// 2000-200A, 2028, 2029, 202F, 205F, 3000. White space is found in the bytes, without decoding: UTF-8 synchronises itself, so the byte
+/// 2000-200A, 2028, 2029, 202F, 205F, 3000. White space is found without decoding: UTF-8 is self-synchronizing, so the byte
 /// sequence of such a character never occurs inside another one, nor inside an invalid sequence that would swallow it.
 /// </summary>
 internal static class UnicodeWords

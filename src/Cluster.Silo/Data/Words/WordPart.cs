@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Cluster.Silo.Data.Words;
 
-/// <summary>What a character does in a word, after the property Word_Break of Unicode (UAX #29).</summary>
+/// <summary>A character's role in a word, based on Unicode's Word_Break property (UAX #29).</summary>
 internal enum WordPart : byte
 {
     /// <summary>It ends a word and belongs to none: white space, punctuation, symbols.</summary>
@@ -16,7 +16,7 @@ internal enum WordPart : byte
     /// <summary>A word of its own: Chinese characters and hiragana.</summary>
     Single,
 
-    /// <summary>Joins what stands on both sides, as an underscore does.</summary>
+    /// <summary>Joins the characters on both sides, as an underscore does.</summary>
     Connector,
 
     /// <summary>Joins letters: a colon, a middle dot.</summary>
@@ -34,7 +34,7 @@ internal enum WordPart : byte
     /// <summary>Belongs to the character before it: accents, vowel signs.</summary>
     Mark,
 
-    /// <summary>Is not seen, and changes nothing: soft hyphens, joiners, directions.</summary>
+    /// <summary>Invisible and ignored: soft hyphens, joiners, directional marks.</summary>
     Ignored,
 }
 

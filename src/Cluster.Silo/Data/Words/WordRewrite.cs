@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Data.Words;
 
-/// <summary>What is done to a word that is not plain ASCII before it is counted.</summary>
+/// <summary>The transformations applied to a non-ASCII word before it is counted.</summary>
 [Flags]
 internal enum WordRewrite
 {

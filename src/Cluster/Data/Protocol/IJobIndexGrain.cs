@@ -5,7 +5,7 @@ namespace Cluster.Data;
 internal interface IJobIndexGrain : IGrainWithIntegerKey
 {
     /// <summary>
-    /// Adds or updates a job's entry. A finished job stays finished. When the history is full, the jobs that finished first are removed.
+    /// Adds or updates a job's entry. A finished job stays finished. When the history is full, the oldest finished jobs are removed.
     /// </summary>
     [Alias("Record"), Idempotent]
     Task RecordAsync(JobStatus summary, CancellationToken cancellationToken);
