@@ -4,9 +4,9 @@ namespace Cluster.Transactions.Postgres;
 
 internal static partial class PostgresTransactionRecoveryLog
 {
-    [LoggerMessage(LogLevel.Information, "The prepared transaction {Name} was left behind and is {Outcome} now.")]
+    [LoggerMessage(LogLevel.Information, "The orphaned prepared transaction {Name} was {Outcome}.")]
     public static partial void Recovered(this ILogger logger, string name, string outcome);
 
-    [LoggerMessage(LogLevel.Warning, "Prepared transactions of database {Database} can't be looked after for now; it is tried again.")]
+    [LoggerMessage(LogLevel.Warning, "Recovery of prepared transactions in database {Database} failed; retrying.")]
     public static partial void RecoveryInterrupted(this ILogger logger, Exception failure, string database);
 }

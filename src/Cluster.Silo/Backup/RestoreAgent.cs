@@ -188,7 +188,7 @@ internal sealed partial class RestoreAgent(
     [LoggerMessage(Level = LogLevel.Warning, Message = "A restore or recovery was ordered. This silo stops; start it again")]
     private static partial void LogStopping(ILogger logger);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Whether a restore was ordered cannot be read")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Could not check for a restore order")]
     private static partial void LogUnreadable(ILogger logger, Exception failure);
 
     [LoggerMessage(
@@ -196,7 +196,7 @@ internal sealed partial class RestoreAgent(
         Message = "A restore or recovery waits for these silos to restart: {Silos}. Name any that is gone in Cluster:Registers:GivenUp")]
     private static partial void LogWaiting(ILogger logger, string silos);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "A restore or recovery is abandoned, and the state from before stays. {Reason}")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "A restore or recovery is abandoned, and the previous state is kept. {Reason}")]
     private static partial void LogAbandoned(ILogger logger, string reason);
 
     [LoggerMessage(

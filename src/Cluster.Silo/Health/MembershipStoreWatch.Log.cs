@@ -6,7 +6,7 @@ internal sealed partial class MembershipStoreWatch
 {
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The membership store does not answer. This silo serves on with the membership it knows; "
+        Message = "The membership store does not answer. This silo keeps serving with its last known membership; "
             + "silos cannot join or be declared dead until the store is back")]
     private static partial void LogUnreachable(ILogger logger, Exception failure);
 

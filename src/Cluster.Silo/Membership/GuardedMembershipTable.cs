@@ -63,7 +63,7 @@ internal sealed partial class GuardedMembershipTable(IMembershipTable table, Laz
         public void ValidateConfiguration() => LogUnguarded(logger);
 
         [LoggerMessage(2, LogLevel.Warning, "This version of Orleans has a membership manager that Cluster does not know. "
-            + "After a cut of the network, a minority of silos may declare the majority dead")]
+            + "After a network partition, a minority of silos may declare the majority dead")]
         private static partial void LogUnguarded(ILogger logger);
     }
 }

@@ -167,7 +167,7 @@ internal sealed partial class LinkListener(
     }
 
     [LoggerMessage(
-        1, LogLevel.Warning, "This silo takes no links, since it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
+        1, LogLevel.Warning, "This silo accepts no links because it cannot listen on port {Port} (Cluster:Silo:LinkPort): {Reason}")]
     private static partial void LogNoPort(ILogger logger, int port, string reason);
 
     [LoggerMessage(2, LogLevel.Warning, "A link could not be accepted; the silo keeps trying, and callers use grain calls: {Reason}")]

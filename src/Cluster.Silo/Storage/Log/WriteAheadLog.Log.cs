@@ -10,16 +10,16 @@ internal sealed partial class WriteAheadLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Log {Path}: cut {Bytes} bytes of a batch that was being written at a crash; it goes on after record {Last}")]
+        Message = "Log {Path}: cut {Bytes} bytes of a batch that a crash interrupted; continuing after record {Last}")]
     private static partial void LogTailCut(ILogger logger, string path, long bytes, long last);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "Log {Path} failed and takes no more records until it is opened again")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Log {Path} failed and rejects appends until it is reopened")]
     private static partial void LogPoisoned(ILogger logger, string path, Exception exception);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Log {Path}: no room for {Records} records; they were refused")]
     private static partial void LogFull(ILogger logger, string path, int records, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Log {Path}: the disk is full; writing goes on when there is room. {Error}")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Log {Path}: the disk is full; writes resume when there is space. {Error}")]
     private static partial void LogWaitsForRoom(ILogger logger, string path, string error);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Log {Path} has room again")]

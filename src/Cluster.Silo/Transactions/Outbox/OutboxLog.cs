@@ -4,6 +4,6 @@ namespace Cluster.Silo.Transactions.Outbox;
 
 internal static partial class OutboxLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "Message {Key} of a transaction was not taken; it is handed over until it is.")]
+    [LoggerMessage(1, LogLevel.Warning, "Delivery of transaction message {Key} failed; retrying until it succeeds.")]
     public static partial void NotTaken(this ILogger logger, Exception exception, string key);
 }

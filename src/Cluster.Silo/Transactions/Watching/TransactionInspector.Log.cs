@@ -4,6 +4,6 @@ namespace Cluster.Silo.Transactions.Watching;
 
 internal static partial class TransactionInspectorLog
 {
-    [LoggerMessage(1, LogLevel.Debug, "{Silo} does not tell what it has seen of transactions.")]
+    [LoggerMessage(1, LogLevel.Debug, "Could not query {Silo} for its transactions.")]
     public static partial void NotAsked(this ILogger logger, Exception failure, string silo);
 }
