@@ -4,7 +4,7 @@ namespace Cluster.Silo.Data.Jobs;
 
 internal static partial class JobGrainLog
 {
-    [LoggerMessage(1, LogLevel.Information, "Job {JobId} ({Kind}) is driven from here, epoch {Epoch}.")]
+    [LoggerMessage(1, LogLevel.Information, "Job {JobId} ({Kind}) has its driver on this silo, epoch {Epoch}.")]
     public static partial void Driving(this ILogger logger, string jobId, string kind, long epoch);
 
     [LoggerMessage(2, LogLevel.Information, "Job {JobId} ended: {State} after {Seconds:F2} s. {Error}")]
@@ -22,7 +22,7 @@ internal static partial class JobGrainLog
     [LoggerMessage(5, LogLevel.Information, "Job {JobId}: this activation stops driving. {Reason}")]
     public static partial void Fenced(this ILogger logger, string jobId, string reason);
 
-    [LoggerMessage(6, LogLevel.Error, "Job {JobId}: driving broke off; it is taken up again.")]
+    [LoggerMessage(6, LogLevel.Error, "Job {JobId}: the driver failed and will restart unless it has reached its retry limit.")]
     public static partial void DrivingFailed(this ILogger logger, Exception exception, string jobId);
 
     [LoggerMessage(7, LogLevel.Warning, "Job {JobId}: its record cannot be written; trying again.")]
@@ -32,7 +32,7 @@ internal static partial class JobGrainLog
     public static partial void IndexFailed(this ILogger logger, Exception exception, string jobId);
 
     [LoggerMessage(
-        11, LogLevel.Warning, "Job {JobId}: its progress cannot be noted; a driver that takes over now may count attempts anew.")]
+        11, LogLevel.Warning, "Job {JobId}: its progress cannot be read or saved; attempt counts may be too low after a failover.")]
     public static partial void ProgressFailed(this ILogger logger, Exception exception, string jobId);
 
     [LoggerMessage(20, LogLevel.Warning, "Job {JobId}: unfinished uploads to {Output} may remain in the store.")]

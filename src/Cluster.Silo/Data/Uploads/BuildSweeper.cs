@@ -56,6 +56,6 @@ internal static partial class UploadLog
     [LoggerMessage(1, LogLevel.Warning, "Unused uploads could not be deleted; trying again in an hour.")]
     public static partial void SweepFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(2, LogLevel.Information, "Silo {Silo} did not say which assemblies it lacks.")]
+    [LoggerMessage(2, LogLevel.Information, "Silo {Silo} did not report which assemblies it lacks.")]
     public static partial void OfferUnanswered(this ILogger logger, Exception exception, SiloAddress silo);
 }
