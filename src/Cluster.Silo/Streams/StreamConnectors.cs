@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Silo.Streams;
 
 /// <summary>
-/// What the silos make of the descriptions of sources and sinks.
+/// Maps the descriptions of sources and sinks to their implementations.
 /// <para>To add one:</para>
 /// <list type="number">
 /// <item>Describe it with a record in <c>src/Cluster/Streams/Sources</c> (or <c>Sinks</c>) that derives from <see cref="StreamSource{T}"/>
@@ -49,7 +49,7 @@ internal static class StreamConnectors
         [typeof(TableOutput<>)] = typeof(TableSink<>),
     };
 
-    /// <summary>Makes the source that a description stands for.</summary>
+    /// <summary>Creates the source for a description.</summary>
     public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services)
     {
         if (source is SqlSource followed)
@@ -61,7 +61,7 @@ internal static class StreamConnectors
         return (made as FileSource<T>)?.Stored?.Invoke(services.GetRequiredService<FileStores>()) ?? (IStreamSource<T>)made;
     }
 
-    /// <summary>Makes the sink that a description stands for.</summary>
+    /// <summary>Creates the sink for a description.</summary>
     public static IStreamSink<T> Create<T>(StreamSink<T> sink, StreamOutput output, IServiceProvider services) => sink is SqlSink rows
         ? (IStreamSink<T>)SqlSinks.Create(rows, output, services)
         : (IStreamSink<T>)ActivatorUtilities.CreateInstance(services, Implementation(Sinks, sink.GetType(), services), sink, output);

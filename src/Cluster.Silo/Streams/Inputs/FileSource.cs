@@ -16,9 +16,7 @@ internal interface IFileSource
     DateTimeOffset StreamStartedAt { get; set; }
 }
 
-/// <summary>
-/// Files that grow. Each is a part of its own, which is named after its first record and read as far as its records are whole.
-/// </summary>
+/// <summary>Reads the complete records of growing files. Each file is a part, identified by its first record.</summary>
 internal abstract class FileSource<T>(
     string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time, FileGuard? guard)
     : IStreamSource<T>, IFileSource

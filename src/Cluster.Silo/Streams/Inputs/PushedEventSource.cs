@@ -9,7 +9,7 @@ using Cluster.Streams.Pipelines;
 
 namespace Cluster.Silo.Streams.Inputs;
 
-/// <summary>Events that were pushed to the cluster under a name. What each silo took in since it started is a part.</summary>
+/// <summary>Reads the events pushed to the cluster under a name. The log of each silo incarnation is one part.</summary>
 internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts hosts, TimeProvider time)
     : IJsonSource<T>, IForgettingSource
 {
@@ -38,13 +38,13 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
     {
         if (_filled.Contains(part))
         {
-            // A silo that misses the call lists the log again, and is told then.
+            // A silo that misses this call still lists the log next time, so the call is repeated.
             await Task.WhenAll(hosts.All.Values.Select(host => host.ForgetAsync(part, long.Parse(position, CultureInfo.InvariantCulture))))
                 .WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>The answers of all silos that can be reached.</summary>
+    /// <summary>Returns the responses of all reachable silos.</summary>
     private static async Task<IReadOnlyList<TAnswer>> AskAllAsync<TAnswer>(
         EventHosts hosts, Func<IEventHost, Task<TAnswer>> ask, CancellationToken cancellationToken)
     {
@@ -54,7 +54,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         return [.. await Task.WhenAll(asked.Where(answer => answer.IsCompletedSuccessfully))];
     }
 
-    /// <summary>Keeps a request open once it has read all, so that a new event arrives at once.</summary>
+    /// <summary>Long-polls once it has caught up, so that a new event arrives immediately.</summary>
     private sealed class Reader(
         EventHosts hosts, TimeProvider time, Func<byte[], T>? parse, EventVersions? versions, string log, long position) : IStreamReader<T>
     {
@@ -127,7 +127,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
             return ValueTask.CompletedTask;
         }
 
-        /// <summary>Asks the silo that took the events in, which has them all; when it is gone, the one that has the most.</summary>
+        /// <summary>Reads from the silo that accepted the events. If it is gone, uses the replica that has the most.</summary>
         private async Task<IReadOnlyList<PushedEvent>> FindAsync(
             int limit, TimeSpan wait, TimeSpan pauseWhenEnded, CancellationToken cancellationToken)
         {

@@ -13,7 +13,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
     public ValueTask<IStreamReader<ChangedRegister<T>>> OpenAsync(string part, string? position, CancellationToken cancellationToken) =>
         ValueTask.FromResult<IStreamReader<ChangedRegister<T>>>(new Reader(cluster.Registers, part, position, time));
 
-    /// <summary>Asks for the next value ahead, so that reading never waits for one.</summary>
+    /// <summary>Prefetches the next value, so that a read never waits.</summary>
     private sealed class Reader(ClusterRegisters registers, string name, string? position, TimeProvider time)
         : IStreamReader<ChangedRegister<T>>
     {
@@ -78,7 +78,7 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
                 }
                 catch
                 {
-                    // What failed does not go on; the next call begins anew.
+                    // A failed watch cannot continue, so the next call starts a new one.
                     (_values, _next, IsLoading) = (null, null, true);
                     throw;
                 }

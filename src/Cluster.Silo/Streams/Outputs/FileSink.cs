@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Appends the items of epochs to a file, in which each stands once.</summary>
+/// <summary>Appends each epoch's items to a file exactly once.</summary>
 internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createFormat, StreamOutput output, FileGuard? guard, ILogger? logger)
     : IStreamSink<T>
 {
@@ -30,7 +30,7 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
 
     public ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {
-        // An epoch without items leaves nothing behind, and may be published as often as one likes.
+        // An empty epoch writes nothing, so repeating it is harmless.
         if (items.Count == 0 || epoch <= _file.Open())
         {
             return ValueTask.CompletedTask;

@@ -49,7 +49,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateTable or PostgresErrorCodes.DuplicateObject
             or PostgresErrorCodes.UniqueViolation)
         {
-            // Another silo was first.
+            // Another silo created the table first.
         }
         catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName)
         {
@@ -65,7 +65,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         return epochs.TryGetValue(row, out var last) ? last : _floor ??= epochs.GetValueOrDefault(_shared);
     }
 
-    /// <summary>Notes an epoch in the connection's transaction. Returns false if it was published before.</summary>
+    /// <summary>Records an epoch in the connection's transaction. Returns false if it was already published.</summary>
     public async Task<bool> TryAdvanceAsync(NpgsqlConnection connection, long epoch, CancellationToken cancellationToken)
     {
         var (row, epochs) = await FindAsync(connection, cancellationToken);
@@ -76,7 +76,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         return await connection.ExecuteAsync(advance, [row, epoch], cancellationToken) > 0 && !isFromOlderSilo;
     }
 
-    /// <summary>Finds the output's row. Each call looks again, since somebody may have deleted rows.</summary>
+    /// <summary>Finds the output's row. The result is not cached, because a user may delete rows.</summary>
     private async Task<(string Row, Dictionary<string, long> Epochs)> FindAsync(
         NpgsqlConnection connection, CancellationToken cancellationToken)
     {

@@ -10,12 +10,11 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Writes the items of an epoch, and its number, in one transaction. Whoever publishes it again finds the number.</summary>
+/// <summary>Writes an epoch's items and its number in one transaction. The number detects a republished epoch.</summary>
 /// <remarks>With <c>fields</c>, each item is an array with the text of those columns.</remarks>
 internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration, SqlField[]? fields = null)
     : IKeyedSink<T>
 {
-    /// <summary>How many rows are sent at once.</summary>
     private const int RowsAStatement = 10_000;
 
     private const string Savepoint = "items";
@@ -88,12 +87,12 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
 
     private static string Reason(PostgresException e) => $"{e.MessageText}.{(e.Detail is { } detail ? $" {detail}" : "")}";
 
-    /// <summary>Runs a statement for rows, and halves them until it has found each row that the server refuses.</summary>
+    /// <summary>Runs a statement for a batch of rows. After an error, bisects the batch to find each row that the server rejects.</summary>
     private static async Task<List<(int Index, PostgresException Error)>> RunAsync(
         NpgsqlTransaction transaction, string sql, Row[] rows, Func<PostgresException, bool> isRowsFault,
         CancellationToken cancellationToken)
     {
-        // A statement can replace a row only once. Keys that only the server finds equal, such as 1.0 and 1.00, are parted by the halving.
+        // A statement can replace a row only once. Bisecting separates keys that only the server finds equal, such as 1.0 and 1.00.
         var sent = rows[0].Key is null ? rows : [.. rows.GroupBy(row => row.Key).Select(same => same.Last()).OrderBy(row => row.Index)];
         object[] columns = [.. rows[0].Values.Select((_, column) => Array.ConvertAll(sent, row => row.Values[column]))];
         await transaction.SaveAsync(Savepoint, cancellationToken);

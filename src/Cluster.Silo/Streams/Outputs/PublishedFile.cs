@@ -11,10 +11,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Outputs;
 
 /// <summary>
-/// A file that grows by what epochs publish. Beside it stands a mark, an empty file whose name has the newest epoch and the length that the
-/// file had after it. What a dead publisher left behind that length is the beginning of what is published again, so it stays, and nobody
-/// who reads the file sees a line twice. Two publishers of the same epoch write the same bytes to the same place.
-/// If the file is rotated before the epoch is repeated, the mark holds the number of the epoch's items that the rotated file has.
+/// An output file to which epochs are appended. Next to it is a mark: an empty file whose name holds the latest epoch and the output's
+/// length after it. Any bytes that a crashed publisher wrote after that length are a prefix of the republished epoch. They are kept, so a
+/// reader never sees a line twice. Two publishers of the same epoch write the same bytes at the same offset. If the file is rotated before
+/// the epoch is republished, the mark records how many of the epoch's items the rotated file has.
 /// </summary>
 internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard, ILogger? logger = null)
 {
@@ -29,7 +29,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     private Mark? _mark;
 
     /// <summary>Reads the mark, and returns the newest epoch.</summary>
-    /// <exception cref="ResultException">The file cannot be written, or somebody else writes it.</exception>
+    /// <exception cref="ResultException">The file cannot be written, or belongs to another writer.</exception>
     public long Open()
     {
         // A publisher that has replaced this one deletes its mark.
@@ -66,7 +66,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
                     $"The output {path} exists, and does not belong to this stream. Move it away, or name another file.");
             }
 
-            // Two streams that start at once both find no mark. Each looks again after it has made its own, so at most one stays.
+            // Two streams that start concurrently both find no mark. Each checks again after creating its own, so at most one wins.
             Write(new Mark(output.ToString(), 0, 0));
             if (Marks().Find(IsOthers) is { } rival)
             {
@@ -78,12 +78,12 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             return 0;
         }
 
-        // Of two with the same epoch the shorter one is newer: the file was moved away.
+        // If two marks have the same epoch, the one with the smaller length is newer, because the file was rotated.
         _mark = marks.OrderByDescending(mark => mark.Epoch).ThenBy(mark => mark.Length).First();
         return _mark.Epoch;
     }
 
-    /// <summary>Adds what an epoch publishes, and makes it durable.</summary>
+    /// <summary>Appends an epoch's items and makes them durable.</summary>
     /// <param name="epoch">The epoch.</param>
     /// <param name="text">The header that a new file gets, and the items.</param>
     /// <param name="starts">Where each item begins in the text, and where the last one ends.</param>
@@ -122,7 +122,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             + "Move it away, and the stream continues in a new file."),
     };
 
-    /// <summary>A write just after a truncation leaves a hole where the last line feed stood.</summary>
+    /// <summary>A write just after a truncation leaves a hole where the last line feed was.</summary>
     private bool HasHole(SafeFileHandle file)
     {
         Span<byte> last = [1];
@@ -209,7 +209,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         _recentBytes = 0;
     }
 
-    /// <summary>What belongs after the mark's length when rotated files have the first items.</summary>
+    /// <summary>The bytes to write after the mark's length, excluding the items that rotated files already have.</summary>
     private ReadOnlySpan<byte> Rest(ReadOnlySpan<byte> text, int[] starts, int done) =>
         done >= starts.Length - 1 ? [] : _mark!.Length > 0 ? text[starts[done]..] : (byte[])[.. text[..starts[0]], .. text[starts[done]..]];
 
@@ -219,7 +219,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         var same = there.AsSpan(0, RandomAccess.Read(file, there, at)).CommonPrefixLength(text);
         if (same < text.Length)
         {
-            // What differs was torn by a power failure.
+            // Any bytes that differ are from a torn write during a power failure.
             RandomAccess.SetLength(file, at + same);
             RandomAccess.Write(file, text[same..], at + same);
         }

@@ -4,7 +4,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Silo.Streams.Outputs;
 
-/// <summary>Writes the items of an epoch to registers, and the epoch's number to one more, in one transaction.</summary>
+/// <summary>Writes an epoch's items to registers, and its number to a separate register, in one transaction.</summary>
 internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput output, ClusterClient cluster)
     : IKeyedSink<KeyValuePair<string, T>>
 {
@@ -40,7 +40,7 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
                     _ = TryChange(key, transaction.Delete);
                 }
 
-                // Of several values for one register the last one counts.
+                // If a register gets several values, the last one wins.
                 var refused = new Dictionary<int, string>();
                 foreach (var (index, (key, value)) in items.Index())
                 {

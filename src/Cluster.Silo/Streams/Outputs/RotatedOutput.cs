@@ -7,7 +7,7 @@ namespace Cluster.Silo.Streams.Outputs;
 /// <summary>The end of the file that an output was last rotated to.</summary>
 /// <param name="Name">Its path.</param>
 /// <param name="Modified">When it was last written to.</param>
-/// <param name="Tail">Its text from the place that was asked for; null if it ends before that place.</param>
+/// <param name="Tail">Its text from the requested offset, or null if it ends before that offset.</param>
 internal sealed record RotatedOutput(string Name, DateTime Modified, byte[]? Tail)
 {
     /// <summary>Reads from the newest generation that is not empty. Null if there is none.</summary>
@@ -29,6 +29,6 @@ internal sealed record RotatedOutput(string Name, DateTime Modified, byte[]? Tai
         return null;
     }
 
-    /// <summary>Whether it was copied from a file. A file that takes the place of a renamed one is younger than that.</summary>
+    /// <summary>Whether this is a copy of the given file. After a rename, the replacement is newer than the rotated file.</summary>
     public bool IsCopyOf(FileKey? file) => (Modified - DateTime.UnixEpoch).TotalNanoseconds > file?.Born;
 }

@@ -61,7 +61,7 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
-            // The stream's next driver takes the work up.
+            // The stream's next driver resumes the work.
         }
         catch (Exception e)
         {

@@ -9,7 +9,7 @@ using static System.FormattableString;
 
 namespace Cluster.Silo.Streams.Sql;
 
-/// <summary>What the partial step made of some events.</summary>
+/// <summary>The output of the partial step for a batch of events.</summary>
 /// <param name="Bytes">Partial rows, or JSON lines if the query has no final step.</param>
 /// <param name="Filtered">How many of the events it filtered out.</param>
 /// <param name="Time">Their highest event time, in ticks; null without windows.</param>
@@ -141,7 +141,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return last.Item2;
     }
 
-    /// <summary>Makes the view's rows of the shares of all silos.</summary>
+    /// <summary>Combines the shares of all silos into the view's rows.</summary>
     public async Task<ViewRows> FinishViewAsync(IEnumerable<ViewRows> shares, CancellationToken cancellationToken)
     {
         var all = shares.SelectMany(share => SqlSegment.Read(share.Lines, [])).ToLookup(segment => segment.Kind, segment => segment.Bytes);
@@ -224,7 +224,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         return new MergedEpoch(_isByKeys ? state : [.. state, published], removed, added);
     }
 
-    /// <summary>Makes the result's lines of each silo's last step. In a shuffle, only the home silo gets any.</summary>
+    /// <summary>Combines the output of each silo's last step into result lines. In a shuffle, only the home silo gets any.</summary>
     private async Task<byte[]> GatherAsync(SqlShuffle? shuffle, byte[] own, CancellationToken cancellationToken)
     {
         if (shuffle is null)

@@ -5,10 +5,10 @@ namespace Cluster.Silo.Streams.Sql;
 /// <summary>Keeps the rows of a SQL stream that no longer change, for its view.</summary>
 /// <param name="settings">The stream.</param>
 /// <param name="hasSink">Whether a sink has the rows, too.</param>
-/// <param name="mostBytes">How much a view may have.</param>
+/// <param name="mostBytes">The maximum size of the view.</param>
 internal sealed class KeptRows(SqlSettings settings, bool hasSink, int mostBytes = 64 << 20)
 {
-    /// <summary>Rows expire in so many steps, so that the rows of many epochs can share a segment.</summary>
+    /// <summary>The number of steps per retention period. Rows expire in steps so that many epochs can share a segment.</summary>
     private const int Steps = 16;
 
     /// <summary>A larger segment is not joined with the next one, which would store it again.</summary>
@@ -18,7 +18,7 @@ internal sealed class KeptRows(SqlSettings settings, bool hasSink, int mostBytes
     /// <param name="state">The state before it.</param>
     /// <param name="lines">Its final rows.</param>
     /// <param name="now">The time by which rows expire, in ticks.</param>
-    /// <exception cref="ClusterException">The rows are too many, and dropping them would lose them for good.</exception>
+    /// <exception cref="ClusterException">The rows exceed the limit, and dropping them would lose them permanently.</exception>
     public List<SqlSegment> Add(SqlSegment[] state, byte[] lines, long now)
     {
         var kept = state.Where(segment => segment.Kind is SegmentKind.Kept or SegmentKind.Dropped && segment.Time > now).ToList();

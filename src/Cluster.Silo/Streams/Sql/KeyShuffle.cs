@@ -30,7 +30,7 @@ internal sealed partial class KeyShuffle(ContinuousPlan plan, ScriptWorkers work
         return texts.Count == 0 ? null : $"(md5_number(concat({string.Join(", ' ', ", texts)})) & 65535::UHUGEINT)::INTEGER";
     }
 
-    /// <summary>Sends segments to the owners of their rows. Returns what this silo owns of all, by the kind that it was sent as.</summary>
+    /// <summary>Sends segments to the owners of their rows. Returns the rows that this silo owns, by segment kind.</summary>
     public async Task<ILookup<SegmentKind, byte[]>> RunAsync(
         SqlShuffle shuffle, IEnumerable<SqlSegment> segments, CancellationToken cancellationToken)
     {

@@ -9,8 +9,8 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Silo.Streams.Sql;
 
 /// <summary>
-/// A part of a SQL stream's source. It runs the partial step before its position moves, so an event on which the query fails holds the part
-/// or is set aside, as an unreadable one is.
+/// A part of a SQL stream's source. It runs the partial step before advancing its position. An event on which the query fails therefore
+/// blocks the part or is set aside, like an unreadable one.
 /// </summary>
 internal sealed partial class SqlPartInput(
     AssignedPart part, PartClocks clocks, Node<SqlEvent> node, IStreamSource<SqlEvent> source,
@@ -20,7 +20,7 @@ internal sealed partial class SqlPartInput(
     private const int ReadBytes = 1 << 20;
     private const int MostLetters = 1024;
 
-    /// <summary>A step costs milliseconds however few events it has, so a trickle is left to gather.</summary>
+    /// <summary>The pause that lets events accumulate at low rates. A step takes milliseconds even for a few events.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(250);
 
     private readonly string _name = part.Name;
@@ -31,7 +31,7 @@ internal sealed partial class SqlPartInput(
     private int _count;
     private long? _restsSince;
 
-    /// <summary>A step has failed within so many events. Each read gets its own step, since a reader names only its last events.</summary>
+    /// <summary>The events left in a failed batch. Each read then gets its own step, as a reader locates only its latest events.</summary>
     private int _suspect;
 
     /// <summary>How many events have about <see cref="ReadBytes"/>, judging by the last read. Readers count events, not bytes.</summary>
@@ -164,7 +164,7 @@ internal sealed partial class SqlPartInput(
             return 1;
         }
 
-        // Halves lines on which the step fails. Returns null, or the number of events before one that holds the part.
+        // Bisects the lines on which the step fails. Returns null, or the number of events before one that blocks the part.
         async Task<int?> StepAsync(ReadOnlyMemory<byte> lines, int first, int count)
         {
             try

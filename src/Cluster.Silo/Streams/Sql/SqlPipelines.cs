@@ -10,7 +10,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Silo.Streams.Sql;
 
-/// <summary>Makes an ordinary stream of a planned query, and runs its steps for the stream engine.</summary>
+/// <summary>Turns a planned query into an ordinary stream, and runs its steps for the stream engine.</summary>
 internal sealed class SqlPipelines(StreamServices services, ScriptWorkers workers) : ISqlMerger
 {
     private readonly ConditionalWeakTable<StreamCode, ContinuousQuery> _queries = [];
@@ -62,7 +62,7 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
     public async Task<MergedEpoch> MergeAsync(StreamCode code, SqlEpoch epoch, CancellationToken cancellationToken) =>
         await (await QueryOfAsync(code, cancellationToken)).MergeAsync(epoch, cancellationToken);
 
-    /// <summary>Makes rows of what a <see cref="SqlViewNode"/> has read. The rows of other views are complete already.</summary>
+    /// <summary>Computes rows from a <see cref="SqlViewNode"/> snapshot. The rows of other views are already complete.</summary>
     public async Task<ViewRows> CompleteAsync(StreamCode code, ViewRows read, CancellationToken cancellationToken) =>
         code.Views is [SqlViewNode] ? await (await QueryOfAsync(code, cancellationToken)).ViewAsync(read.Lines, cancellationToken) : read;
 

@@ -68,7 +68,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 
         try
         {
-            // Hosted servers grant the right through roles of their own, so pg_roles does not tell.
+            // Hosted servers grant this privilege through their own roles, so pg_roles does not show it.
             await using var replication = NewReplication();
             await replication.Open(cancellationToken);
         }
@@ -86,7 +86,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
             (ulong)(NpgsqlLogSequenceNumber)row[0]!, row[1] is NpgsqlLogSequenceNumber lsn ? (ulong)lsn : null, row[2] as string, askedAt);
     }
 
-    /// <summary>Creates the publication and the slot, unless they are in order. Waits for the transactions that are writing.</summary>
+    /// <summary>Creates the publication and the slot, unless valid ones exist. Waits for open write transactions.</summary>
     public async Task CreateAsync(NpgsqlConnection connection, PostgresTable table, CancellationToken cancellationToken)
     {
         var state = await FindAsync(connection, table, cancellationToken);

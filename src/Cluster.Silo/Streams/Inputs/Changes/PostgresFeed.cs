@@ -18,14 +18,14 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
     private const string Retyped = "The row type or the rules for reading it have changed, and some rows did not fit, or no longer do.";
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>A snapshot that has given no row starts over.</summary>
+    /// <summary>A snapshot that has emitted no row starts over.</summary>
     private LogPosition _at = start is { IsCopied: false, Key: null } ? new() { MustClear = start.MustClear, Time = start.Time } : start;
     private volatile string? _committed;
     private ReplicatedTable _table = null!;
     private TextRows<T> _rows = null!;
     private SlotState _slot = null!;
 
-    /// <summary>Why the log cannot continue the rows that were given, or null.</summary>
+    /// <summary>The reason why the log cannot continue from the emitted rows, or null.</summary>
     private string? _gap;
 
     private string Behind => _at.IsCopied ? $"PostgreSQL is decoding its log for {name}." : $"Reading the snapshot of {name}.";
@@ -112,7 +112,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         _at = _at with { IsCopied = true, Key = null };
     }
 
-    /// <summary>Gives the transactions that commit before an address. Ends early at a gap.</summary>
+    /// <summary>Emits the transactions that commit before an address. Ends early at a gap.</summary>
     private async IAsyncEnumerable<ChangeBatch<T>> FollowAsync(
         NpgsqlConnection connection, ulong until, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -132,7 +132,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
                 continue;
             }
 
-            // After the read, since the server silently starts later if the slot has moved on, and may have altered the table.
+            // Check after the read: the server silently starts later if the slot has advanced, and the table may have been altered.
             if (!await CheckAsync(connection, cancellationToken))
             {
                 yield break;
@@ -185,7 +185,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             var (before, after, isCopy) = (Find(change.Before), Find(change.After), change.Relations is null);
             if (before.Error is not null && _at.RejectedBy is null)
             {
-                // An earlier build has given this row, and this one cannot take it back.
+                // An earlier build emitted this row, and this build cannot retract it.
                 _gap = Retyped;
                 break;
             }
@@ -241,7 +241,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         _ => null,
     };
 
-    /// <summary>Looks the table and the slot up again. False at a gap.</summary>
+    /// <summary>Reloads the table's and the slot's metadata. Returns false at a gap.</summary>
     private async Task<bool> CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         try

@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>What the catalog says of a table whose changes are read. Finding it takes no lock on the table.</summary>
+/// <summary>The catalog metadata of a table whose changes are read. Loading it takes no lock on the table.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="Columns">The primary key's columns in its order, and then the other columns of the row type.</param>
 /// <param name="Relations">The table itself, and then its partitions.</param>

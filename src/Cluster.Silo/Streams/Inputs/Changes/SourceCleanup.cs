@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Inputs.Changes;
 
-/// <summary>Deletes what each <see cref="IOwningSource"/> has stored. It needs only the plan, since the code may no longer load.</summary>
+/// <summary>Deletes the data of each <see cref="IOwningSource"/>. Uses only the plan, because the code may no longer load.</summary>
 internal sealed partial class SourceCleanup(StreamServices services, IConfiguration configuration, ILogger<SourceCleanup> logger)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(15);
@@ -52,7 +52,7 @@ internal sealed partial class SourceCleanup(StreamServices services, IConfigurat
             }
             catch (Exception e)
             {
-                // Not hidden: logged and returned. A database that is gone for good must not keep the stream alive.
+                // Report instead of throwing, so that a database that no longer exists cannot block the stream's deletion.
                 left = $"A replication slot may remain and fill PostgreSQL's disk ({e.Message}). "
                     + $"Run there: DROP PUBLICATION IF EXISTS {slot}; SELECT pg_drop_replication_slot('{slot}');";
                 SlotLeft(logger, plan.Name, left);

@@ -72,7 +72,7 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
         }
     }
 
-    /// <summary>Makes a value or an error of each row, except for those whose keys are above <paramref name="lastKey"/>.</summary>
+    /// <summary>Parses each row into a value or an error. Skips rows whose keys are above <paramref name="lastKey"/>.</summary>
     public async Task<Dictionary<string?[], (T? Row, string? Error)>> ParseAsync(
         NpgsqlConnection connection, List<string?[]> rows, string[]? lastKey, CancellationToken cancellationToken)
     {

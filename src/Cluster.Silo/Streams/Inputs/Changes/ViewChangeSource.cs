@@ -14,7 +14,7 @@ namespace Cluster.Silo.Streams.Inputs.Changes;
 internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices services, StreamFinder finder, ViewReader views)
     : IStreamSource<RowChange<T>>, IOwningSource
 {
-    /// <summary>How many documents a position has at most.</summary>
+    /// <summary>The maximum number of documents in a position.</summary>
     private const int MostDocuments = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);

@@ -8,7 +8,7 @@ using Cluster.Streams;
 namespace Cluster.Silo.Streams.Inputs.Delta;
 
 /// <summary>The next row of a followed table.</summary>
-/// <param name="Id">Tells the table from a later one of the same name.</param>
+/// <param name="Id">Distinguishes the table from a later one with the same name.</param>
 /// <param name="Version">The version that is being read, or awaited.</param>
 /// <param name="IsFirst">Whether all files of that version are read, and not only those that it added.</param>
 /// <param name="File">The first file of the current batch, in the order of paths.</param>
@@ -74,7 +74,7 @@ internal sealed class TableReader<T>(
             }
             catch (Exception e) when (e is JsonException or ArgumentException)
             {
-                // The second comes from constructors that check their arguments.
+                // ArgumentException comes from constructors that validate their arguments.
                 Bad = new DeadLetter(line, PlaceOf(count), $"The row does not fit the stream: {e.Message}");
             }
         }
@@ -123,7 +123,7 @@ internal sealed class TableReader<T>(
         }
         catch (TableException e)
         {
-            // This is no bad event: dead letters would let the stream go on with a wrong result.
+            // Do not treat this as a bad event: a dead-letter sink would let the stream continue with a wrong result.
             ClosePage();
             Waiting = e.Message;
         }

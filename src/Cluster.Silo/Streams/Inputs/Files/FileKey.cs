@@ -4,8 +4,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// Which file it is, whatever it is called. A rename keeps the key, and a new file never has that of a deleted one: the number of an inode
-/// is given again, so the time of the file's birth belongs to it. On other systems than Linux the time alone has to do.
+/// Identifies a file independently of its name. A rename keeps the key. Inode numbers are reused, so the key includes the creation time to
+/// distinguish a new file from a deleted one. On systems other than Linux, the key is only the creation time.
 /// </summary>
 internal readonly record struct FileKey(ulong Inode, long Born)
 {

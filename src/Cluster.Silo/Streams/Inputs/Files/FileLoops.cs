@@ -31,7 +31,7 @@ internal static class FileLoops
         }
     }
 
-    /// <summary>The output, the log that it would pass for a generation of, its mark, and its usual names after a rotation.</summary>
+    /// <summary>The output, the log whose generation it resembles, its marker file, and its usual names after a rotation.</summary>
     private static string[] FilesOf(string output)
     {
         var (folder, name) = (Path.GetDirectoryName(output), Path.GetFileName(output));

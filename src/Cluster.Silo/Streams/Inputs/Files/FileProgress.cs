@@ -3,17 +3,17 @@ using System.Text.Json.Serialization;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>How far a file has been read. Older silos drop the properties that they do not know.</summary>
-/// <param name="Path">Where it was last.</param>
-/// <param name="Key">Which file it is.</param>
+/// <param name="Path">The file's last known path.</param>
+/// <param name="Key">The file's identity.</param>
 internal sealed record FileProgress(string Path, FileKey Key)
 {
-    /// <summary>Up to where all records have been given, in bytes of its text before they are decoded.</summary>
+    /// <summary>The offset up to which all records have been emitted, in bytes of the undecoded text.</summary>
     public long At { get; init; }
 
-    /// <summary>How many records behind that have been given.</summary>
+    /// <summary>The number of records after that offset that have also been emitted.</summary>
     public int Taken { get; init; }
 
-    /// <summary>Up to where it has been read.</summary>
+    /// <summary>The offset up to which the file has been read.</summary>
     public long Seen { get; init; }
 
     /// <summary>A hash of the beginning of what has been read.</summary>

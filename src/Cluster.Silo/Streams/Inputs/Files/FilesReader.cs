@@ -4,12 +4,12 @@ using Cluster.Streams;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// Reads the files of a part: one file, under whatever names it gets, and those that begin with the same record. The position has all that
-/// tells them apart, and goes with a file when it is renamed, or copied and then truncated or deleted.
+/// Reads the files of a part: one file under all its successive names, and any others that begin with the same record. The position tracks
+/// each file separately, and follows it when it is renamed, or copied and then truncated or deleted.
 /// </summary>
 internal sealed class FilesReader<T> : IStreamReader<T>
 {
-    /// <summary>How many files are remembered that are gone: they may come back, as after a network folder was away.</summary>
+    /// <summary>The maximum number of missing files to remember. They may reappear, for example after a network folder's outage.</summary>
     private const int MostGone = 32;
 
     /// <summary>Positions without files. Older silos write the first, and read the second as the same.</summary>
@@ -43,7 +43,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     {
         get
         {
-            // A stream asks each of its parts after each read, and most have not moved.
+            // Cache the string, because the stream gets every part's position after each read, and most have not changed.
             var files = _tracked.Select(file => file.Progress).ToArray();
             if (_position?.Files.SequenceEqual(files) != true)
             {
@@ -128,9 +128,9 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Finds out where the files are now.</summary>
-    /// <param name="anew">Whether a file is known to have changed.</param>
-    /// <param name="cancellationToken">Stops the looking.</param>
+    /// <summary>Updates the tracked files from the current listing.</summary>
+    /// <param name="anew">Whether to bypass the cached listing, because a file is known to have changed.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
     public void Look(bool anew, CancellationToken cancellationToken)
     {
         var all = _files.Find(anew, cancellationToken);
@@ -155,7 +155,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             }
             else if (file.IsOpen ? FileKey.Of(file.Progress.Path) != file.Progress.Key : !file.IsSettled || found != file.Settled)
             {
-                // An open file is read to its end whatever becomes of its name. But what was copied must not be taken for new.
+                // An open file is read to its end even if it is renamed or deleted. But its copy must not be treated as a new file.
                 Follow(file, found, own);
             }
         }
@@ -172,7 +172,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     private void Begin(FoundFile found)
     {
-        // While logrotate is at work, the search for a file may miss it. What was read must not be taken for new when it turns up.
+        // A search can miss a file while logrotate is running. When the file reappears, it must not be read again as a new one.
         if (_tracked.Exists(known => WasRotatedTo(known, found.Path)))
         {
             return;
@@ -197,7 +197,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
     }
 
-    /// <summary>Lets a file that is no longer in its place go on in a copy.</summary>
+    /// <summary>Switches a rotated file over to its copy. Returns false if the other file is not its copy.</summary>
     private static bool WasRotatedTo(TrackedFile<T> file, string copy)
     {
         var (path, key) = file.Progress;
@@ -208,7 +208,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
             && file.Follow(copy) == FileState.Continues;
     }
 
-    /// <summary>Looks for the file that has what was read.</summary>
+    /// <summary>Finds the file that now contains the data already read.</summary>
     private void Follow(TrackedFile<T> file, FoundFile? found, List<FoundFile> own)
     {
         var progress = file.Progress;

@@ -10,13 +10,13 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>A file that a source matches now.</summary>
 /// <param name="Path">Absolute.</param>
-/// <param name="Key">Which file it is.</param>
+/// <param name="Key">The file's identity.</param>
 /// <param name="Length">In bytes.</param>
 /// <param name="Modified">When it was last written to.</param>
 /// <param name="Part">The part that it belongs to; null while it has no whole record.</param>
 internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime Modified, string? Part)
 {
-    /// <summary>Whether nobody has written to it for a while.</summary>
+    /// <summary>Whether the file has been unmodified long enough to count as complete.</summary>
     public bool Rests { get; init; }
 
     /// <summary>Whether the source's path does not match it: it is a generation of a log that the path matches.</summary>
@@ -30,9 +30,9 @@ internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime
 }
 
 /// <summary>
-/// Finds the files of a source, and tells by its first record which part of the source a file is. The first record stays when a log is
-/// renamed, copied or compressed, and the one that is begun under its name has another. Files that begin alike are one part, in which
-/// <see cref="FilesReader{T}"/> tells them apart.
+/// Lists a source's files, and assigns each to a part by its first record. That record stays the same when a log is renamed, copied or
+/// compressed, whereas a new log under the old name has a different one. Files with the same first record form one part, within which
+/// <see cref="FilesReader{T}"/> distinguishes them.
 /// </summary>
 internal sealed class FoundFiles(
     string path, string? encoding, Func<ReadOnlySpan<byte>, int, bool> isTitle, TimeProvider time, ILogger logger, FileGuard? guard)
@@ -40,7 +40,7 @@ internal sealed class FoundFiles(
     /// <summary>A part without events. It waits in place of the files that have no part yet.</summary>
     public const string WaitingPart = "waiting";
 
-    /// <summary>How far a file's first record is looked for.</summary>
+    /// <summary>The number of bytes to search for a file's first record.</summary>
     public const int HeadBytes = 16 * 1024;
 
     private const int SampleBytes = 1024;
@@ -55,7 +55,7 @@ internal sealed class FoundFiles(
     private ILookup<string?, FoundFile> _parts = Array.Empty<FoundFile>().ToLookup(file => file.Part);
     private long? _lookedAt;
 
-    /// <summary>What files are in that have no byte-order mark; null when it is to be told from the bytes.</summary>
+    /// <summary>The encoding of files without a byte-order mark, or null to detect it.</summary>
     public Encoding? Encoding { get; } = encoding is null
         ? null
         : TextEncodings.Find(encoding)
@@ -74,7 +74,7 @@ internal sealed class FoundFiles(
     public static string Unfinished(string file, long line) =>
         $"Line {line} of {file} has no line feed yet. It is read once it has one, or once the file is unchanged for a minute.";
 
-    /// <exception cref="InputException">The file is gone, cannot or may not be read, or is no text.</exception>
+    /// <exception cref="InputException">The file is missing, unreadable, forbidden or not text.</exception>
     public TextFile Open(string file)
     {
         // Readers also open files beside those that the source names.
@@ -82,9 +82,9 @@ internal sealed class FoundFiles(
         return TextFile.Open(file, Encoding, Workbooks);
     }
 
-    /// <summary>The files by their parts, those first that rest the longest. The same object as long as nothing has changed.</summary>
-    /// <param name="anew">Whether to look even if somebody else looked just before.</param>
-    /// <param name="cancellationToken">Stops the looking.</param>
+    /// <summary>Returns the files by part, least recently modified first. Returns the same object while nothing changes.</summary>
+    /// <param name="anew">Whether to bypass the cached listing.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="InputException">The source can have no files, since its folder does not exist or is not readable.</exception>
     public ILookup<string?, FoundFile> Find(bool anew, CancellationToken cancellationToken)
     {
@@ -111,7 +111,7 @@ internal sealed class FoundFiles(
         }
     }
 
-    /// <summary>The files near a file's last path that may have what it had. Looks at the folder as it is now.</summary>
+    /// <summary>Lists the files near a file's last path that may now have its content. Uses the folder's current entries.</summary>
     public IEnumerable<string> HeirsOf(FileProgress file)
     {
         var (folder, name) = (Path.GetDirectoryName(file.Path)!, Path.GetFileName(file.Path));
@@ -122,7 +122,7 @@ internal sealed class FoundFiles(
             .OrderBy(RotatedLogs.IsCompressed).ThenByDescending(File.GetLastWriteTimeUtc);
     }
 
-    /// <summary>Whether all that a file has stands in another one.</summary>
+    /// <summary>Whether the log contains the other file's content, judging by samples.</summary>
     public bool HasAllOf(string log, FoundFile other)
     {
         try
@@ -136,12 +136,12 @@ internal sealed class FoundFiles(
         }
         catch (InputException)
         {
-            // One of them has just gone, which the next look will show.
+            // One of the files has just disappeared, which the next listing will show.
             return true;
         }
     }
 
-    /// <summary>Whether a quote has been open at a place for as long as a file needs to rest. The wait outlasts readers.</summary>
+    /// <summary>Whether a quote at an offset has stayed open for the file completion timeout. The timer survives a reopen.</summary>
     public bool IsOverdue(FileKey file, long at)
     {
         if (!_openQuotes.TryGetValue(file, out var open) || open.At != at)
@@ -152,7 +152,7 @@ internal sealed class FoundFiles(
         return time.GetElapsedTime(open.Since) >= TextFile.RestsAfter;
     }
 
-    /// <summary>Warns of something once, however often it is found.</summary>
+    /// <summary>Logs each distinct warning once.</summary>
     public void Warn(string message)
     {
         lock (_lock)
@@ -231,7 +231,7 @@ internal sealed class FoundFiles(
                     return [];
                 }
 
-                // Something was listed that was gone a moment later, as it happens where files are rotated.
+                // A listed file disappeared a moment later, which is normal during rotation.
                 if (attempt == Attempts)
                 {
                     throw;
@@ -240,7 +240,7 @@ internal sealed class FoundFiles(
         }
     }
 
-    /// <summary>Whether there is a place for files, but none.</summary>
+    /// <summary>Whether the folder exists but has no matching file.</summary>
     private bool IsEmpty(CancellationToken cancellationToken)
     {
         var folder = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));
@@ -271,7 +271,7 @@ internal sealed class FoundFiles(
         }
     }
 
-    /// <summary>A hash of the first record, or null when it is not whole yet or the file is none to be read.</summary>
+    /// <summary>A hash of the first record, or null if that record is incomplete or the file is ignored.</summary>
     public string? PartOf(TextFile text) => PartOf(text, out _);
 
     private string? PartOf(TextFile text, out string? waiting)
@@ -313,7 +313,7 @@ internal sealed class FoundFiles(
         }
         catch (InputException e)
         {
-            // One that is still written to may be readable soon, unless it is no text. One that is gone is no matter.
+            // A file that is still being written may become readable, unless it is not text. A deleted file is ignored.
             var exists = File.Exists(file.Path);
             if (file.Rests && exists)
             {

@@ -2,9 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
-/// <summary>
-/// Finds lines in text that is not decoded yet. In UTF-16 and UTF-32 a line feed stands at the place of a character, not across two.
-/// </summary>
+/// <summary>Finds lines in undecoded text. In UTF-16 and UTF-32, a line feed must be aligned to a code unit.</summary>
 internal static class LineFeeds
 {
     /// <summary>The length of the first line with its line feed; 0 when it has none.</summary>
@@ -21,7 +19,7 @@ internal static class LineFeeds
         return 0;
     }
 
-    /// <summary>The length of the first so many lines, which must be there.</summary>
+    /// <summary>The length of the given number of leading lines, which must exist.</summary>
     public static int EndOf(int lines, ReadOnlySpan<byte> text, ReadOnlySpan<byte> lineFeed)
     {
         var end = 0;

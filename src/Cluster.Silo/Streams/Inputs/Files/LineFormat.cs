@@ -6,15 +6,15 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
-/// <summary>What a source makes of the lines of its files.</summary>
+/// <summary>Defines how a source parses the lines of its files into records.</summary>
 internal abstract class LineFormat<T>
 {
-    /// <summary>Whether records further on in a file depend on its beginning.</summary>
+    /// <summary>Whether parsing later records requires the beginning of the file.</summary>
     public virtual bool NeedsBeginning => false;
 
     public virtual bool IsRecordPerLine => false;
 
-    /// <summary>Whether the files are a table, beside which other programs leave files that are no data.</summary>
+    /// <summary>Whether the files form a table, whose folder may also contain other programs' non-data files.</summary>
     public virtual bool IsTable => true;
 
     /// <summary>Which sheet of a workbook is read; null if workbooks are left out.</summary>
@@ -23,13 +23,13 @@ internal abstract class LineFormat<T>
     /// <summary>A reader for one file, as jobs read it.</summary>
     public abstract RecordReader CreateReader(Receiver<T> next, int maxLineBytes);
 
-    /// <summary>Whether a line is no record, and so may be the first one of many files.</summary>
+    /// <summary>Whether a line is a header rather than a record, so that many files may begin with it.</summary>
     public virtual bool IsTitle(ReadOnlySpan<byte> line, int number) => false;
 
-    /// <summary>Whether the first lines of a file stand above its records.</summary>
+    /// <summary>Whether the file has header lines before its records.</summary>
     public virtual bool BeginsWithTitle(ReadOnlySpan<byte> lines) => false;
 
-    /// <summary>The length of the first record in some whole lines; 0 if it goes on after them.</summary>
+    /// <summary>The length of the first record in complete lines, or 0 if it continues after them.</summary>
     public virtual int EndOfRecord(ReadOnlySpan<byte> lines) => EndOfLine(lines);
 
     /// <summary>The length of the records that come before the first one whose end is in doubt.</summary>
@@ -48,7 +48,7 @@ internal sealed class TextLines : LineFormat<string>
     public override RecordReader CreateReader(Receiver<string> next, int maxLineBytes) => new LineRecordReader(next);
 }
 
-/// <summary>A JSON value a line.</summary>
+/// <summary>One JSON value per line.</summary>
 internal sealed class JsonLines<T> : LineFormat<T>
 {
     public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) => new JsonReader<T>(next, maxLineBytes, isGrowing: true);
@@ -61,7 +61,7 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
 {
     private const byte Quote = (byte)'"';
 
-    /// <summary>What may stand beside a quoted value.</summary>
+    /// <summary>The characters that may be adjacent to a quoted value.</summary>
     private readonly byte[] _borders = Encoding.UTF8.GetBytes($"{options.Separator?.ToString() ?? ",;\t|"}\"\r\n");
 
     public override bool NeedsBeginning => true;

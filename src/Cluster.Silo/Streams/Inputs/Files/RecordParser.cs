@@ -191,7 +191,7 @@ internal sealed partial class RecordParser<T>
     }
 }
 
-/// <summary>Consecutive records of a file. Their lines are worked out only when somebody asks.</summary>
+/// <summary>The locations of consecutive records in a file. Line numbers are computed on demand.</summary>
 /// <param name="path">The file.</param>
 /// <param name="firstLine">The line at which the text of the records begins.</param>
 /// <param name="lines">For each record, how many lines further it begins; null if each line is a record.</param>

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 /// <summary>Finds the generations of logs by the names that logrotate gives them.</summary>
 internal sealed partial class RotatedLogs
 {
-    /// <summary>Two changes of a folder that are closer than this may leave it the same time.</summary>
+    /// <summary>Two changes to a folder within this interval may have the same timestamp.</summary>
     private static readonly TimeSpan TimeGranularity = TimeSpan.FromSeconds(2);
     private readonly ConcurrentDictionary<string, Listing> _quiet = [];
 
@@ -71,7 +71,7 @@ internal sealed partial class RotatedLogs
         }
         catch (Exception e) when (e is DirectoryNotFoundException or UnauthorizedAccessException)
         {
-            // Folders beside a log belong to others, too. The reader reports a generation that it misses.
+            // Folders next to a log may belong to other users. The reader reports any missing generation.
             return ([], []);
         }
     }

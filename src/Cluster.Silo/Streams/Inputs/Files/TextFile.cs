@@ -9,14 +9,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Cluster.Silo.Streams.Inputs.Files;
 
 /// <summary>
-/// An open file, as the bytes of its text: those of a compressed one come out decompressed. Programs may write to it, rename it and delete
-/// it meanwhile, whatever sharing they ask for. For one thread at a time.
+/// Reads the text of an open file as bytes, and decompresses it if needed. Other programs can still write, rename and delete the file, with
+/// any sharing mode. Not thread-safe.
 /// </summary>
 internal sealed partial class TextFile : IDisposable
 {
     /// <summary>
-    /// A file that nobody has written to for so long is taken for complete: a last line without a line feed counts, and damage is no matter
-    /// of waiting.
+    /// A file that is unmodified for this long counts as complete. A last line without a line feed is then read, and damage is treated as
+    /// permanent.
     /// </summary>
     public static readonly TimeSpan RestsAfter = TimeSpan.FromMinutes(1);
 
@@ -37,14 +37,14 @@ internal sealed partial class TextFile : IDisposable
 
     public TextFormat Format { get; }
 
-    /// <summary>What the user must know about a workbook; known once it has been read from.</summary>
+    /// <summary>The warnings about a workbook, available after the first read.</summary>
     public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>Opens a file.</summary>
     /// <param name="path">The file.</param>
     /// <param name="declared">The encoding of a file without a byte-order mark, or null.</param>
     /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
-    /// <exception cref="InputException">It is gone, cannot be read, or is no text.</exception>
+    /// <exception cref="InputException">The file is missing, unreadable or not text.</exception>
     public static TextFile Open(string path, Encoding? declared, SheetChoice? workbooks)
     {
         var file = Guard(path, () => OpenShared(path));
@@ -88,7 +88,7 @@ internal sealed partial class TextFile : IDisposable
         }
     }
 
-    /// <summary>Fills the buffer from a place of the text on; less is read only where the text ends.</summary>
+    /// <summary>Fills the buffer from an offset in the text. Reads fewer bytes only at the end of the text.</summary>
     /// <exception cref="InputException">It cannot be read, or is a compressed file that is damaged or not complete.</exception>
     public int Read(Span<byte> buffer, long at)
     {
@@ -102,7 +102,7 @@ internal sealed partial class TextFile : IDisposable
         }
     }
 
-    /// <summary>The whole lines in so many bytes at the beginning of the text, as UTF-8.</summary>
+    /// <summary>Returns the complete lines within the given number of leading bytes, as UTF-8.</summary>
     public byte[] Head(int bytes)
     {
         var buffer = new byte[Format.IsCompressed ? bytes : Math.Min(bytes, RandomAccess.GetLength(_file))];
@@ -117,7 +117,7 @@ internal sealed partial class TextFile : IDisposable
             _text?.Dispose();
             _text = null;
 
-            // A workbook is read out of order. The handle stays this file's.
+            // A workbook needs random access. This object keeps ownership of the handle.
             Stream bytes = Format.IsWorkbook
                 ? new FileStream(new SafeFileHandle(_file.DangerousGetHandle(), ownsHandle: false), FileAccess.Read)
                 : new HandleStream(Path, _file);
@@ -153,7 +153,7 @@ internal sealed partial class TextFile : IDisposable
         return read;
     }
 
-    /// <summary>At most so many bytes of the text, from a place on.</summary>
+    /// <summary>Reads up to the given number of bytes from an offset in the text.</summary>
     public byte[] Read(long at, long length)
     {
         var buffer = new byte[length];
@@ -173,7 +173,7 @@ internal sealed partial class TextFile : IDisposable
         return Encoding.UTF8.GetBytes(encoding.GetString(lines));
     }
 
-    /// <summary>The number of line feeds before a place.</summary>
+    /// <summary>The number of line feeds before an offset.</summary>
     public long LinesBefore(long end)
     {
         var (lines, buffer) = (0L, new byte[Math.Min(ChunkBytes, end)]);
@@ -185,7 +185,7 @@ internal sealed partial class TextFile : IDisposable
         return lines;
     }
 
-    /// <summary>The place after the next line feed, or the end of the text if there is none.</summary>
+    /// <summary>The offset after the next line feed, or the end of the text if there is none.</summary>
     public long EndOfLine(long at)
     {
         var buffer = new byte[ChunkBytes];
@@ -210,7 +210,7 @@ internal sealed partial class TextFile : IDisposable
         }
     }
 
-    /// <summary>Whether nobody has written to it for <see cref="RestsAfter"/>. The clock of a file server may be ahead.</summary>
+    /// <summary>Whether the file has been unmodified for <see cref="RestsAfter"/>. A file server's clock may be ahead.</summary>
     public bool Rests(TimeProvider time) => Rests(File.GetLastWriteTimeUtc(_file), time);
 
     public static bool Rests(DateTime modified, TimeProvider time) => (time.GetUtcNow().UtcDateTime - modified).Duration() >= RestsAfter;
@@ -239,7 +239,7 @@ internal sealed partial class TextFile : IDisposable
         return filled;
     }
 
-    /// <summary>.NET locks each file that it opens on Unix, for which a program that wants a log for itself would fail.</summary>
+    /// <summary>Avoids the lock that .NET takes on Unix, which would make another program's exclusive open of the log fail.</summary>
     private static SafeFileHandle OpenShared(string path)
     {
         if (!OperatingSystem.IsLinux())
@@ -247,7 +247,7 @@ internal sealed partial class TextFile : IDisposable
             return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         }
 
-        // A pipe would have the silo wait for whoever writes to it.
+        // O_CLOEXEC | O_NONBLOCK. Opening a pipe would otherwise block until it has a writer.
         const int ClosedInChildrenAndNoWaiting = 0x80800;
         const int NoEntry = 2;
         const int NotPermitted = 1;
@@ -277,7 +277,7 @@ internal sealed partial class TextFile : IDisposable
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int OpenDescriptor(string path, int flags);
 
-    /// <summary>The file's bytes from its beginning on. It does not close the file.</summary>
+    /// <summary>Reads the file's bytes from the beginning. Does not close the file.</summary>
     private sealed class HandleStream(string path, SafeFileHandle file) : ReadStream
     {
         private long _at;

@@ -9,23 +9,23 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Inputs.Files;
 
-/// <summary>What a file has behind what was read.</summary>
+/// <summary>The state of a file at the read position.</summary>
 internal enum FileState
 {
-    /// <summary>More, perhaps.</summary>
+    /// <summary>More records may follow.</summary>
     Continues,
 
-    /// <summary>Nothing that can be read now.</summary>
+    /// <summary>No more records can be read now.</summary>
     Ended,
 
-    /// <summary>It has something else than what was read.</summary>
+    /// <summary>The content no longer matches the data already read.</summary>
     Replaced,
 
     /// <summary>A record that cannot be read.</summary>
     Bad,
 }
 
-/// <summary>Reads the records of one file, from where it was left. For one thread at a time.</summary>
+/// <summary>Reads the records of one file from a saved position. Not thread-safe.</summary>
 internal sealed class TrackedFile<T>(
     FileProgress progress, string part, FoundFiles files, LineFormat<T> format, int maxLineBytes, TimeProvider time) : IDisposable
 {
@@ -37,18 +37,18 @@ internal sealed class TrackedFile<T>(
     private RecordPlaces? _places;
     private int _next;
 
-    /// <summary>What stands before <see cref="FileProgress.At"/>, and before <see cref="FileProgress.Seen"/>.</summary>
+    /// <summary>The bytes just before <see cref="FileProgress.At"/> and <see cref="FileProgress.Seen"/>.</summary>
     private (byte[] At, byte[] Seen) _before = ([], []);
 
-    /// <summary>The progress once all records that have been read are given, or the bad one is passed, and the bytes before it.</summary>
+    /// <summary>The position after the buffered records or the bad record, and the bytes just before it.</summary>
     private (FileProgress Progress, byte[] Before) _behind = (progress, []);
 
     public FileProgress Progress { get; private set; } = progress;
 
-    /// <summary>Whether it is closed because nothing more is awaited, as long as it is found as it was then.</summary>
+    /// <summary>Whether the file is closed because no more data is expected. It is reopened if its listing entry changes.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>What was found of the file when it was settled; null when there was nothing.</summary>
+    /// <summary>The file's listing entry when it was settled, or null if it was not listed.</summary>
     public FoundFile? Settled { get; private set; }
 
     public bool IsOpen => _file is not null;
@@ -59,7 +59,7 @@ internal sealed class TrackedFile<T>(
     /// <summary>The record at which the last read returned <see cref="FileState.Bad"/>.</summary>
     public DeadLetter? Bad { get; private set; }
 
-    /// <summary>Goes on in a file if it belongs to the part, and begins with all that was read.</summary>
+    /// <summary>Continues reading in a file, if it belongs to the part and begins with the data already read.</summary>
     public FileState Follow(string path)
     {
         TextFile? file = null;
@@ -87,7 +87,7 @@ internal sealed class TrackedFile<T>(
         }
         catch (InputException e)
         {
-            // A compressed file may be complete soon. One that is gone is no matter.
+            // A compressed file may be complete soon. A deleted file is ignored.
             var isDamaged = file?.Rests(time) == true;
             Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
             if (isDamaged)
@@ -100,11 +100,10 @@ internal sealed class TrackedFile<T>(
         }
     }
 
-    /// <summary>Whether the file has something else now than what was read.</summary>
+    /// <summary>Whether the file's content no longer matches the data already read.</summary>
     public bool IsReplaced() =>
         _file is { Format.IsCompressed: false } && !Before(_file, Progress.Seen).AsSpan().SequenceEqual(_before.Seen);
 
-    /// <summary>The file has another name now.</summary>
     public void Rename(string path)
     {
         if (path != Progress.Path)
@@ -121,7 +120,7 @@ internal sealed class TrackedFile<T>(
         _next = 0;
     }
 
-    /// <summary>Closes the file until something else is found of it. Those who collect files for years would have them all open.</summary>
+    /// <summary>Closes the file until its listing entry changes. Otherwise a source with years of files would keep them all open.</summary>
     public void Settle(FoundFile? found)
     {
         Progress = Progress with { HasLeft = found is null && (!IsOpen || FileKey.Of(Progress.Path) != Progress.Key) };
@@ -129,7 +128,7 @@ internal sealed class TrackedFile<T>(
         (IsSettled, Settled) = (true, found);
     }
 
-    /// <summary>Gives up the file, which holds something else now. What was read is remembered, in case that a copy turns up.</summary>
+    /// <summary>Abandons a file whose content was replaced. Keeps the progress in case a copy appears.</summary>
     public void Disown()
     {
         Close();
@@ -137,13 +136,13 @@ internal sealed class TrackedFile<T>(
         Settle(null);
     }
 
-    /// <summary>Whether nobody writes to it.</summary>
+    /// <summary>Whether the file has been unmodified long enough to count as complete.</summary>
     public bool Rests() => _file?.Rests(time) == true;
 
-    /// <summary>Gives records until there are no more now, or no room.</summary>
-    /// <param name="records">Takes the records.</param>
-    /// <param name="room">How many may be given.</param>
-    /// <param name="given">Takes the places of each run of records that is given.</param>
+    /// <summary>Reads records until none are available or the limit is reached.</summary>
+    /// <param name="records">Receives the records.</param>
+    /// <param name="room">The remaining limit, which is decremented for each record.</param>
+    /// <param name="given">Receives the locations of each run of records.</param>
     public FileState Read(ICollection<T> records, ref int room, List<(RecordPlaces Places, int From, int Count)> given)
     {
         while (_file is not null && room > 0)
@@ -179,9 +178,7 @@ internal sealed class TrackedFile<T>(
 
     public void Dispose() => Close();
 
-    /// <summary>
-    /// Reads the next whole records. The bytes before them are read once more: they tell whether the file is still the same.
-    /// </summary>
+    /// <summary>Reads the next complete records. Rereads the bytes before them to verify that the file has not been replaced.</summary>
     private FileState Fill(TextFile file)
     {
         var before = _before.At;
@@ -198,7 +195,7 @@ internal sealed class TrackedFile<T>(
                     return FileState.Replaced;
                 }
 
-                // Until the first record has been read, the bytes before do not tell: there are none, or they are a header.
+                // Before the first record, the preceding bytes cannot identify the file: there are none, or they are a header.
                 if (read > before.Length && Progress.At < FoundFiles.HeadBytes && !file.Format.IsCompressed && files.PartOf(file) != part)
                 {
                     return FileState.Replaced;
@@ -224,9 +221,9 @@ internal sealed class TrackedFile<T>(
         }
     }
 
-    /// <summary>Makes records of the whole lines that follow.</summary>
+    /// <summary>Parses the complete lines after the position.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="bytes">The bytes before, and those that follow.</param>
+    /// <param name="bytes">The sample before the position, followed by the new bytes.</param>
     /// <param name="isEnd">Whether the file ends here for now.</param>
     /// <param name="isLimit">Whether no record may be longer.</param>
     private FileState Take(TextFile file, ReadOnlySpan<byte> bytes, bool isEnd, bool isLimit)
@@ -235,7 +232,7 @@ internal sealed class TrackedFile<T>(
         var text = bytes[_before.At.Length..];
         var isFinal = isEnd && IsComplete(file);
 
-        // Records that were given in part are parsed as they were then.
+        // A partly emitted chunk must be parsed with the same bounds as before.
         if (Progress.Seen != Progress.At && Progress.Seen - Progress.At <= text.Length)
         {
             text = text[..(int)(Progress.Seen - Progress.At)];
@@ -261,7 +258,7 @@ internal sealed class TrackedFile<T>(
         var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
         if (length == 0 && isEnd && !lines.IsEmpty && files.IsOverdue(file.Key, Progress.At))
         {
-            // A file that keeps growing never rests.
+            // A growing file never counts as complete, so an unclosed quote needs its own timeout.
             (length, error) = parser.Parse(decoded, _records, isFinal: true);
         }
 
@@ -317,9 +314,9 @@ internal sealed class TrackedFile<T>(
     }
 
     /// <summary>Prepares the progress that <see cref="Pass"/> moves to.</summary>
-    /// <param name="end">The place in the text.</param>
+    /// <param name="end">The new offset in the text.</param>
     /// <param name="first">The first bytes of the text; ignored once they are hashed.</param>
-    /// <param name="last">The bytes before the place.</param>
+    /// <param name="last">The bytes before that offset.</param>
     /// <param name="lines">The number of line feeds up to there.</param>
     /// <param name="lineFeed">The bytes of a line feed.</param>
     private void Plan(long end, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, int lines, ReadOnlySpan<byte> lineFeed)
@@ -346,7 +343,7 @@ internal sealed class TrackedFile<T>(
 
     private bool IsComplete(TextFile file) => file.Format.IsCompressed || file.Rests(time);
 
-    /// <summary>The length of what stands before the next record: a byte-order mark, or the line feed of a line that was cut.</summary>
+    /// <summary>The number of bytes before the next record: a byte-order mark, or the late line feed of a line already read.</summary>
     private int Skipped(TextFile file, ReadOnlySpan<byte> text) =>
         Progress.At == 0 ? Math.Min(text.Length, file.Format.MarkBytes) : Progress.IsCut ? LateLineFeed(text, file.Format.LineFeed) : 0;
 

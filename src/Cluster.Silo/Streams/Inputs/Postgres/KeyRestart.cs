@@ -3,7 +3,7 @@ using Npgsql;
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
 /// <summary>Finds out whether the rows up to a position are still those that were read.</summary>
-/// <param name="Position">Where to go on.</param>
+/// <param name="Position">The position to resume from.</param>
 /// <param name="IsInDoubt">Whether the rows up to <paramref name="Position"/> may be either new or rewritten.</param>
 internal readonly record struct KeyRestart(RowPosition Position, bool IsInDoubt = false)
 {

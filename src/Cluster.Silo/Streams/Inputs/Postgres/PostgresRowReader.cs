@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
-/// <summary>Reads the rows of a table up to a key below which none can appear any more.</summary>
+/// <summary>Reads a table's rows up to a key below which no new row can appear.</summary>
 internal sealed class PostgresRowReader<T>(
     Func<CancellationToken, Task<NpgsqlConnection>> connect,
     PostgresTable table,
@@ -14,7 +14,7 @@ internal sealed class PostgresRowReader<T>(
     ILogger logger,
     TimeProvider time) : IStreamReader<T>
 {
-    /// <summary>The planner overrates the catalog query, and would compile it each time. Values may be read as text.</summary>
+    /// <summary>The planner overestimates the catalog query, and would JIT-compile it each time. Values may be read as text.</summary>
     private const string Settings = "SET LOCAL lock_timeout = '1s'; SET LOCAL jit = off; SET LOCAL TIME ZONE 'UTC'; "
         + "SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3";
 
@@ -53,7 +53,7 @@ internal sealed class PostgresRowReader<T>(
         await using var connection = await connect(cancellationToken);
         try
         {
-            // The first query locks the table, so nobody truncates it between the checks and the read.
+            // The first query locks the table, so it cannot be truncated between the checks and the read.
             await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
             await connection.ExecuteAsync(Settings, [], cancellationToken);
             hasMore = await ReadAsync(connection, events, limit, cancellationToken);

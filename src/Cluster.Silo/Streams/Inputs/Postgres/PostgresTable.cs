@@ -16,7 +16,7 @@ internal sealed record PostgresColumn(string Name, string Quoted, string Type, s
 /// <param name="Columns">Its columns in order.</param>
 internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn> Columns)
 {
-    /// <summary>As written, each part with its capitals; else as SQL reads it.</summary>
+    /// <summary>Resolves the name case-sensitively first, and otherwise by SQL's rules.</summary>
     private const string Find = """
         SELECT found::text
         FROM (SELECT coalesce(to_regclass((SELECT string_agg(quote_ident(part), '.') FROM unnest(string_to_array($1, '.')) AS part)),
@@ -34,7 +34,7 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         FROM columns JOIN pg_type ON oid = type WHERE typtype <> 'd' ORDER BY attnum
         """;
 
-    /// <summary>The connection string that a description of a source or sink means.</summary>
+    /// <summary>Resolves the connection string of a source or sink description.</summary>
     /// <exception cref="ClusterException">There is none of that name, or it is invalid.</exception>
     public static string ConnectionString(IConfiguration configuration, string database)
     {
@@ -50,7 +50,7 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         }
         catch (ArgumentException)
         {
-            // Npgsql's message quotes what it takes for a keyword, which may be a URL with its password.
+            // Npgsql's message quotes the supposed keyword, which may be a URL with a password.
             throw new ClusterException("The PostgreSQL connection string is a URL, or has an unknown keyword or value. "
                 + "Write it as Host=...;Database=...;Username=...;Password=..., and quote values that contain a semicolon.");
         }
@@ -75,7 +75,7 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         }
     }
 
-    /// <summary>The column that a property, or a user, means: whatever the case, spaces and underscores.</summary>
+    /// <summary>Finds the column for a property or a user-supplied name, ignoring case, spaces and underscores.</summary>
     /// <exception cref="ClusterException">There is none, or more than one.</exception>
     public PostgresColumn Column(string name)
     {

@@ -53,7 +53,7 @@ internal sealed record PostgresType(string Name, char Category, PostgresType? El
         && name.Trim('-') == name && labels[index].Trim('-') == labels[index]
         && ColumnNames.Match(name, labels[index]) >= NameMatch.Words ? labels[index] : null;
 
-    /// <summary>Returns the field that a property means.</summary>
+    /// <summary>Returns the field that matches a property.</summary>
     /// <exception cref="ClusterException">There is none, or more than one.</exception>
     public PostgresField Field(string property)
     {

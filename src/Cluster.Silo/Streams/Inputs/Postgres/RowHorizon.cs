@@ -24,7 +24,9 @@ internal sealed class RowHorizon(string table, TimeProvider time)
     /// <summary>All rows up to this key are visible.</summary>
     public long Key { get; private set; } = long.MinValue;
 
-    /// <summary>Moves <see cref="Key"/> on if it can. Otherwise returns the reason to wait, or null if there is nothing to read.</summary>
+    /// <summary>
+    /// Advances <see cref="Key"/> if possible. Otherwise returns the reason to wait, or null if there is nothing to read.
+    /// </summary>
     /// <param name="connection">The connection.</param>
     /// <param name="relations">See <see cref="TableState.Relations"/>.</param>
     /// <param name="greatest">The greatest unread key that was visible before this call, or null.</param>
@@ -50,7 +52,7 @@ internal sealed class RowHorizon(string table, TimeProvider time)
         return null;
     }
 
-    /// <summary>Forgets what was found, since the table's keys may have been set back.</summary>
+    /// <summary>Resets the horizon, because the table's keys may have restarted.</summary>
     public void Reset() => (Key, _next) = (long.MinValue, null);
 
     private sealed record Writer(string Name, long Since);

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
-/// <summary>Makes events of the rows of a table, which queries call <c>t</c>.</summary>
+/// <summary>Converts table rows to events. Queries must alias the table as <c>t</c>.</summary>
 internal sealed class RowMaker<T>
 {
     private readonly PostgresColumn[] _columns;
@@ -24,7 +24,7 @@ internal sealed class RowMaker<T>
     /// <summary>One for each property.</summary>
     public IReadOnlyList<ValueReader> Readers { get; }
 
-    /// <summary>What a query selects first.</summary>
+    /// <summary>The expressions that must begin a query's select list.</summary>
     public string Selected => string.Join(", ", Readers.Select(reader => reader.Selected));
 
     /// <summary>The key and the event's columns, each once.</summary>

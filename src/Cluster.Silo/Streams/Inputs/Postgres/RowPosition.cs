@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
-/// <summary>Tells a table from the same table after it was emptied and its keys began again.</summary>
+/// <summary>A fingerprint that detects when a table was truncated and its keys restarted.</summary>
 /// <param name="Shape">A hash of the table's number and its columns' types.</param>
 /// <param name="Files">A hash of the table's file number, which TRUNCATE, VACUUM FULL and some ALTER TABLE statements change.</param>
 /// <param name="Sequence">A hash of the sequence's file number, which RESTART IDENTITY and ALTER SEQUENCE change.</param>
@@ -11,7 +11,7 @@ internal readonly record struct TableMark(int Shape, int Files, int Sequence, ui
 
 /// <summary>How far a table has been read.</summary>
 /// <param name="Key">The rows up to this key have been read.</param>
-/// <param name="Taken">If not 0, several rows have this key, and only so many of them have been read.</param>
+/// <param name="Taken">If not 0, several rows have this key, and only this many of them have been read.</param>
 /// <param name="Mark">The table at that time, if known.</param>
 internal readonly record struct RowPosition(long Key, int Taken = 0, TableMark? Mark = null)
 {

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
 
-/// <summary>What the catalog says now about a table that is read by its key.</summary>
+/// <summary>The current catalog metadata of a table that is read by its key.</summary>
 /// <param name="Relations">The table, its descendants and its ancestors: an insert locks one of them before it takes a key.</param>
 /// <param name="IsUnique">Whether an index keeps the keys unique.</param>
 /// <param name="Sequence">The key's sequence, or null.</param>

@@ -62,7 +62,7 @@ internal sealed record ValueReader(string Selected, Type Target, Func<object, ob
         };
     }
 
-    /// <summary>Compiles a function that makes a record of the values of its members.</summary>
+    /// <summary>Compiles a function that creates a record from its members' values.</summary>
     public static Func<object?[], TRecord> Compile<TRecord>(RecordShape shape)
     {
         var values = Expression.Parameter(typeof(object?[]));

@@ -5,9 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
-/// <summary>
-/// The pushed events that a silo has, and the log on its disk in which they are. Nobody may change <see cref="Kept"/> but through it.
-/// </summary>
+/// <summary>A silo's pushed events and their write-ahead log. All changes to <see cref="Kept"/> must go through this class.</summary>
 internal sealed class EventJournal : IAsyncDisposable
 {
     private const byte Event = 1;
@@ -24,7 +22,7 @@ internal sealed class EventJournal : IAsyncDisposable
 
     public KeptEvents Kept { get; } = new();
 
-    /// <summary>Adds events. Completes when they, and those that were there already, are on the disk.</summary>
+    /// <summary>Adds events. Completes when they and all earlier events are on disk.</summary>
     public Task AddAsync(IEnumerable<PushedEvent> events)
     {
         var last = _durable;
@@ -38,7 +36,7 @@ internal sealed class EventJournal : IAsyncDisposable
         return last;
     }
 
-    /// <summary>Drops the events of a log up to a place. It does no harm if a crash brings them back.</summary>
+    /// <summary>Drops a log's events up to a sequence number. It is harmless if they reappear after a crash.</summary>
     public void Forget(string log, long through, Func<string, bool> hasEnded)
     {
         Kept.Forget(log, through);

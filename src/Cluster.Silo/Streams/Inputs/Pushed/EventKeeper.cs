@@ -6,8 +6,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
 /// <summary>
-/// Takes in events that are pushed to this silo, and acknowledges them when they are on its disk and on that of another silo. Where no
-/// other silo runs, its own has to do.
+/// Accepts the events pushed to this silo, and acknowledges them once they are on its disk and on another silo's. If no other silo is
+/// running, the local disk is enough.
 /// </summary>
 internal sealed class EventKeeper : SiloLoop
 {
@@ -36,7 +36,7 @@ internal sealed class EventKeeper : SiloLoop
         _intake = new Intake(hosts.Local);
     }
 
-    /// <summary>Opened when there is something to keep: most clusters have no pushed events.</summary>
+    /// <summary>Opened lazily, because most clusters have no pushed events.</summary>
     private EventJournal Journal => _journal ??= new EventJournal(_folder, _logger);
 
     public override void Participate(ISiloLifecycle lifecycle)
@@ -45,11 +45,11 @@ internal sealed class EventKeeper : SiloLoop
         lifecycle.Subscribe(nameof(EventJournal), ServiceLifecycleStage.RuntimeStorageServices, OpenAsync, CloseAsync);
     }
 
-    /// <summary>Takes events in. Returns when a crash of this silo, or the loss of its disk, cannot take them away.</summary>
-    /// <param name="name">What the events are pushed to.</param>
-    /// <param name="contents">JSON, one for each event.</param>
-    /// <param name="cancellationToken">Stops waiting. The events may count or not.</param>
-    /// <exception cref="ClusterException">Too much waits to be read, or the silo stops.</exception>
+    /// <summary>Accepts events. Returns once they would survive a crash of this silo or the loss of its disk.</summary>
+    /// <param name="name">The name of the input's inbox.</param>
+    /// <param name="contents">One JSON value for each event.</param>
+    /// <param name="cancellationToken">Cancels the wait. The events may still be accepted.</param>
+    /// <exception cref="ClusterException">The backlog of unread events is too large, or the silo is stopping.</exception>
     public async Task PushAsync(string name, IReadOnlyList<byte[]> contents, CancellationToken cancellationToken)
     {
         var left = contents.Count;
@@ -150,7 +150,7 @@ internal sealed class EventKeeper : SiloLoop
         _news.Dispose();
     }
 
-    /// <summary>Sends what no other silo has to one, in one message after the other.</summary>
+    /// <summary>Replicates unconfirmed events to another silo, one batch at a time.</summary>
     protected override async Task RunAsync(CancellationToken stopping)
     {
         try
@@ -196,7 +196,7 @@ internal sealed class EventKeeper : SiloLoop
             return true;
         }
 
-        // The one that has the events before, as long as it answers.
+        // Keep using the silo that has the previous events, as long as it responds.
         _partner = _partner is not null && others.ContainsKey(_partner)
             ? _partner
             : others.Keys.ElementAt(Random.Shared.Next(others.Count));

@@ -38,7 +38,7 @@ internal sealed class EventVersions(StreamPiece input)
 
     private static TypeShape ShapeOf(string shapes) => StoredTypes.Read(shapes)[StoredType.Left];
 
-    /// <summary>The member that a field means, or 0.</summary>
+    /// <summary>The member that matches a field, or 0.</summary>
     private static int Find(TypeShape shape, int parent, string name) =>
         shape.PartsOf(parent).FirstOrDefault(member => ColumnNames.Match(shape.Parts[member].Name!, name) >= NameMatch.Words);
 

@@ -9,13 +9,11 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 [Alias("Cluster.Streams.IEventHost")]
 internal interface IEventHost : IGrainService
 {
-    /// <summary>Keeps events of another silo. Returns when they are on the disk.</summary>
+    /// <summary>Stores replicas of another silo's events. Returns when they are on disk.</summary>
     [Alias("Store"), ResponseTimeout("00:00:05")]
     Task StoreAsync([Immutable] IReadOnlyList<PushedEvent> events);
 
-    /// <summary>
-    /// The events that follow a place in a log, as far as this silo has them without a gap. Waits a while for the first one.
-    /// </summary>
+    /// <summary>Returns this silo's consecutive events after a sequence number in a log. Waits briefly if there are none.</summary>
     [Alias("Read"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<PushedEvent>> ReadAsync(string log, long after, int limit, TimeSpan wait);
 
@@ -23,7 +21,7 @@ internal interface IEventHost : IGrainService
     [Alias("FindLogs"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<string>> FindLogsAsync(string name);
 
-    /// <summary>Nobody will ask for the events up to a place again.</summary>
+    /// <summary>Drops a log's events up to a sequence number, because they will not be read again.</summary>
     [Alias("Forget"), ResponseTimeout("00:00:05")]
     Task ForgetAsync(string log, long through);
 }
@@ -35,7 +33,7 @@ internal sealed class EventHosts(IServiceProvider services, SiloWatch silos, ILo
     /// <summary>This incarnation of this silo.</summary>
     public string Local { get; } = local.SiloAddress.ToParsableString();
 
-    /// <summary>The silos that run, by incarnation.</summary>
+    /// <summary>The active silos, by incarnation.</summary>
     public IReadOnlyDictionary<string, IEventHost> All =>
         silos.Active.ToDictionary(member => member.SiloAddress.ToParsableString(), member => GetGrainService(member.SiloAddress));
 }

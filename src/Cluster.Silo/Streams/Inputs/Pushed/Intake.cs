@@ -3,11 +3,11 @@ using System.Runtime.InteropServices;
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
 /// <summary>
-/// The events that a silo has taken in and not acknowledged. It acknowledges one that is on its own disk and on that of another silo,
-/// whichever that is. For one thread at a time.
+/// The events that a silo has accepted but not yet acknowledged. An event is acknowledged once it is on the local disk and on any other
+/// silo's. Not thread-safe.
 /// <para>
-/// A silo that gets an event also gets those before it that nobody has confirmed. So where a silo lacks events between others, they are on
-/// two disks elsewhere, and a reader waits for these.
+/// A silo that receives an event also receives all earlier unconfirmed ones. So if a replica has a gap, the missing events are on two other
+/// disks, and a reader waits for them.
 /// </para>
 /// </summary>
 /// <param name="silo">This incarnation of the silo.</param>
@@ -47,7 +47,7 @@ internal sealed class Intake(string silo)
         return events;
     }
 
-    /// <summary>Events are on the disk of another silo.</summary>
+    /// <summary>Records that the events are on another silo's disk.</summary>
     public void Confirm(IReadOnlyList<TakenEvent> events)
     {
         foreach (var taken in events)
@@ -58,7 +58,7 @@ internal sealed class Intake(string silo)
         Acknowledge();
     }
 
-    /// <summary>An event is on this silo's disk.</summary>
+    /// <summary>Records that the event is on this silo's disk.</summary>
     public void Keep(TakenEvent taken)
     {
         taken.IsKept = true;

@@ -1,11 +1,9 @@
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
-/// <summary>
-/// The pushed events that a silo has, its own and those of others, until they have been read for good. For one thread at a time.
-/// </summary>
+/// <summary>Holds a silo's own and replicated pushed events until their stream has committed them. Not thread-safe.</summary>
 internal sealed class KeptEvents
 {
-    /// <summary>The memory of an event beside its content.</summary>
+    /// <summary>The memory overhead of an event, in bytes.</summary>
     private const int Overhead = 64;
 
     private const int MostReadBytes = 4 << 20;
@@ -37,7 +35,7 @@ internal sealed class KeptEvents
         return true;
     }
 
-    /// <summary>The events that follow a place in a log, without a gap.</summary>
+    /// <summary>Returns the consecutive events after a sequence number in a log.</summary>
     public IReadOnlyList<PushedEvent> Read(string log, long after, int limit)
     {
         var events = new List<PushedEvent>();
@@ -53,7 +51,7 @@ internal sealed class KeptEvents
         return events;
     }
 
-    /// <summary>Nobody will ask for the events up to a place again.</summary>
+    /// <summary>Drops a log's events up to a sequence number, because they will not be read again.</summary>
     public void Forget(string log, long through)
     {
         if (!_logs.TryGetValue(log, out var kept) || through <= kept.Forgotten)
@@ -70,7 +68,7 @@ internal sealed class KeptEvents
         kept.Forgotten = through;
     }
 
-    /// <summary>Drops logs without events to which none can come any more.</summary>
+    /// <summary>Drops the empty logs that can receive no more events.</summary>
     public void Drop(Func<string, bool> hasEnded)
     {
         foreach (var log in _logs.Where(log => log.Value.Events.Count == 0 && hasEnded(log.Key)).Select(log => log.Key).ToList())

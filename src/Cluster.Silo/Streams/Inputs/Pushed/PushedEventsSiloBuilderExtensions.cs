@@ -3,7 +3,7 @@ using Orleans.Hosting;
 
 namespace Cluster.Silo.Streams.Inputs.Pushed;
 
-/// <summary>Lets a silo take in events for streams.</summary>
+/// <summary>Registers the services that accept pushed events.</summary>
 internal static class PushedEventsSiloBuilderExtensions
 {
     public static ISiloBuilder AddPushedEvents(this ISiloBuilder builder)

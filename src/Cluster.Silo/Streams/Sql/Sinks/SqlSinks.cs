@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Silo.Streams.Sql.Sinks;
 
-/// <summary>Opens where a SQL stream writes, with the sinks that all streams use.</summary>
+/// <summary>Creates a SQL stream's sink on top of the sinks that all streams use.</summary>
 internal static class SqlSinks
 {
     public static IKeyedSink<string> Create(SqlSink sink, StreamOutput output, IServiceProvider services)

@@ -18,7 +18,7 @@ internal static class CsvEvents
         var readers = columns.Select((column, index) => ReaderOf(column, index, source.IsInferred)).ToArray();
         var ofFolders = Array.ConvertAll(columns, column => ReaderOf(column, 0, isInferred: false));
 
-        // As in a query, a row of nothing but separators counts only with given columns, and a folder goes before the file.
+        // As in a query, a row of only separators counts only with explicit columns, and a folder's value overrides the file's.
         var keepsEmptyRows = !source.IsInferred || columns.Length == 1;
         return new(
             "the stream's columns",

@@ -9,7 +9,7 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
 
-/// <summary>A JSON object a line. The events of a chunk are slices of one copy of it.</summary>
+/// <summary>One JSON object per line. The events of a chunk are slices of one copy of it.</summary>
 internal sealed class JsonEventLines(RecordCheck check) : LineFormat<SqlEvent>
 {
     public override RecordReader CreateReader(Receiver<SqlEvent> next, int maxLineBytes) => new Reader(check, next);

@@ -36,7 +36,7 @@ internal sealed class RecordCheck(SqlField[] columns, params string[] whole)
     /// <summary>Whether a record in valid UTF-8 is an event as it is.</summary>
     public bool IsPlain(ReadOnlySpan<byte> json) => _record is not null && PlainJson.Fits(json, _record);
 
-    /// <summary>Writes a record anew, with the columns' own names, and with each value as a string that DuckDB casts exactly.</summary>
+    /// <summary>Rewrites a record with the columns' exact names, and with each value as a string that DuckDB casts exactly.</summary>
     /// <param name="json">The record.</param>
     /// <param name="folders">For each column, the value of its folder. As in a query, it replaces that of the record.</param>
     /// <exception cref="JsonException">The record does not fit.</exception>

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
 
-/// <summary>Opens what a SQL stream follows, with the readers that all streams use.</summary>
+/// <summary>Creates a SQL stream's source on top of the readers that all streams use.</summary>
 internal static class SqlSources
 {
     public static IStreamSource<SqlEvent> Create(SqlSource source, IServiceProvider services)

@@ -5,7 +5,7 @@ using Cluster.Streams;
 
 namespace Cluster.Silo.Streams.Sql.Sources;
 
-/// <summary>Finds <see cref="SqlSource.Whole"/> in the SELECT that reads the source. What it passes on counts as used.</summary>
+/// <summary>Finds <see cref="SqlSource.Whole"/> in the SELECT that reads the source. Its output columns count as used.</summary>
 internal static class WholeNames
 {
     private static readonly StringComparer Names = StringComparer.OrdinalIgnoreCase;

@@ -19,7 +19,7 @@ internal sealed class StreamStatements(
     {
         var order = StreamParser.Parse(attempt.Order.Question);
 
-        // A statement takes the same right as the call that does the same.
+        // A statement requires the same permission as the equivalent API call.
         var call = order switch
         {
             DropStream => nameof(IStreamGrain.ForgetAsync),

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Streams.Sql.Statements;
 internal sealed class TableRefresh(
     StreamPlanner planner, SqlPipelines pipelines, StreamServices services, StreamFinder finder, IGrainFactory grains)
 {
-    /// <summary>Tells the user that a stream does not follow the tables that it joins; null if it joins none.</summary>
+    /// <summary>The warning that a stream does not follow the tables that it joins, or null if it joins none.</summary>
     public static string? Warning(string stream, ContinuousPlan query, DateTimeOffset copiedAt) => query.Tables.Count == 0 ? null
         : string.Create(CultureInfo.InvariantCulture, $"The stream joins a copy of {Origins(query)} from {copiedAt:u}. ")
             + $"It sees later changes only after ALTER STREAM {stream} REFRESH.";
