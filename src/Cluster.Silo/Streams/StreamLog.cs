@@ -4,33 +4,33 @@ namespace Cluster.Silo.Streams;
 
 internal static partial class StreamLog
 {
-    [LoggerMessage(1, LogLevel.Warning, "Stream {Stream}: the grain storage does not take or give what the stream needs; trying again.")]
+    [LoggerMessage(1, LogLevel.Warning, "Stream {Stream}: a grain storage operation failed; trying again.")]
     public static partial void StorageFailed(this ILogger logger, Exception exception, string stream);
 
     [LoggerMessage(2, LogLevel.Warning,
-        "Stream {Stream}: the document {Document} is not needed any more and cannot be deleted. It stays in the grain storage.")]
+        "Stream {Stream}: the obsolete document {Document} could not be deleted. It stays in the grain storage.")]
     public static partial void DocumentLeft(this ILogger logger, Exception exception, string stream, string document);
 
     [LoggerMessage(3, LogLevel.Error, "Stream {Stream}: its pipeline cannot run on this silo.")]
     public static partial void PipelineFailed(this ILogger logger, Exception exception, string stream);
 
-    [LoggerMessage(4, LogLevel.Debug, "Stream {Stream}: silo {Silo} does not answer.")]
+    [LoggerMessage(4, LogLevel.Debug, "Stream {Stream}: silo {Silo} did not respond.")]
     public static partial void SiloDoesNotAnswer(this ILogger logger, Exception exception, string stream, string silo);
 
-    [LoggerMessage(5, LogLevel.Error, "Stream {Stream}: driving broke off; it is taken up again.")]
+    [LoggerMessage(5, LogLevel.Error, "Stream {Stream}: its driver failed and will be restarted.")]
     public static partial void DrivingFailed(this ILogger logger, Exception exception, string stream);
 
-    [LoggerMessage(6, LogLevel.Warning, "Stream {Stream}: a source or a sink does not work; trying again.")]
+    [LoggerMessage(6, LogLevel.Warning, "Stream {Stream}: a source or a sink failed; trying again.")]
     public static partial void Waiting(this ILogger logger, Exception exception, string stream);
 
-    [LoggerMessage(7, LogLevel.Warning, "Streams that run without a driver cannot be looked up; trying again.")]
+    [LoggerMessage(7, LogLevel.Warning, "The check for streams without a driver failed; trying again.")]
     public static partial void WatchFailed(this ILogger logger, Exception exception);
 
-    [LoggerMessage(8, LogLevel.Warning, "Stream {Stream}: it runs and cannot be reached; trying again.")]
+    [LoggerMessage(8, LogLevel.Warning, "Stream {Stream}: the call to resume it failed; trying again.")]
     public static partial void ResumeFailed(this ILogger logger, Exception exception, string stream);
 
     [LoggerMessage(9, LogLevel.Warning, "Stream {Stream}: a sink has epoch {Published}, but grain storage has {Epoch}, "
-        + "as after a restore. The stream reads on from there, and writes the results since then again.")]
+        + "as after a restore. The stream resumes from there, and writes the results since then again.")]
     public static partial void SinksAhead(this ILogger logger, string stream, long published, long epoch);
 
     [LoggerMessage(10, LogLevel.Warning, "Stream {Stream}: {Losses}")]

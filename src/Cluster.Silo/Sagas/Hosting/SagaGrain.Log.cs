@@ -4,7 +4,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 
 internal static partial class SagaGrainLog
 {
-    [LoggerMessage(1, LogLevel.Information, "Saga {SagaId} ({Kind}) is taken over, {State}.")]
+    [LoggerMessage(1, LogLevel.Information, "Saga {SagaId} ({Kind}) was taken over in state {State}.")]
     public static partial void TakenOver(this ILogger logger, string sagaId, string kind, string state);
 
     [LoggerMessage(2, LogLevel.Debug, "Saga {SagaId} ({Kind}) ended: {State}. {Failure}")]
@@ -20,22 +20,22 @@ internal static partial class SagaGrainLog
     [LoggerMessage(5, LogLevel.Information, "Saga {SagaId}: another activation drives it; this one stops.")]
     public static partial void Fenced(this ILogger logger, string sagaId);
 
-    [LoggerMessage(6, LogLevel.Error, "Saga {SagaId} does not go on. {Problem}")]
+    [LoggerMessage(6, LogLevel.Error, "Saga {SagaId} cannot continue. {Problem}")]
     public static partial void Blocked(this ILogger logger, string sagaId, string problem);
 
     [LoggerMessage(7, LogLevel.Warning, "Saga {SagaId}: the index cannot be updated; trying again.")]
     public static partial void IndexFailed(this ILogger logger, Exception exception, string sagaId);
 
-    [LoggerMessage(8, LogLevel.Warning, "Saga {SagaId}: the message {Key} was not taken; trying again.")]
+    [LoggerMessage(8, LogLevel.Warning, "Saga {SagaId}: the message {Key} could not be delivered; trying again.")]
     public static partial void MessageFailed(this ILogger logger, Exception exception, string sagaId, string key);
 
-    [LoggerMessage(9, LogLevel.Warning, "Sagas without a driver cannot be looked for in shard {Shard}; trying again.")]
+    [LoggerMessage(9, LogLevel.Warning, "Shard {Shard} could not be checked for sagas without a driver; trying again.")]
     public static partial void WatchFailed(this ILogger logger, Exception exception, int shard);
 
-    [LoggerMessage(10, LogLevel.Warning, "Saga {SagaId}: it has not ended and cannot be reached; trying again.")]
+    [LoggerMessage(10, LogLevel.Warning, "Saga {SagaId}: the call to resume it failed; trying again.")]
     public static partial void ResumeFailed(this ILogger logger, Exception exception, string sagaId);
 
-    [LoggerMessage(11, LogLevel.Error, "Saga {SagaId}: its driving broke off; it is taken up again.")]
+    [LoggerMessage(11, LogLevel.Error, "Saga {SagaId}: its driver failed and will be restarted.")]
     public static partial void DrivingFailed(this ILogger logger, Exception exception, string sagaId);
 
     [LoggerMessage(12, LogLevel.Information, "Saga {SagaId}: {Action} {Step} by {By}: {Reason}")]
