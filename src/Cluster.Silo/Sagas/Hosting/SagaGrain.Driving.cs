@@ -143,7 +143,7 @@ internal sealed partial class SagaGrain
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested)
             {
-                // Not hidden: logged and tried again; the shard may be moving, or its registers without a quorum.
+                // Retry, because the shard may be moving or its registers may have no quorum.
                 logger.IndexFailed(e, Id);
             }
 
