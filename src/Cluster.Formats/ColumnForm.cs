@@ -24,10 +24,10 @@ internal enum ValueKind
 /// <summary>What a column of a CSV file holds, and how its values are written.</summary>
 internal sealed record ColumnForm(ValueKind Kind)
 {
-    /// <summary>Whether numbers have a decimal comma; null if nothing settles it.</summary>
+    /// <summary>Whether numbers have a decimal comma; null if undetermined.</summary>
     public bool? DecimalComma { get; init; }
 
-    /// <summary>Whether the day comes before the month; null if nothing settles it.</summary>
+    /// <summary>Whether the day comes before the month; null if undetermined.</summary>
     public bool? DayFirst { get; init; }
 
     /// <summary>The percent or currency sign of the numbers, or zero.</summary>
@@ -42,12 +42,12 @@ internal sealed record ColumnForm(ValueKind Kind)
     /// <summary>Whether all values are in invariant form and missing ones are empty, so that <see cref="ToPlain"/> is not needed.</summary>
     public bool IsPlain { get; init; } = true;
 
-    /// <summary>What makes the meaning of the column uncertain, if anything does.</summary>
+    /// <summary>The reason why the column is ambiguous, or null.</summary>
     public Doubt? Doubt { get; init; }
 
-    /// <summary>Decides what the columns of a file hold. One that does not settle its form follows the others, if they agree.</summary>
-    /// <param name="columns">What was seen of each column.</param>
-    /// <param name="separator">What stands between fields.</param>
+    /// <summary>Infers the form of each column. An ambiguous column follows the others, if they agree.</summary>
+    /// <param name="columns">The survey of each column.</param>
+    /// <param name="separator">The field separator.</param>
     /// <param name="decimalComma">The user's option.</param>
     /// <param name="dayFirst">The user's option.</param>
     public static ColumnForm[] Decide(IReadOnlyList<ColumnSurvey> columns, byte separator, bool? decimalComma, bool? dayFirst)
@@ -61,7 +61,7 @@ internal sealed record ColumnForm(ValueKind Kind)
         ColumnForm Of(ColumnSurvey column)
         {
             var (ownSign, ownOrder) = (decimalComma ?? SignOf(column), dayFirst ?? OrderOf(column));
-            // A file whose columns disagree, or a column that disagrees with itself, settles nothing.
+            // Conflicting evidence, between columns or within one, leaves the format undetermined.
             var form = new ColumnForm(ValueKind.Text)
             {
                 DecimalComma = column is { OnlyPoint: not null, OnlyComma: not null } ? decimalComma : ownSign ?? sign,

@@ -21,7 +21,7 @@ internal enum NameMatch
 internal static class ColumnNames
 {
     /// <summary>The index of the column that matches a name best, or -1.</summary>
-    /// <exception cref="TableException">Two columns match equally well. The message has no place; the caller adds the file.</exception>
+    /// <exception cref="TableException">Two columns match equally well. The caller adds the file name to the message.</exception>
     public static int IndexOf(string name, IReadOnlyList<string> columns)
     {
         var index = Find(name, columns, out var rival);
@@ -66,7 +66,7 @@ internal static class ColumnNames
             : NameMatch.Letters;
     }
 
-    /// <summary>Says that two columns match a name equally well, and what to do. It continues a sentence that names the file.</summary>
+    /// <summary>The error text for two columns that match equally well. It continues a sentence that names the file.</summary>
     public static string Ambiguity(string name, string first, string second) => first == second
         ? $"it has two columns named '{first}', and either may be meant by {name}. Rename one of them."
         : $"its columns '{first}' and '{second}' may both be meant by {name}. Use the exact name of one, or rename the other.";

@@ -4,13 +4,13 @@ using System.Text;
 
 namespace Cluster.Formats;
 
-/// <summary>Collects what the fields of a column say about its meaning. <see cref="ColumnForm.Decide"/> draws the conclusion.</summary>
+/// <summary>Collects evidence about a column's type and format, for <see cref="ColumnForm.Decide"/>.</summary>
 internal sealed class ColumnSurvey
 {
-    /// <summary>No number or date is longer, in bytes.</summary>
+    /// <summary>The maximum length of a number or date, in bytes.</summary>
     public const int LongestValue = 128;
 
-    /// <summary>A double holds every integer of so many digits.</summary>
+    /// <summary>A double represents every integer with this many digits exactly.</summary>
     private const int SafeDigits = 15;
 
     private const int PhoneDigits = 8;
@@ -22,7 +22,7 @@ internal sealed class ColumnSurvey
     /// <summary>A bit for each count of digits that a short number had before its point.</summary>
     private int _widths;
 
-    /// <summary>What some field of the column was.</summary>
+    /// <summary>Traits that at least one field of the column has.</summary>
     [Flags]
     public enum Traits
     {
@@ -46,7 +46,7 @@ internal sealed class ColumnSurvey
         Time = 1 << 8,
         Offset = 1 << 9,
 
-        /// <summary>A date that settles its order itself, as the day first.</summary>
+        /// <summary>A date that is unambiguously day-first.</summary>
         DayFirst = 1 << 10,
         MonthFirst = 1 << 11,
     }
@@ -70,10 +70,10 @@ internal sealed class ColumnSurvey
     /// <summary>The percent or currency sign of the numbers, or zero.</summary>
     public char Unit => _unit.Sign;
 
-    /// <summary>The first field that is no number.</summary>
+    /// <summary>The first field that is not a number.</summary>
     public Example? NoNumber { get; private set; }
 
-    /// <summary>The first field that is no date.</summary>
+    /// <summary>The first field that is not a date.</summary>
     public Example? NoDate { get; private set; }
 
     /// <summary>The first number that needs a decimal point.</summary>
@@ -106,7 +106,7 @@ internal sealed class ColumnSurvey
     /// <summary>Whether a text is a number in invariant form, provided that it is a number.</summary>
     public static bool IsPlainNumber(ReadOnlySpan<char> text) => !text.ContainsAnyExcept(PlainLetters) && text[^1] != '-';
 
-    /// <summary>Notes a field.</summary>
+    /// <summary>Adds a field to the survey.</summary>
     /// <param name="field">Its text in UTF-8, without quotes.</param>
     /// <param name="line">Its line, for messages.</param>
     public void See(ReadOnlySpan<byte> field, long line)
@@ -167,7 +167,7 @@ internal sealed class ColumnSurvey
     private static Example At(ReadOnlySpan<byte> field, long line) =>
         new(line, Encoding.UTF8.GetString(field[..Math.Min(field.Length, LongestValue)]));
 
-    // Most fields are like -12.5, and need not be parsed to know what they say.
+    // Fast path: most fields look like -12.5 and can be classified without parsing.
     private bool SeeShortNumber(ReadOnlySpan<byte> field, long line)
     {
         var digits = field[(field[0] == '-' ? 1 : 0)..];

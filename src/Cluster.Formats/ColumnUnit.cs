@@ -13,7 +13,7 @@ internal struct ColumnUnit(char known)
     public static string Mixed(ReadOnlySpan<char> text) =>
         $"'{text}' has another unit than other numbers of its column. Give each unit a column of its own, or read the column as text.";
 
-    /// <summary>Notes a number. Returns false if its unit conflicts with an earlier one.</summary>
+    /// <summary>Records a number's unit. Returns false if it conflicts with an earlier one.</summary>
     /// <param name="unit">Its percent or currency sign, or zero.</param>
     /// <param name="isZero">Whether the number is zero, which is the same in every unit.</param>
     public bool Accepts(char unit, bool isZero)
@@ -24,6 +24,6 @@ internal struct ColumnUnit(char known)
         return (unit == default || unit == Sign) && !(_hasBare && Sign == '%');
     }
 
-    /// <summary>Notes the numbers that another instance has seen. Returns false if the units conflict.</summary>
+    /// <summary>Merges the units that another instance has seen. Returns false if they conflict.</summary>
     public bool Accepts(ColumnUnit other) => Accepts(default, !other._hasBare) & Accepts(other.Sign, isZero: true);
 }

@@ -3,20 +3,19 @@ using System.Text;
 
 namespace Cluster.Formats;
 
-/// <summary>Finds out from the first rows of a file how it is written.</summary>
+/// <summary>Detects a file's CSV dialect from its first rows.</summary>
 internal static partial class CsvDetection
 {
-    /// <summary>How many bytes of a text are looked at.</summary>
     public const int SampleBytes = 1 << 18;
 
     private const int SampleRows = 1000;
     private static readonly byte[] Separators = [(byte)',', (byte)';', (byte)'\t', (byte)'|'];
 
-    /// <summary>How the text is written, and where the rows with data begin.</summary>
+    /// <summary>Returns the dialect and the start of the data rows.</summary>
     /// <param name="sample">The first bytes of the text, at most <see cref="SampleBytes"/>.</param>
-    /// <param name="settings">What the user says of it.</param>
+    /// <param name="settings">The user's options.</param>
     /// <param name="path">The file, for errors.</param>
-    /// <exception cref="TableException">The text is no table.</exception>
+    /// <exception cref="TableException">The text is not a table.</exception>
     public static (CsvDialect Dialect, CsvStart Start) Detect(ReadOnlySpan<byte> sample, CsvSettings settings, string path)
     {
         var (skipped, declared) = DeclaredSeparator(sample);
@@ -32,7 +31,7 @@ internal static partial class CsvDetection
             throw new TableException($"{path} has no rows.");
 
         var width = TableWidth(rows);
-        // A title above the table fills a field or two. Of a header the first field may be empty.
+        // A title above the table fills only a field or two. A header's first field may be empty.
         var first = rows.FindIndex(row =>
             row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
         if (first < 0)
@@ -47,12 +46,12 @@ internal static partial class CsvDetection
 
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
-        // A column does not vanish because most rows end before it.
+        // Keep a named column even if most rows end before it.
         if (hasHeader)
             width = Math.Max(width, Array.FindLastIndex(rows[first].Fields, field => field.Length > 0) + 1);
         else
             first = FirstOfData(rows, first, width, path);
-        // What looks like a title may be a lone vertex, or an edge without attributes.
+        // An apparent title may be a lone vertex, or an edge without attributes.
         if (settings.IsEdgeList && !hasHeader)
             first = 0;
         var start = hasHeader ? rows[first].Next : rows[first].Start;
@@ -67,7 +66,7 @@ internal static partial class CsvDetection
         return (dialect, start with { Offset = start.Offset + skipped });
     }
 
-    /// <summary>The name of a separator for a person.</summary>
+    /// <summary>The display name of a separator.</summary>
     public static string Name(byte separator) => separator == '\t' ? "tab" : $"'{(char)separator}'";
 
     // Excel reads a first line such as "sep=;".
@@ -114,14 +113,14 @@ internal static partial class CsvDetection
     private static int TableWidth(List<Row> rows) =>
         Math.Min(Width(rows), rows.Max(row => Array.FindLastIndex(row.Fields, field => field.Length > 0) + 1));
 
-    // The most frequent number of fields; of several the largest.
+    // The most frequent number of fields. The largest wins a tie.
     private static int Width(List<Row> rows) =>
         rows.Count == 0
             ? 0
             : rows.GroupBy(row => row.Fields.Length).OrderByDescending(group => group.Count()).ThenByDescending(group => group.Key).First()
                 .Key;
 
-    // Without a header, what looks like a title may be a row with few values, or a header that is shorter than the rows.
+    // Without a header, an apparent title may be a row with few values, or a header that is shorter than the rows.
     private static int FirstOfData(List<Row> rows, int first, int width, string path)
     {
         while (first > 0 && rows[first - 1].Fields is var row && row.Length >= width && row.Any(field => NumberText.IsNumber(field)))

@@ -3,12 +3,12 @@ using System.Text;
 namespace Cluster.Formats;
 
 /// <summary>How the files of a table are written.</summary>
-/// <param name="Separator">What stands between fields.</param>
+/// <param name="Separator">The field separator.</param>
 /// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
 /// <param name="Names">The names of the columns; those of a table without a header are 1, 2, 3 and so on.</param>
 internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names)
 {
-    /// <summary>What the user should know about a guess that may have cost a row, if anything.</summary>
+    /// <summary>A warning about a guess that may have dropped a row, or null.</summary>
     public string? Warning { get; init; }
 
     public RowSyntax Syntax { get; init; }
@@ -20,16 +20,16 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
     public GraphHeader? Graph { get; init; }
 }
 
-/// <summary>What a user says of the files of a table. What is null is guessed.</summary>
-/// <param name="Separator">What stands between fields.</param>
+/// <summary>The user's options for a table's files. Null options are detected.</summary>
+/// <param name="Separator">The field separator.</param>
 /// <param name="DecimalComma">Whether numbers have a decimal comma.</param>
 /// <param name="HasHeader">Whether a row with the names of the columns comes first.</param>
-/// <param name="Missing">Texts that stand for a missing value, beside the usual ones.</param>
+/// <param name="Missing">Additional markers for a missing value.</param>
 /// <param name="Categories">The names of columns whose numbers are categories.</param>
 internal sealed record CsvSettings(
     byte? Separator = null, bool? DecimalComma = null, bool? HasHeader = null, string[]? Missing = null, string[]? Categories = null)
 {
-    // Those of pandas, and the question mark of the UCI repository.
+    // The markers of pandas, plus the question mark of the UCI repository.
     private static readonly string[] Usual =
     [
         "", "#N/A", "#N/A N/A", "#NA", "#DIV/0!", "#NUM!", "#VALUE!", "-1.#IND", "-1.#QNAN", "-NaN", "-nan", "1.#IND", "1.#QNAN", "<NA>",
@@ -55,7 +55,7 @@ internal sealed record CsvSettings(
     {
         if (field.IsEmpty)
             return true;
-        // Few fields end as one of these texts does, and none of the usual ones ends in a digit.
+        // Check the last byte first. It rules out most fields, and no default marker ends in a digit.
         var last = field[^1];
         if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length)
             return false;

@@ -7,8 +7,8 @@ namespace Cluster.Formats;
 /// <summary>
 /// Reads numbers as people, spreadsheets and accounting programs write them: 1234.5, 1,234.5, 1.234,5 and 1 234,5; -5, 5- and (5).
 /// </summary>
-/// <param name="decimalComma">Whether the comma is the decimal mark; null when that is to be told from each number.</param>
-/// <param name="separator">What separates values. Spreadsheets that write a semicolon write decimal commas.</param>
+/// <param name="decimalComma">Whether the comma is the decimal mark; null to infer it from each number.</param>
+/// <param name="separator">The field separator. Spreadsheets that write a semicolon write decimal commas.</param>
 internal readonly struct CsvNumbers(bool? decimalComma, char separator)
 {
     private const int LongestNumber = 128;
@@ -21,7 +21,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
 
     private static readonly SearchValues<char> Plain = SearchValues.Create("0123456789-");
 
-    /// <summary>Thousands may also be set apart by a space, of whichever width, or an apostrophe.</summary>
+    /// <summary>The other thousands separators: spaces of various widths, and apostrophes.</summary>
     private static readonly SearchValues<char> Spaces = SearchValues.Create(" \u00A0\u202F\u2009'\u2019");
 
     /// <summary>True for 1,234 and, between semicolons, 1.234: a thousand or one and a fraction.</summary>
@@ -32,7 +32,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
             return false;
         }
 
-        // Signs and units stand around the digits.
+        // Ignore the signs and units around the digits.
         var mark = text.IndexOfAny('.', ',');
         if (mark < 0 || text.IndexOfAnyInRange('0', '9') is not (>= 0 and var first))
         {
@@ -124,7 +124,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         var isRead = T.TryParse(plain[..(length + exponent.Length)], NumberStyles.Float, CultureInfo.InvariantCulture, out value);
         if (isNegative && isRead)
         {
-            // Greater than zero is what had two signs, or has a type without any.
+            // A positive result means that the text had two signs, or that the type is unsigned.
             value = T.Zero - value;
             isRead = value <= T.Zero;
         }
@@ -132,7 +132,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         return isRead;
     }
 
-    /// <summary>The last mark, unless it can only set thousands apart.</summary>
+    /// <summary>The last point or comma, unless it repeats and so must be a thousands separator.</summary>
     private char DecimalMark(ReadOnlySpan<char> text)
     {
         if (decimalComma is { } isComma)
@@ -150,7 +150,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         return text[..last].Contains(text[last]) ? other : text[last];
     }
 
-    /// <summary>Whether a mark stands before each three digits, as in 1,234,567.</summary>
+    /// <summary>Whether the mark separates groups of three digits, as in 1,234,567.</summary>
     private static bool IsGrouped(ReadOnlySpan<char> text, char mark)
     {
         text = text.TrimStart(Signs);

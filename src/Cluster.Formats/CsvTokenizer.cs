@@ -6,19 +6,18 @@ using System.Text;
 namespace Cluster.Formats;
 
 /// <summary>
-/// Reads rows of separated fields from text in UTF-8. Fields may be quoted, with line breaks and doubled quotes in them; lines end as on
-/// any system. Spaces around fields do not count, nor do rows without any content. A quote in the middle of a field is a character like
-/// others.
+/// Reads delimited rows from UTF-8 text. Quoted fields may contain line breaks and doubled quotes. Lines may end in LF, CRLF or CR. Empty
+/// rows and spaces around fields are ignored. A quote in the middle of a field is an ordinary character.
 /// </summary>
 /// <param name="text">The text, from the beginning of a row on.</param>
-/// <param name="separator">What stands between fields.</param>
+/// <param name="separator">The field separator.</param>
 /// <param name="firstLine">The number of the first line, for errors.</param>
 /// <param name="path">The file, for errors.</param>
 /// <param name="syntax">How the rows differ from CSV.</param>
 internal sealed partial class CsvTokenizer(
     Stream text, byte separator, long firstLine = 1, string path = "the file", RowSyntax syntax = RowSyntax.None)
 {
-    /// <summary>The longest row, in bytes. A longer one has a quote that nobody closed.</summary>
+    /// <summary>The maximum row length, in bytes. A longer row most likely has an unclosed quote.</summary>
     public const int LongestRow = 16 << 20;
 
     private const byte Quote = (byte)'"';
@@ -40,10 +39,10 @@ internal sealed partial class CsvTokenizer(
     /// <summary>How many fields the row has.</summary>
     public int Count => _fields.Count;
 
-    /// <summary>How many bytes of the text lie before the row.</summary>
+    /// <summary>The byte offset of the current row.</summary>
     public long Start { get; private set; }
 
-    /// <summary>How many bytes of the text lie before the next row.</summary>
+    /// <summary>The byte offset of the next row.</summary>
     public long End => _discarded + _next;
 
     /// <summary>The number of the line that the row begins in.</summary>
@@ -127,7 +126,7 @@ internal sealed partial class CsvTokenizer(
         }
     }
 
-    // Reads more of the text; what was read of the present row moves to the front.
+    // Moves the partial current row to the front of the buffer, and reads more text.
     private void Fill()
     {
         var rest = _length - _next;
@@ -235,7 +234,7 @@ internal sealed partial class CsvTokenizer(
                 return null;
             if (after < _length && !_ends.AsSpan().Contains(_buffer[after]))
             {
-                // In "Big" Joe the quotes are characters like others. A quote in a later line opens another field.
+                // In "Big" Joe the quotes are ordinary characters. A quote in a later line opens another field.
                 return _buffer.AsSpan(start, place - start).ContainsAny((byte)'\n', (byte)'\r') ? AddUnclosed(start) : AddPlain(start);
             }
             _fields.Add(new Field(start + 1, place - start - 1, hasQuotes));

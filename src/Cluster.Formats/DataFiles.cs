@@ -1,16 +1,16 @@
 namespace Cluster.Formats;
 
-/// <summary>Tells the files of a table from what other programs leave beside them.</summary>
+/// <summary>Distinguishes a table's data files from the auxiliary files that other programs leave next to them.</summary>
 internal static class DataFiles
 {
-    /// <summary>Names what is left out, for the error about a folder that has nothing else.</summary>
+    /// <summary>Describes the excluded files, for the error about a folder that has no others.</summary>
     public const string LeftOut = "hidden files and folders, folders such as _temporary, and files such as _SUCCESS and ~$book.xlsx";
 
     private static readonly char[] Separators = ['/', Path.DirectorySeparatorChar];
 
     /// <summary>
-    /// Whether a file that a path has found belongs to the table. What the path spells out is always data: a file, the folder itself,
-    /// and names that begin as a part of a glob does (<c>_*.parquet</c>).
+    /// Whether a matched file belongs to the table. Explicit names always count as data: a file, the folder itself, and names that start
+    /// with the same character as a glob segment (<c>_*.parquet</c>).
     /// </summary>
     /// <param name="path">The file, folder or glob that the user gave.</param>
     /// <param name="file">A file that it found. Both are absolute, or relative to the same folder.</param>
@@ -38,8 +38,8 @@ internal static class DataFiles
     private static bool IsDataFolder(string name) => name[0] != '.' && (name[0] != '_' || HivePartitions.TryParse(name, out _));
 
     /// <summary>
-    /// Excel locks a workbook with <c>~$book.xlsx</c>. Spark's notes (<c>_SUCCESS</c>, <c>_metadata</c>) have no extension, and readers
-    /// of Parquet folders skip every name with an underscore; a text file such as <c>_2024.csv</c> is somebody's data.
+    /// Excel locks a workbook with <c>~$book.xlsx</c>. Spark's marker files (<c>_SUCCESS</c>, <c>_metadata</c>) have no extension. Parquet
+    /// readers skip every name that starts with an underscore, but a text file such as <c>_2024.csv</c> is user data.
     /// </summary>
     private static bool IsDataFile(string name) => name switch
     {

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Formats;
 
-/// <summary>What Linux knows of a file and .NET does not tell: <c>struct statx</c>, which is the same on all processors.</summary>
+/// <summary>File metadata that .NET does not expose: Linux's <c>struct statx</c>, which has one layout on all architectures.</summary>
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 internal readonly partial struct FileStatus
 {

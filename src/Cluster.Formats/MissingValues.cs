@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Cluster.Formats;
 
-/// <summary>What people and programs write for a missing number, date or boolean. In a column of text these are values.</summary>
+/// <summary>Common markers for a missing number, date or boolean. In a text column they are ordinary values.</summary>
 internal static class MissingValues
 {
     private const int Longest = 9;

@@ -5,10 +5,7 @@ using System.Text.Unicode;
 
 namespace Cluster.Formats;
 
-/// <summary>
-/// Numbers in the bytes of a file, with a decimal point or comma. What is written in another way than most numbers is read by the rules of
-/// <see cref="CsvNumbers"/>.
-/// </summary>
+/// <summary>Parses UTF-8 numbers with a decimal point or comma. Uncommon formats fall back to <see cref="CsvNumbers"/>.</summary>
 internal static class NumberText
 {
     private const int Longest = 64;
@@ -43,7 +40,7 @@ internal static class NumberText
     private static bool TryParseOther(ReadOnlySpan<byte> text, bool decimalComma, out double number)
     {
         number = 0;
-        // What begins with a letter is no number: "Infinity" may be a name.
+        // Text that starts with a letter is not a number: "Infinity" may be a name.
         if (text.IsEmpty || text.Length > Longest || char.IsAsciiLetter((char)text[0]))
             return false;
         if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number))
@@ -54,14 +51,14 @@ internal static class NumberText
             && new CsvNumbers(decimalComma, ';').TryParse(letters[..length], out number) && double.IsFinite(number);
     }
 
-    // Most numbers have few digits. Then both the digits and the power of ten are exact, and one division rounds as it must.
+    // Most numbers have few digits. Then both the digits and the power of ten are exact, and one division rounds correctly.
     private static bool TryParseShort(ReadOnlySpan<byte> text, byte sign, out double number)
     {
         number = 0;
         if (text.IsEmpty)
             return false;
 
-        // Without a branch for the minus sign, which could not be foreseen.
+        // Handle the minus sign without a branch, which would be unpredictable.
         var minus = text[0] == '-' ? 1 : 0;
         text = text[(minus + (text[0] == '+' ? 1 : 0))..];
         var (digits, point) = (0UL, -1);

@@ -13,7 +13,7 @@ internal sealed class PathRules
     private readonly (string Folder, string Name)[] _protected;
     private readonly (string Setting, string[] Folders)[] _limits;
 
-    /// <param name="protectedPaths">Real paths that are closed, with all below them. The last name of each may have wildcards.</param>
+    /// <param name="protectedPaths">Real paths to deny, recursively. The last segment of each may have wildcards.</param>
     /// <param name="limits">Settings that list folders. A path has to be in a folder of each setting that lists any.</param>
     public PathRules(IEnumerable<string> protectedPaths, params (string Setting, IEnumerable<string> Folders)[] limits)
     {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Formats;
 
-/// <summary>Recognises a row of totals below a table. Readers keep the row and warn: a firm may be called Total.</summary>
+/// <summary>Recognizes a row of totals below a table. Readers keep the row and warn: a company may be called Total.</summary>
 internal static partial class TotalsRow
 {
     private const int LookedAt = 256;

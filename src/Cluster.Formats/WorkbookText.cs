@@ -70,7 +70,7 @@ internal sealed class WorkbookText : Stream
         Warnings = warnings;
     }
 
-    /// <summary>What the user must know about the workbook, such as sheets that are not read.</summary>
+    /// <summary>Warnings about the workbook, such as sheets that are not read.</summary>
     public IReadOnlyList<string> Warnings { get; }
 
     public override bool CanRead => true;
@@ -144,7 +144,7 @@ internal sealed class WorkbookText : Stream
         base.Dispose(disposing);
     }
 
-    // The library does not wrap what goes wrong in a malformed part.
+    // The library does not wrap the exceptions that a malformed part causes.
     private static bool IsDamage(Exception e) => e is ExcelReaderException or InvalidDataException or XmlException or FormatException
         or OverflowException or ArgumentException or IndexOutOfRangeException or NullReferenceException;
 

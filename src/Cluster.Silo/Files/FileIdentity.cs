@@ -3,13 +3,13 @@ using Cluster.Formats;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The identity of a file behind its names. On Linux it is the device and the number of the inode, which links of both kinds share;
-/// elsewhere the path with all symbolic links resolved.
+/// Identifies a file regardless of its name. On Linux this is the device and inode, which hard and symbolic links share. Elsewhere it is
+/// the path with all symbolic links resolved.
 /// </summary>
 internal readonly record struct FileIdentity(ulong Device, ulong Inode, string? Path)
 {
     /// <summary>The identity of an existing file.</summary>
-    /// <exception cref="InputException">It is a pipe, a socket or a device. To open one may wait for ever.</exception>
+    /// <exception cref="InputException">The path is a pipe, a socket or a device. Opening one may block forever.</exception>
     public static FileIdentity Of(string path)
     {
         if (FileStatus.Of(path) is not { } status)

@@ -3,8 +3,8 @@ using System.IO.Compression;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// Decompresses gzip and notices a file that was cut off. <see cref="GZipStream"/> takes the cut for the end. So a further member follows
-/// the file's own, and what it holds must come out last: it does only when the file's last member was whole.
+/// Decompresses gzip and detects truncation, which <see cref="GZipStream"/> treats as a normal end. A sentinel gzip member is appended to
+/// the input. Its content appears at the end of the output only if the file's last member was complete.
 /// </summary>
 internal sealed class GzipText : ReadStream
 {
@@ -83,7 +83,7 @@ internal sealed class GzipText : ReadStream
         return compressed.ToArray();
     }
 
-    /// <summary>A stream, and then the member that tells its end.</summary>
+    /// <summary>A stream followed by the sentinel member.</summary>
     private sealed class SealedStream(Stream compressed) : ReadStream
     {
         private int _sealed = -1;

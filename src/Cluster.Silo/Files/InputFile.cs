@@ -5,29 +5,27 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>A file as it was when the job was planned. What it had then is read; what is appended later is not.</summary>
+/// <summary>A file as it was when the job was planned. Data appended later is not read.</summary>
 /// <param name="Path">An absolute path, or one that begins with <c>store://</c>.</param>
 /// <param name="Length">In bytes.</param>
 /// <param name="ModifiedTicks">
-/// The time of its last change, in UTC ticks; negative when the file must be decoded. Silos of version 0.1 cannot decode: they find another
-/// time than this and refuse the file, in place of counting its bytes as words.
+/// The last write time in UTC ticks, negated if the file must be decoded. Silos of version 0.1 cannot decode. They see a mismatched time
+/// and reject the file instead of processing its raw bytes as text.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.InputFile")]
 internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)] long Length, [property: Id(2)] long ModifiedTicks)
 {
     private const int SampleBytes = TextDetection.HeadBytes;
 
-    /// <summary>How its text is stored; null for bytes that are taken as they are.</summary>
+    /// <summary>How the text is stored; null for plain UTF-8.</summary>
     [Id(3)]
     public TextFormat? Format { get; init; }
 
-    /// <summary>
-    /// A hash of its beginning and its end, which tells a file that has grown from one that was written anew; null when it was not taken.
-    /// </summary>
+    /// <summary>A hash of the first and last bytes, which distinguishes an append from a rewrite. Null if not computed.</summary>
     [Id(4)]
     public long? Fingerprint { get; init; }
 
-    /// <summary>The sources of a pipeline that read it, a bit each; null for all.</summary>
+    /// <summary>A bit mask of the pipeline sources that read the file; null for all.</summary>
     [Id(5)]
     public uint? Sources { get; init; }
 
@@ -77,7 +75,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         }
     }
 
-    /// <summary>Looks into the file and returns it with its format and fingerprint.</summary>
+    /// <summary>Samples the file and returns it with its format and fingerprint.</summary>
     /// <param name="declared">The encoding of a file without a mark, or null.</param>
     /// <param name="refusal">Why the file is not read, or null.</param>
     /// <param name="workbooks">Which sheet to read if it is a workbook; null to refuse workbooks.</param>
@@ -117,9 +115,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         }
     }
 
-    /// <summary>
-    /// Throws unless the file still begins with what it had when the job was planned. A log may have grown since.
-    /// </summary>
+    /// <summary>Throws if the content has changed since the job was planned. Appends, as to a log, are allowed.</summary>
     public void ThrowIfChanged()
     {
         if (Reader is { } stores)
@@ -147,7 +143,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         }
     }
 
-    /// <summary>Opens the file for reading at any place.</summary>
+    /// <summary>Opens the file for random access.</summary>
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
     public Stream Open()
     {
@@ -176,7 +172,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         }
     }
 
-    /// <summary>Reads the first and the last bytes of what the file had when it was planned, and returns their hash.</summary>
+    /// <summary>Reads the first and last bytes within the planned length, and returns their hash.</summary>
     private long Sample(Span<byte> sample, out Span<byte> head)
     {
         head = sample[..ReadAt(sample[..(int)Math.Min(Length, SampleBytes)], 0)];

@@ -5,10 +5,10 @@ using Cluster.Silo.Stores;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// Lists the files that a job's paths mean, each once, sorted by path (ordinal). A path is a file, a folder (all files in it and below,
-/// but for those whose name begins with a dot), or a glob: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders.
-/// A file that exists under a name with such characters is taken as that file. A file that has several names, by symbolic or hard links, is
-/// listed once. Links to folders are followed where a path names them, not below a folder.
+/// Lists the files that a job's paths match, sorted by path (ordinal). A path is a file, a folder (recursive, except for names that start
+/// with a dot), or a glob: <c>*</c> and <c>?</c> within a name, <c>**</c> for any number of folders. An existing file whose name contains
+/// these characters is matched literally. Each file is listed once, even if it has symbolic or hard links. Links to folders are followed
+/// only where a path names them.
 /// </summary>
 internal static class InputListing
 {
@@ -24,7 +24,7 @@ internal static class InputListing
     public static IReadOnlyList<InputFile> List(IReadOnlyList<string> paths, StoreInputs stores, CancellationToken cancellationToken) =>
         List(paths, stores, isTable: false, cancellationToken);
 
-    /// <summary>Lists the files of a table: without those that are no data by the rules of <see cref="DataFiles"/>.</summary>
+    /// <summary>Lists the files of a table, except those that <see cref="DataFiles"/> excludes.</summary>
     /// <exception cref="InputException">A path matches no data, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> ListTable(
         IReadOnlyList<string> paths, StoreInputs stores, CancellationToken cancellationToken) =>
@@ -87,7 +87,7 @@ internal static class InputListing
             var identity = FileIdentity.Of(path);
             if (!listed.TryAdd(identity, file) && IsLink(listed[identity].Path) && !IsLink(path))
             {
-                // A link may lead elsewhere soon, as that to a current log does.
+                // Prefer the real name. A link, such as one to the current log, may soon be retargeted.
                 listed[identity] = file;
             }
         }
@@ -95,7 +95,7 @@ internal static class InputListing
         return [.. listed.Values.OrderBy(file => file.Path, StringComparer.Ordinal)];
     }
 
-    /// <summary>Sees to it that each local path matches something, and looks no further than that.</summary>
+    /// <summary>Verifies that each local path matches a file. Stops at the first match.</summary>
     /// <exception cref="InputException">A path matches nothing, or cannot be read.</exception>
     public static void Check(IEnumerable<string> paths, CancellationToken cancellationToken = default)
     {
@@ -125,7 +125,7 @@ internal static class InputListing
     private static InputException NoData(string path) =>
         new($"{path} has no data: {DataFiles.LeftOut} are left out. Name a file to read it anyway.");
 
-    /// <summary>The files that a path means, looked for as they are asked for.</summary>
+    /// <summary>Lazily enumerates the files that a path matches.</summary>
     /// <exception cref="InputException">There are none.</exception>
     private static IEnumerable<string> Files(string path, CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ namespace Cluster.Silo.Files;
 
 /// <summary>
 /// Reads the lines that a range of a file owns, as UTF-8, in chunks of whole lines. The buffer grows to hold a line that is longer than it.
-/// For one thread at a time.
+/// Not thread-safe.
 /// </summary>
 internal sealed class LineReader : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class LineReader : IDisposable
     private readonly Stream _text;
     private byte[] _buffer;
 
-    // What was read and not yet handed out is _buffer[_from.._to].
+    // _buffer[_from.._to] holds the bytes that were read but not yet returned.
     private int _from;
     private int _to;
     private bool _ended;
@@ -36,7 +36,7 @@ internal sealed class LineReader : IDisposable
     /// <summary>Bytes of the file passed so far, beginning with the range's start.</summary>
     public long BytesRead => _lines.Position - _range.Start;
 
-    /// <summary>What the user must know about the file, such as sheets of a workbook that are not read.</summary>
+    /// <summary>Warnings about the file, such as sheets of a workbook that are not read.</summary>
     public IReadOnlyList<string> Warnings => (_text as WorkbookText)?.Warnings ?? [];
 
     /// <summary>The next chunk, valid until the next call; false at the end of the range.</summary>
@@ -84,7 +84,7 @@ internal sealed class LineReader : IDisposable
             Grow();
         }
 
-        // What is left of the last chunk holds no line feed.
+        // The remainder of the last chunk contains no line feed.
         var before = _to;
         _to += _text.ReadAtLeast(_buffer.AsSpan(before), _buffer.Length - before, throwOnEndOfStream: false);
         if (_to < _buffer.Length)

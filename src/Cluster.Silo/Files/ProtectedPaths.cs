@@ -13,8 +13,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The paths that are never users' data, in the form that <see cref="PathRules"/> takes. A data folder is closed entry by entry,
-/// since users keep files of their own in folders such as <c>data</c>, too. docs/security.md lists the same paths.
+/// The paths that are never users' data, in the form that <see cref="PathRules"/> takes. A data folder is protected entry by entry, since
+/// users also keep their own files in folders such as <c>data</c>. docs/security.md lists the same paths.
 /// </summary>
 internal static class ProtectedPaths
 {
@@ -49,7 +49,7 @@ internal static class ProtectedPaths
         return [.. paths.Select(path => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))).SelectMany(Resolve).Distinct()];
     }
 
-    /// <summary>A path that is a link is closed, and so is its target.</summary>
+    /// <summary>Protects both a link and its target.</summary>
     private static string[] Resolve(string path) =>
         [Path.Join(RealPath.Of(Path.GetDirectoryName(path) ?? path), Path.GetFileName(path)), RealPath.Of(path)];
 

@@ -4,8 +4,8 @@ using Cluster.Silo.Stores;
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The bytes of the lines that a range of a file owns: those whose first byte lies in it. Of a file whose characters have several bytes,
-/// whole characters. What was appended to the file after the plan is not read.
+/// The bytes of the lines that start within a file range. In UTF-16 and UTF-32, the range is aligned to code units. Data appended after the
+/// job was planned is not read.
 /// </summary>
 internal sealed class RangeStream : ReadStream
 {
@@ -31,7 +31,7 @@ internal sealed class RangeStream : ReadStream
         _bytes = _file.OpenUnbuffered();
     }
 
-    /// <summary>The place in the file up to which was read.</summary>
+    /// <summary>The file offset of the next read.</summary>
     public override long Position
     {
         get => Math.Max(_position, _start);
@@ -155,7 +155,7 @@ internal sealed class RangeStream : ReadStream
                 return -1;
             }
 
-            // Bytes of two neighbours may look like one.
+            // The bytes of two adjacent characters may look like a line feed.
             if ((from + found) % Unit == 0)
             {
                 return from + found;

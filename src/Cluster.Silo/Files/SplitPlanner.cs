@@ -5,7 +5,7 @@ namespace Cluster.Silo.Files;
 /// </summary>
 internal static class SplitPlanner
 {
-    /// <summary>More splits than this are not made, however large the input; they become larger instead.</summary>
+    /// <summary>The limit on the number of splits. A larger input gets larger splits.</summary>
     public const int MaxSplits = 8192;
 
     private const long SmallestAdaptedSplit = 1 << 20;
@@ -14,8 +14,8 @@ internal static class SplitPlanner
     private const int SplitsAWorker = 2;
 
     /// <summary>
-    /// The size of split that a job runs with: what was asked for, but smaller for a small input, so that every worker gets some of it, and
-    /// larger for one that would give too many splits.
+    /// Returns a job's split size. The requested size is reduced for a small input, so that every worker gets a share, and increased for an
+    /// input that would have too many splits.
     /// </summary>
     public static long EffectiveSize(long asked, long totalBytes, int workers)
     {

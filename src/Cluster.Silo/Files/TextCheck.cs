@@ -4,14 +4,12 @@ using System.Text.Unicode;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>Tells text that was read in the wrong encoding. It looks at a part of each chunk, so that reading stays fast.</summary>
+/// <summary>Detects text that was read in the wrong encoding. It samples each chunk, so that reading stays fast.</summary>
 internal static class TextCheck
 {
     private const int SampleBytes = 64 * 1024;
 
-    /// <summary>
-    /// Where more of the characters beyond ASCII are invalid than one in so many, it is not a damaged character here and there.
-    /// </summary>
+    /// <summary>If at least one in this many non-ASCII characters is invalid, the cause is the encoding, not isolated damage.</summary>
     private const int TolerableShare = 100;
 
     private static ReadOnlySpan<byte> Replacement => [0xEF, 0xBF, 0xBD];

@@ -6,15 +6,15 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>Recognises by its first bytes how a text is stored: the one place that knows of marks, compressions and archives.</summary>
+/// <summary>Detects byte-order marks, compression formats and archives from a file's first bytes.</summary>
 internal static class TextDetection
 {
-    /// <summary>How many bytes of a file's beginning it takes.</summary>
+    /// <summary>The number of leading bytes that detection needs.</summary>
     public const int HeadBytes = 4096;
 
     private const int TarMagicAt = 257;
 
-    /// <summary>Behind <c>BZh</c> and the size of the blocks.</summary>
+    /// <summary>The offset after <c>BZh</c> and the block size.</summary>
     private const int Bzip2MagicAt = 4;
 
     /// <summary>Control characters that no text in UTF-8 has.</summary>
@@ -51,7 +51,6 @@ internal static class TextDetection
         ([0x75, 0x73, 0x74, 0x61, 0x72], TarMagicAt, "a tar archive", "Extract its text first: tar xf."),
     ];
 
-    /// <summary>Whether a file begins as one that gzip has compressed.</summary>
     public static bool IsGzip(ReadOnlySpan<byte> head) => head.StartsWith((ReadOnlySpan<byte>)[0x1F, 0x8B, 0x08]);
 
     /// <summary>Whether a file begins with a frame of zstd, or with a skippable one as pzstd writes it.</summary>
@@ -61,7 +60,7 @@ internal static class TextDetection
     /// <summary>Whether a file begins as a workbook does, or as one with a password. Some programs name CSV files .xlsx.</summary>
     public static bool IsOfficeFile(ReadOnlySpan<byte> head) => head is [0x50, 0x4B, 0x03, 0x04, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..];
 
-    /// <summary>What a file is that is not read, by its decompressed bytes, and what to do about it; null for one that is read.</summary>
+    /// <summary>Identifies an unsupported format from the decompressed bytes, with a remedy. Null if the file is supported.</summary>
     public static (string Name, string Remedy)? Refusal(ReadOnlySpan<byte> head)
     {
         foreach (var (magic, at, name, remedy) in Refused)
@@ -76,8 +75,8 @@ internal static class TextDetection
     }
 
     /// <summary>
-    /// The encoding of a text and the length of its mark. A mark goes before what was declared, and that before what the bytes look like:
-    /// UTF-16 and UTF-32 are recognised without a mark, everything else is UTF-8.
+    /// Returns the encoding and the length of the byte-order mark. A mark takes precedence over the declared encoding, and that over
+    /// detection. UTF-16 and UTF-32 are detected without a mark, and everything else is UTF-8.
     /// </summary>
     /// <param name="head">The text's first bytes, at most <see cref="HeadBytes"/>.</param>
     /// <param name="declared">The encoding that the user named, or null.</param>

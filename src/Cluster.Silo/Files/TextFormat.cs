@@ -5,9 +5,9 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>What stands between a file's bytes and its text in UTF-8.</summary>
+/// <summary>The compression and encoding of a text file.</summary>
 /// <param name="CodePage">The code page of its encoding.</param>
-/// <param name="MarkBytes">The length of its byte-order mark, behind the compression.</param>
+/// <param name="MarkBytes">The length of its byte-order mark, after decompression.</param>
 /// <param name="IsCompressed">
 /// Whether it is compressed: with gzip, unless another property says otherwise. Older silos take every such file for gzip, and refuse it.
 /// </param>
@@ -21,7 +21,7 @@ internal sealed record TextFormat(
     [property: Id(3)] bool CanSplit,
     [property: Id(4)] bool LooksUtf8 = false)
 {
-    /// <summary>Bytes that are taken as they are, as UTF-8.</summary>
+    /// <summary>Uncompressed UTF-8 without a byte-order mark.</summary>
     public static TextFormat Plain { get; } = new(TextEncodings.Utf8, 0, false, true);
 
     [Id(5)]
@@ -71,7 +71,7 @@ internal sealed record TextFormat(
             : Plain;
     }
 
-    /// <summary>The same container around a text that is encoded in a way.</summary>
+    /// <summary>Returns the same container format with the specified encoding.</summary>
     public TextFormat With(Encoding encoding, int markBytes) => this with
     {
         CodePage = TextEncodings.IsUtf8(encoding) ? TextEncodings.Utf8 : encoding.CodePage,

@@ -2,18 +2,18 @@ using Cluster.Data;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>Looks into listed files before they are read: how each is stored, and whether it is text at all.</summary>
+/// <summary>Samples listed files before they are read, to detect their formats and reject those that are not text.</summary>
 internal static class TextInspection
 {
     private const int MostNamed = 3;
 
     /// <summary>
-    /// The files with their formats. Those that cannot be split come last: silos of version 0.1 would split them, and number the splits
-    /// before them alike.
+    /// Returns the files with their formats. Unsplittable files come last. Silos of version 0.1 would split them, and this order keeps the
+    /// numbers of the earlier splits the same.
     /// </summary>
     /// <param name="files">As <see cref="InputListing"/> gives them.</param>
     /// <param name="encoding">The name of the encoding of files without a byte-order mark, or null.</param>
-    /// <param name="cancellationToken">Stops the looking.</param>
+    /// <param name="cancellationToken">Cancels the inspection.</param>
     /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> Inspect(
         IReadOnlyList<InputFile> files, string? encoding, CancellationToken cancellationToken = default) =>

@@ -16,7 +16,7 @@ internal static class TextStream
         Stream text = lines;
         if (format.IsWorkbook)
         {
-            // A zip archive is not read from its beginning to its end.
+            // A zip archive needs random access.
             lines.Dispose();
             text = range.File.Open();
         }
@@ -38,7 +38,7 @@ internal static class TextStream
         : format.IsZstd ? new ZstdText(bytes, path)
         : new GzipText(bytes, path);
 
-    /// <summary>The whole lines in so many bytes at the beginning of a file's text.</summary>
+    /// <summary>Returns the whole lines within a given number of bytes from the start of a file's text.</summary>
     public static byte[] Head(InputFile file, int bytes)
     {
         var all = new FileRange(file, 0, file.Length);

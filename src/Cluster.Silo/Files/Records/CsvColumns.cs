@@ -7,10 +7,10 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>What errors call a record, the names and kinds of its columns, and how it is made of a row.</summary>
+/// <summary>A record type's name in errors, the names and kinds of its columns, and its factory.</summary>
 internal sealed record CsvShape<T>(string Subject, string[] Names, (bool IsText, bool IsNullable)[] Kinds, Func<CsvRow, T> Make);
 
-/// <summary>Makes records of rows, by the types of their properties.</summary>
+/// <summary>Converts rows to records according to their property types.</summary>
 internal static class CsvColumns
 {
     /// <exception cref="CsvValueException">The text is a value, but its meaning is not certain.</exception>
@@ -21,7 +21,7 @@ internal static class CsvColumns
         object? ReadBoxed(CsvRow row);
     }
 
-    /// <exception cref="CannotTravelException">The type is none that a row can be.</exception>
+    /// <exception cref="CannotTravelException">A row cannot be read as this type.</exception>
     public static RecordShape ShapeOf(Type type)
     {
         var shape = RecordShape.Of(type);
@@ -61,7 +61,7 @@ internal static class CsvColumns
         ? new NullabilityInfoContext().Create(property)
         : new NullabilityInfoContext().Create((FieldInfo)member)).ReadState;
 
-    /// <summary>Whether a quoted field without letters is a value of the type.</summary>
+    /// <summary>Whether the type holds text, so that a quoted blank field is a value.</summary>
     public static bool IsText(Type type) => type == typeof(string) || type == typeof(char);
 
     private static object ColumnOf(Type type, bool mayLack, int index)
@@ -174,7 +174,7 @@ internal static class CsvColumns
 
     private static DateText? ParseDate(ReadOnlySpan<char> text, CsvRow row, int member)
     {
-        // Only a date that begins with two short numbers has an order to find out.
+        // Only a date that begins with two short numbers has an ambiguous order.
         var mark = text.IndexOfAnyExceptInRange('0', '9');
         var hasOrder = mark is 1 or 2 && text[mark..] is ['/' or '.' or '-', >= '0' and <= '9', ..];
         var dayFirst = hasOrder ? row.DayFirst(member) : null;
@@ -199,7 +199,7 @@ internal static class CsvColumns
 
     private static bool Is(ReadOnlySpan<char> text, string word) => text.Equals(word, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Reads a value; false if it is missing. A value goes before a marker: an enum may have a member named None.</summary>
+    /// <summary>Reads a value; false if it is missing. Values take precedence over markers: an enum may have a member None.</summary>
     private static bool TryRead<T>(int index, Parse<T> parse, CsvRow row, out T value)
     {
         var text = row.Field(index).Text.Trim();

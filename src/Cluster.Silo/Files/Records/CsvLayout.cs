@@ -4,22 +4,22 @@ using nietras.SeparatedValues;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Where a CSV file has the columns of a record.</summary>
-/// <param name="Separator">What separates values.</param>
+/// <summary>Maps a record's properties to the columns of a CSV file.</summary>
+/// <param name="Separator">The field separator.</param>
 /// <param name="Columns">For each property its column; -1 for one that a folder of the path gives.</param>
-/// <param name="Titles">The titles of the columns, or the first row of a file without titles.</param>
-/// <param name="Skipped">How many rows there are before the first record: the titles, and what stands above them.</param>
+/// <param name="Titles">The column headers, or the first row of a file without a header.</param>
+/// <param name="Skipped">The number of rows before the first record: the header and any rows above it.</param>
 internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
 {
     private const int MostRowsAbove = 20;
     private static readonly char[] Separators = [',', ';', '\t', '|'];
 
-    /// <summary>How many fields a row needs. Some programs end the titles with a separator, but not the rows.</summary>
+    /// <summary>The minimum number of fields in a row. Some programs end only the header with a separator.</summary>
     public int LeastFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
 
-    /// <summary>Finds out how a file is laid out by its first rows.</summary>
+    /// <summary>Detects a file's layout from its first rows.</summary>
     /// <param name="text">The beginning of the file.</param>
-    /// <param name="options">What the user says of the file.</param>
+    /// <param name="options">The user's options.</param>
     /// <param name="names">The names of the properties.</param>
     /// <param name="inFolders">For each property, whether a folder of the path gives it if the file does not.</param>
     /// <exception cref="CsvValueException">A property has no column, or two that match equally well.</exception>
@@ -138,7 +138,7 @@ internal readonly ref struct CsvField
 
     public ReadOnlySpan<char> Text { get; }
 
-    /// <summary>Tells an empty string from null.</summary>
+    /// <summary>Distinguishes an empty string from null.</summary>
     public bool IsQuoted { get; }
 
     /// <summary>After the opening quote, every second one belongs to the value.</summary>
@@ -159,7 +159,7 @@ internal readonly ref struct CsvField
     }
 }
 
-/// <summary>A value does not fit its property. The message says why, for people.</summary>
+/// <summary>Thrown when a value does not fit its property. The message is shown to the user.</summary>
 internal sealed class CsvValueException(int member, string message) : Exception(message)
 {
     public int Member { get; } = member;

@@ -7,8 +7,8 @@ using nietras.SeparatedValues;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>
-/// Records of CSV files. A file is cut at line feeds like any text when no value in it has a line break: the planner looks at its
-/// beginning, and here each line is held against it, since a line with such a value has an odd number of quotation marks.
+/// Reads records from CSV files. A file is split at line feeds unless a value contains a line break. The planner checks only the start of
+/// the file, so this reader checks every line: such a value leaves a line with an odd number of quotes.
 /// </summary>
 internal sealed class CsvReader<T> : RecordReader
 {
@@ -39,7 +39,7 @@ internal sealed class CsvReader<T> : RecordReader
     private long? _totals;
 
     /// <param name="next">Takes the records.</param>
-    /// <param name="options">What the user says of the files.</param>
+    /// <param name="options">The user's options.</param>
     /// <param name="maxLineBytes">The limit of a line.</param>
     /// <param name="isGrowing">Whether the files grow, so that any row may be the last one.</param>
     /// <param name="shape">The columns, if they are not the properties of the type.</param>
@@ -120,7 +120,7 @@ internal sealed class CsvReader<T> : RecordReader
         var last = 0;
         using var reader = source.Reader = CsvLayout.Open(text, source.Layout.Separator);
 
-        // Where a row begins, since Sep does not tell it of the first one.
+        // Track each row's starting line here, since Sep does not report it for the first row.
         for (int line = 1, next; reader.MoveNext(); line = next)
         {
             var row = reader.Current;
@@ -194,7 +194,7 @@ internal sealed class CsvReader<T> : RecordReader
     private void WarnOfTotals(long? line) =>
         Warn?.Invoke($"{TotalsRow.Warning(_range.File.Path, line)} Remove it, or leave it out with Where.");
 
-    /// <summary>A range that does not begin the file has its columns from there.</summary>
+    /// <summary>Detects the layout. A range in the middle of a file reads the start of the file for it.</summary>
     private CsvRow FindLayout(ArraySegment<byte> text)
     {
         if (_range.Start > 0)
@@ -289,7 +289,7 @@ internal sealed class CsvReader<T> : RecordReader
         }
     }
 
-    /// <summary>The number in the file of a line of the text at hand.</summary>
+    /// <summary>Converts a line number in the buffered text to a line number in the file.</summary>
     private long LineOf(long line) => LineNumbers.Before(_range, _maxLineBytes) + _line + line;
 
     private InputException Unfit(long line, string? column, string reason) => new(

@@ -5,11 +5,11 @@ using nietras.SeparatedValues;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>The row that a record is made of, and what the beginning of its file says about each column.</summary>
+/// <summary>The current row, with the column formats inferred from the start of its file.</summary>
 /// <param name="layout">Where the file has the columns.</param>
-/// <param name="options">What the user says of the file.</param>
+/// <param name="options">The user's options.</param>
 /// <param name="folders">For each property without a column, the value that a folder gives it.</param>
-/// <param name="head">Reads the whole lines in so many bytes at the beginning of the file.</param>
+/// <param name="head">Reads the whole lines within a given number of bytes from the start of the file.</param>
 internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] folders, Func<int, byte[]> head)
 {
     /// <summary>
@@ -53,13 +53,13 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
         }
     }
 
-    /// <summary>Whether a property's column has decimal commas; null if the file does not tell.</summary>
+    /// <summary>Whether a property's column has decimal commas; null if undetermined.</summary>
     /// <param name="member">The property.</param>
     /// <param name="isNeeded">False if the value at hand has a usual meaning, so that a short search will do.</param>
     public bool? DecimalComma(int member, bool isNeeded) =>
         Settle(member, static form => form.DecimalComma, isNeeded ? SurveyBytes.Length : 1);
 
-    /// <summary>Whether the dates of a property's column begin with the day; null if neither the user nor the file tells.</summary>
+    /// <summary>Whether a property's column has day-first dates; null if neither the options nor the file determine it.</summary>
     public bool? DayFirst(int member) => options.DayFirst ?? Settle(member, static form => form.DayFirst, SurveyBytes.Length);
 
     private bool? Settle(int member, Func<ColumnForm, bool?> ask, int steps)
@@ -91,7 +91,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
             var count = number >= layout.Skipped && layout.Fits(row) ? Math.Min(row.ColCount, columns.Length) : 0;
             for (var column = 0; column < count; column++)
             {
-                // What is longer than any number or date stays so when it is cut.
+                // The truncated value is still too long to be a number or date.
                 var value = new CsvField(row[column].Span).Text.Trim();
                 value = value[..Math.Min(value.Length, ColumnSurvey.LongestValue + 1)];
                 columns[column].See(field[..Encoding.UTF8.GetBytes(value, field)], number);

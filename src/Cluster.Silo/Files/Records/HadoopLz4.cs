@@ -4,8 +4,8 @@ using Meta = Parquet.Meta;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>
-/// Recognises Parquet pages in Hadoop's framing of LZ4. Parquet.Net takes each page of the codec LZ4 for a raw block, as some writers
-/// store it, and returns whatever its buffer held when decoding fails.
+/// Detects Parquet pages in Hadoop's LZ4 framing. Parquet.Net treats every LZ4 page as a raw block, as some writers store it, and returns
+/// stale buffer contents when decoding fails.
 /// </summary>
 internal static class HadoopLz4
 {
@@ -20,7 +20,7 @@ internal static class HadoopLz4
     private const int RepetitionBytes = 806;
     private const int IsCompressed = 807;
 
-    /// <summary>Whether the first page of any column chunk is framed so.</summary>
+    /// <summary>Whether the first page of any column chunk uses this framing.</summary>
     public static bool IsUsed(ParquetReader file, Stream stream)
     {
         var chunks = file.Metadata!.RowGroups.SelectMany(group => group.Columns).Select(column => column.MetaData);

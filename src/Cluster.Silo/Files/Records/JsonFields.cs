@@ -46,7 +46,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         return edited.WrittenSpan;
     }
 
-    /// <summary>Tells another serializer which properties of a type are required, and which of the fields seen so far to skip.</summary>
+    /// <summary>Configures another serializer with a type's required properties, and with the known fields to skip.</summary>
     public void Teach(JsonTypeInfo info)
     {
         if (info.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(info.Type) is not null)
@@ -175,7 +175,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
 
     private readonly record struct Edit(int Start, int Length, byte[] Text);
 
-    /// <summary>The properties of a type, and which of them the names seen so far mean.</summary>
+    /// <summary>The properties of a type, with a cache that maps field names to them.</summary>
     private sealed class Shape
     {
         private const int MostKnown = 4096;
@@ -206,12 +206,12 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
 
         public bool[] IsRequired { get; }
 
-        /// <summary>The names seen so far that mean no property, unless the type collects such fields.</summary>
+        /// <summary>The field names seen so far that match no property, unless the type collects such fields.</summary>
         public IEnumerable<string> Skipped => _known
             .Where(known => known.Value is (-1, _) && _least == NameMatch.Words && !known.Key.Contains('\\'))
             .Select(known => known.Key);
 
-        /// <summary>The property that a field means, or -1. The name is as it stands in the text, with its escapes.</summary>
+        /// <summary>Returns the property that a field matches, or -1. The name is raw JSON text, with its escapes.</summary>
         public (int Index, NameMatch Match) Find(ReadOnlySpan<byte> raw)
         {
             var key = raw.Length <= LongestOnStack ? stackalloc char[raw.Length] : new char[raw.Length];

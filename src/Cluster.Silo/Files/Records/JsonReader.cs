@@ -92,7 +92,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
             throw Unfit(_line + 1, null, $"A record is longer than {maxLineBytes:N0} bytes. Raise Cluster:Data:MaxLineBytes on the silos.");
         }
 
-        // A long record is scanned again only when twice as much of it has come.
+        // Rescan a long record only when its buffered part has doubled.
         _retryAt = Math.Min(maxLineBytes, 2L * rest.Length);
         _pending.ResetWrittenCount();
         _pending.Write(rest);
@@ -176,7 +176,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         return [.. name, (byte)':', .. JsonSerializer.SerializeToUtf8Bytes(value, property.PropertyType, property.Options)];
     }
 
-    /// <summary>The serializer's message ends with places of its own, which count from the record's beginning.</summary>
+    /// <summary>Strips the positions from the serializer's message, because they are relative to the record.</summary>
     private static string ReasonOf(JsonException e) => e.Message.Split([" Path: ", " LineNumber: "], StringSplitOptions.None)[0];
 
     private InputException Unfit(long line, JsonException? cause, string reason)
@@ -187,7 +187,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     }
 }
 
-/// <summary>Tells JSON Lines from documents.</summary>
+/// <summary>Distinguishes JSON Lines from documents.</summary>
 internal static class JsonLayout
 {
     private const int LookBytes = 1 << 20;

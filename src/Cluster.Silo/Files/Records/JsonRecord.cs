@@ -6,7 +6,7 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Where a JSON value comes from, which decides how much is demanded of it.</summary>
+/// <summary>The source of a JSON value, which determines how strictly it is validated.</summary>
 internal enum JsonOrigin
 {
     /// <summary>A file or a topic. It needs a field for each required property.</summary>
@@ -15,14 +15,14 @@ internal enum JsonOrigin
     /// <summary>An event that is being pushed. In addition, only a nullable property may be null.</summary>
     Push,
 
-    /// <summary>An event that was accepted earlier, perhaps by other rules. Nobody can correct it, so nothing is demanded.</summary>
+    /// <summary>An event accepted earlier, perhaps under other rules. It cannot be corrected, so it is read leniently.</summary>
     Accepted,
 }
 
-/// <summary>Makes a record of a JSON value, by the same rules for files, pushed events and Kafka. Thread-safe.</summary>
+/// <summary>Converts a JSON value to a record, by the same rules for files, pushed events and Kafka. Thread-safe.</summary>
 internal sealed class JsonRecord
 {
-    /// <summary>How often the one-pass options are made anew before every value is matched first.</summary>
+    /// <summary>The maximum number of rebuilds of the one-pass options. After that, every value is matched first.</summary>
     private const int MostLessons = 4;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
@@ -55,7 +55,7 @@ internal sealed class JsonRecord
     public static bool IsRequired(JsonParameterInfo? parameter) =>
         parameter is { IsMemberInitializer: false, HasDefaultValue: false, IsNullable: false };
 
-    /// <exception cref="JsonException">The text is no event of the type.</exception>
+    /// <exception cref="JsonException">The text is not a valid event of the type.</exception>
     public void Check(ReadOnlySpan<byte> json) => _ = Parse(json) ?? throw new JsonException("It is null.");
 
     /// <param name="json">One JSON value.</param>
@@ -72,7 +72,7 @@ internal sealed class JsonRecord
             }
             catch (JsonException)
             {
-                // Matching finds the field, or says better what is wrong.
+                // Fall back to matching, which finds the field or gives a better error.
             }
         }
 
@@ -87,7 +87,7 @@ internal sealed class JsonRecord
         return record;
     }
 
-    /// <summary>Options that need no matching: they refuse any field that is neither a property nor known to mean none.</summary>
+    /// <summary>Options that need no matching. They reject any field that is neither a property nor known to be skippable.</summary>
     private JsonSerializerOptions OnePass() => new(_options)
     {
         AllowDuplicateProperties = false,
@@ -110,7 +110,7 @@ internal sealed class JsonRecord
     private static bool IsOmittedByDesign(JsonPropertyInfo property) =>
         property.AttributeProvider?.IsDefined(typeof(JsonIgnoreAttribute), inherit: true) == true;
 
-    /// <summary>An initializer shows only in a new object. A property that cannot be inspected so is taken to have one.</summary>
+    /// <summary>Detects an initializer by inspecting a new object. Assumes one if the property cannot be inspected.</summary>
     private static bool HasInitializer(JsonPropertyInfo property, object? blank)
     {
         var zero = property.PropertyType.IsValueType ? Activator.CreateInstance(property.PropertyType) : null;

@@ -126,7 +126,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
             .AsTask().GetAwaiter().GetResult();
         if (IsOptional)
         {
-            // Missing values take no place. Each value goes to its row, the last one first.
+            // Nulls are not stored. Move each value to its row, starting from the end.
             var next = _levels.AsSpan(0, rows).Count(column.MaxDefinitionLevel);
             for (var row = rows - 1; next < row + 1 && next > 0; row--)
             {
@@ -138,7 +138,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
         }
     }
 
-    /// <summary>The library reads runs of truth values as false, all of them.</summary>
+    /// <summary>Rejects run-length-encoded booleans, which the library reads as all false.</summary>
     private static void ThrowIfRuns(Meta.ColumnMetaData chunk)
     {
         var isRuns = chunk.EncodingStats is { Count: > 0 } pages
@@ -171,7 +171,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
     }
 }
 
-/// <summary>Finds out how a column becomes a property.</summary>
+/// <summary>Chooses the conversion from a column to a property.</summary>
 internal static class ParquetColumns
 {
     private const long NanosecondsATick = 100;
@@ -242,7 +242,7 @@ internal static class ParquetColumns
 
         if (stored == typeof(ReadOnlyMemory<byte>))
         {
-            // Older writers do not say of text that it is text.
+            // Older writers store strings as unannotated bytes.
             return type == typeof(byte[]) ? (ReadOnlyMemory<byte> bytes) => bytes.ToArray()
                 : type == typeof(string) ? (ReadOnlyMemory<byte> bytes) =>
                     Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : throw new FormatException()
@@ -262,7 +262,7 @@ internal static class ParquetColumns
                 : null;
         }
 
-        // A fraction is not cut off: such a column is no column of whole numbers.
+        // Never truncate: a column that can hold fractions cannot be read as integers.
         var keepsFractions = !IsWhole(stored) && IsWhole(type) && field is not DecimalDataField { Scale: 0 };
         return IsNumber(stored) && IsNumber(type) && !keepsFractions ? Make(nameof(AsNumber), stored, type)
             : IsWhole(stored) && type.IsEnum ? Make(nameof(AsNumberedEnum), stored, type)

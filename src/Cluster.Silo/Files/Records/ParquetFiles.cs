@@ -4,15 +4,15 @@ using Parquet;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Recognises and opens Parquet files.</summary>
+/// <summary>Detects and opens Parquet files.</summary>
 internal static class ParquetFiles
 {
     private const string Mark = "PAR1";
 
     private static readonly ParquetOptions Options = new() { UseDateOnlyTypeForDates = true };
 
-    /// <summary>The files of a path. Others than Parquet whose names begin with <c>_</c> are the writer's notes, and left out.</summary>
-    /// <exception cref="InputException">A file is no Parquet file, or there is none.</exception>
+    /// <summary>Checks a path's files. Skips non-Parquet files whose names start with <c>_</c>, which are writers' metadata.</summary>
+    /// <exception cref="InputException">A file is not a Parquet file, or there are no files.</exception>
     public static IReadOnlyList<InputFile> Inspect(IReadOnlyList<InputFile> listed, string path)
     {
         var files = listed.Where(file => file.Path == path || !Path.GetFileName(file.Path).StartsWith('_') || IsParquet(file)).ToList();

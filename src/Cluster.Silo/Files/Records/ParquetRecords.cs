@@ -7,8 +7,7 @@ using Parquet.Schema;
 namespace Cluster.Silo.Files.Records;
 
 /// <summary>
-/// Records of Parquet files, of which only the columns are read that the record has. A range of a file owns the row groups that begin in
-/// it.
+/// Reads records from Parquet files, loading only the record's columns. A file range owns the row groups that start in it.
 /// </summary>
 internal sealed class ParquetRecords<T> : RecordReader
 {
@@ -135,7 +134,7 @@ internal sealed class ParquetRecords<T> : RecordReader
         new($"The input file {_range.File.Path} does not fit {TypeNames.Of(typeof(T))}: {reason}");
 }
 
-/// <summary>Tells a property where its values come from while a file is read.</summary>
+/// <summary>Binds a property to the source of its values in a file.</summary>
 internal delegate void BindColumn(ParquetProperty property, InputFile file, ParquetSchema schema);
 
 /// <summary>The row that a record is made of, by its number within the row group.</summary>
@@ -144,11 +143,11 @@ internal sealed class ParquetRow
     public int Index { get; set; }
 }
 
-/// <summary>A value does not fit its property. The message says why, for people.</summary>
+/// <summary>Thrown when a value does not fit its property. The message is shown to the user.</summary>
 internal sealed class ParquetValueException(string column, string message) : Exception(message)
 {
     public string Column { get; } = column;
 }
 
-/// <summary>A column's type does not fit its property. The message goes on after the column's name.</summary>
+/// <summary>Thrown when a column's type does not fit its property. The message is appended to the column's name.</summary>
 internal sealed class ParquetTypeException(string message) : Exception(message);

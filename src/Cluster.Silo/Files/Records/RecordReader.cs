@@ -3,15 +3,15 @@ using Cluster.Data.Pipelines;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Makes records of files, whose text comes as UTF-8 in chunks of whole lines.</summary>
+/// <summary>Parses records from files whose text arrives as UTF-8 chunks of whole lines.</summary>
 internal abstract class RecordReader
 {
     protected const byte LineFeed = (byte)'\n';
 
-    /// <summary>Is told what may be wrong with the records although they fit.</summary>
+    /// <summary>Receives warnings about records that are valid but suspicious.</summary>
     public Action<string>? Warn { get; set; }
 
-    /// <summary>Reads the whole lines in so many bytes at the file's beginning; null if the range's path still leads to the file.</summary>
+    /// <summary>Reads the whole lines within the file's first bytes. Null if the range's path still leads to the file.</summary>
     public Func<int, byte[]>? ReadHead { get; set; }
 
     /// <summary>Called before the first chunk of a range.</summary>
@@ -21,7 +21,7 @@ internal abstract class RecordReader
 
     public abstract void Read(ReadOnlySpan<byte> lines);
 
-    /// <summary>Reads the range itself, in place of <see cref="Read"/>, if the file is none of text.</summary>
+    /// <summary>Reads the range of a binary file directly. Called instead of <see cref="Read"/>.</summary>
     public virtual void ReadFile(CancellationToken cancellationToken) => throw new InvalidOperationException("Text is read in chunks.");
 
     /// <summary>Called after the last chunk of a range.</summary>
@@ -58,7 +58,7 @@ internal sealed class LineRecordReader(Receiver<string> next) : RecordReader
     public override void Complete() => next.Complete();
 }
 
-/// <summary>Tells people where in a file something is.</summary>
+/// <summary>Computes line numbers for messages.</summary>
 internal static class LineNumbers
 {
     private const int BufferBytes = 256 * 1024;

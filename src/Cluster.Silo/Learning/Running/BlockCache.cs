@@ -1,8 +1,6 @@
 namespace Cluster.Learning.Running;
 
-/// <summary>
-/// The blocks of tables that this silo has in memory. What was not used for longest is given up first, and made again when it is needed.
-/// </summary>
+/// <summary>This silo's cache of table blocks. The least recently used block is evicted first, and rebuilt on demand.</summary>
 internal sealed class BlockCache(long capacity, TimeProvider time)
 {
     private readonly Lock _gate = new();
@@ -10,7 +8,7 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
     private readonly LinkedList<Entry> _byUse = [];
     private long _bytes;
 
-    /// <summary>The block with this key. Of several callers one makes it, and the others wait.</summary>
+    /// <summary>Gets or creates a block. One of several concurrent callers creates it while the others wait.</summary>
     /// <param name="key">Its key.</param>
     /// <param name="make">Makes the block.</param>
     /// <param name="size">How many bytes it takes.</param>
@@ -41,13 +39,13 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
         }
         catch
         {
-            // A failure is not kept: a file may be readable again.
+            // Do not cache a failure: the file may become readable again.
             Remove(entry);
             throw;
         }
     }
 
-    /// <summary>Gives up the blocks that nobody has asked for in this time.</summary>
+    /// <summary>Evicts the blocks that have been unused for this long.</summary>
     public void RemoveUnused(TimeSpan age)
     {
         lock (_gate)
@@ -57,7 +55,7 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
         }
     }
 
-    /// <summary>Gives up all blocks of a table or a training.</summary>
+    /// <summary>Evicts all blocks of a table or a training.</summary>
     public void Remove(Guid owner)
     {
         lock (_gate)

@@ -17,7 +17,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
 
     private bool IsJson => JsonText.IsJson(File.Path);
 
-    /// <summary>Finds out how a file is written.</summary>
+    /// <summary>Detects a file's dialect.</summary>
     public static CsvTableFile Open(InputFile file, CsvSettings settings, CancellationToken cancellationToken)
     {
         if (JsonText.IsJson(file.Path))
@@ -45,7 +45,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
     {
         using var text = OpenRows(Start.Offset);
         warnings.AddRange((text as WorkbookText)?.Warnings ?? []);
-        // What is compressed or decoded can only be read from its beginning, and is one part.
+        // A compressed or transcoded file is not seekable, so it forms one part.
         return CsvPart.Cut(text, File.Path, Dialect, Start, IsOnePart ? null : bytes, warnings, cancellationToken)
             .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
     }

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Running;
 /// <summary>The trainings behind the public estimators.</summary>
 internal static class Estimators
 {
-    /// <summary>What is shown while an estimator learns.</summary>
+    /// <summary>The progress label for an estimator's training.</summary>
     public static string Name(Estimator estimator) => estimator switch
     {
         LinearRegression => "least squares",

@@ -10,7 +10,7 @@ namespace Cluster.Learning.Running;
 [Alias("Cluster.Learning.ILearningHost")]
 internal interface ILearningHost : IGrainService
 {
-    /// <summary>Begins an order unless it runs, and gives its answer; one that says "running" after <paramref name="wait"/>.</summary>
+    /// <summary>Starts an order unless it is already running. Returns its result, or Running after <paramref name="wait"/>.</summary>
     [Alias("Run"), ResponseTimeout("00:00:10")]
     Task<WorkAnswer> RunAsync([Immutable] WorkOrder order, TimeSpan wait);
 
@@ -22,11 +22,11 @@ internal interface ILearningHost : IGrainService
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(Guid training);
 
-    /// <summary>Keeps what a driver has done, for the one after it.</summary>
+    /// <summary>Stores a driver's journal entry for its successor.</summary>
     [Alias("Note"), ResponseTimeout("00:00:10")]
     Task NoteAsync([Immutable] TrainingNote note);
 
-    /// <summary>What this silo keeps of a training's drivers.</summary>
+    /// <summary>Lists the journals that this silo holds for a training's drivers.</summary>
     [Alias("FindNotes"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<HeldNotes>> FindNotesAsync(Guid task);
 
@@ -43,9 +43,9 @@ internal interface ILearningHost : IGrainService
     Task ForgetNotesAsync(Guid task);
 }
 
-/// <summary>A note of a driver, which refers to those before it.</summary>
+/// <summary>A driver's journal entry. It may reference objects in earlier entries.</summary>
 /// <param name="Task">The training.</param>
-/// <param name="Driver">The driver, of which a training has another one after a silo's death.</param>
+/// <param name="Driver">The driver. A training gets a new one when its silo fails.</param>
 /// <param name="Rounds">How many rounds are done.</param>
 /// <param name="Steps">The packed steps.</param>
 /// <param name="IsWhole">Whether it has all steps, and replaces the notes before it.</param>
@@ -79,7 +79,7 @@ internal sealed record WorkOrder(
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkShare")]
 internal sealed record WorkShare([property: Id(0)] SiloAddress Silo, [property: Id(1)] int[] Units);
 
-/// <summary>How an order stands.</summary>
+/// <summary>The status of an order.</summary>
 /// <param name="State">Whether it is done.</param>
 /// <param name="Result">The packed result of all units together; null if there is nothing in them.</param>
 /// <param name="Error">Why it failed.</param>

@@ -4,11 +4,11 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// The newest step of each part of a training, which another silo keeps. When the driver's silo dies, the next driver goes on from there:
-/// it repeats a round, or two if the last note did not arrive.
+/// Checkpoints the newest step of each part of a training on another silo. If the driver's silo fails, the next driver resumes from there.
+/// It repeats one round, or two if the last note did not arrive.
 /// </summary>
-/// <param name="services">What the trainings of a silo share.</param>
-/// <param name="task">Tells the training apart from others. It is the same for all its drivers.</param>
+/// <param name="services">The silo's shared training services.</param>
+/// <param name="task">Identifies the training. It is the same for all its drivers.</param>
 internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisposable
 {
     /// <summary>A training sends no notes before this age. A short one would spend more on them than it can lose.</summary>
@@ -25,7 +25,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     private bool _isHandedOver;
     private Task _sending = Task.CompletedTask;
 
-    /// <summary>Finds out how far the driver before this one came.</summary>
+    /// <summary>Restores the previous driver's progress.</summary>
     public async Task RestoreAsync()
     {
         var found = await Task.WhenAll(services.Hosts.Active.Select(FindAsync));
@@ -52,7 +52,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         }
         catch (Exception e) when (e is OtherVersionException or OrleansException or TimeoutException or IOException)
         {
-            // What was read so far holds.
+            // The steps read so far are still valid.
         }
         _unsent.UnionWith(_steps.Keys);
     }
@@ -61,7 +61,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
     /// <param name="part">The number of the part, in the order in which they are done.</param>
     public NotedStep? Find(int part) => _steps.GetValueOrDefault(part);
 
-    /// <summary>Notes a step. It is sent while the next round runs, with what was noted since the last one arrived.</summary>
+    /// <summary>Records a step. Unsent steps are sent together while the next round runs.</summary>
     public void Note(NotedStep step)
     {
         _steps[step.Part] = step;
@@ -70,7 +70,7 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
             _sending = SendAsync(step.Rounds);
     }
 
-    /// <summary>Notes one of thousands of large steps, after the one before it has arrived. The other silo keeps only the newest.</summary>
+    /// <summary>Records one of many large steps, after the previous one has arrived. The other silo keeps only the newest.</summary>
     public async Task ReplaceAsync(NotedStep step)
     {
         await _sending;
@@ -99,12 +99,12 @@ internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisp
         }
         catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
         {
-            // It may be the one that died.
+            // This may be the silo that failed.
             return [];
         }
     }
 
-    // Does not throw: without a note the training costs more when its driver dies, and nothing else.
+    // Does not throw: a lost note only means more repeated work if the driver fails.
     private async Task SendAsync(int rounds)
     {
         if (_holder is null || !services.Hosts.IsActive(_holder))

@@ -7,17 +7,15 @@ using Cluster.Silo.Graphs;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>
-/// Carries out one task: the driver of its rounds. It runs on the scheduler of its grain and leaves heavy work to others.
-/// </summary>
-/// <param name="services">What the trainings of a silo share.</param>
-/// <param name="journal">Keeps what is done, for the driver that goes on should this one die.</param>
-/// <param name="report">Is told of each step.</param>
+/// <summary>Drives the rounds of one task. It runs on its grain's scheduler and offloads heavy work.</summary>
+/// <param name="services">The silo's shared training services.</param>
+/// <param name="journal">Records progress, so that another driver can resume if this one fails.</param>
+/// <param name="report">Receives the progress of each step.</param>
 /// <param name="cancellationToken">Stops the task.</param>
 internal sealed class Learner(
     LearningServices services, Journal journal, Action<TrainingProgress> report, CancellationToken cancellationToken)
 {
-    /// <summary>How long a turn of growing trees should take.</summary>
+    /// <summary>The target duration of one batch of trees.</summary>
     private static readonly TimeSpan Turn = TimeSpan.FromSeconds(5);
 
     private int _views;
@@ -32,7 +30,6 @@ internal sealed class Learner(
 
     public int Rounds { get; private set; }
 
-    /// <summary>Carries out the task.</summary>
     public async Task<LearningResult> RunAsync(LearningTask task)
     {
         await using var workers = new TrainingWorkers(services);
@@ -102,7 +99,7 @@ internal sealed class Learner(
         return ((Trained<TModel>)step).Model;
     }
 
-    /// <summary>Grows the trees of a forest on all silos, in turns of some seconds each: a driver's death costs one of them.</summary>
+    /// <summary>Grows a forest on all silos, in batches of a few seconds each. A driver failure loses one batch.</summary>
     public async Task<DecisionTree[]> GrowAsync<TModel>(TrainingWorkers workers, ForestWork<TModel> work)
     {
         var trees = new DecisionTree[work.States.Length];
@@ -116,7 +113,7 @@ internal sealed class Learner(
             var (part, began) = (_parts++, services.Time.GetTimestamp());
             if (Recall<GrownTrees>(part) is not Trained<GrownTrees> grown)
             {
-                // From all over the forest, as neighbours go to one silo.
+                // Pick trees evenly across the forest, because adjacent trees go to the same silo.
                 var count = Math.Min(size, open.Count);
                 int[] turn = [.. Enumerable.Range(0, count).Select(i => open[(int)((long)i * open.Count / count)])];
                 grown = new Trained<GrownTrees>((GrownTrees)(await workers.ComputeAsync(work, turn, trees.Length, cancellationToken))!);
@@ -127,13 +124,13 @@ internal sealed class Learner(
                 trees[tree.Number] = tree.Tree;
             open.RemoveAll(number => trees[number] is not null);
 
-            // The trees of a forest are about equally large, so the first ones tell whether it will fit.
+            // The trees of a forest are about equally large, so the first ones predict whether it will fit.
             CheckSize(trees.Sum(tree => tree?.Nodes ?? 0L) * TreeGraph.FewestNodeBytes * trees.Length / (trees.Length - open.Count));
         }
         return trees;
     }
 
-    /// <summary>For each of the selected rows, in the order of the selection, its place among them in the order of the table.</summary>
+    /// <summary>For each selected row, in selection order, returns its rank among the selected rows in table order.</summary>
     public static int[] Places(int[] rows)
     {
         var counts = new int[rows.Length == 0 ? 0 : rows.Max() + 1];

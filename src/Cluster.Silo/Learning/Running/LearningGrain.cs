@@ -3,14 +3,14 @@ using Cluster.Learning.Protocol;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>One task on this silo, for as long as somebody asks for its answer.</summary>
+/// <summary>Runs one task on this silo for as long as a caller polls for its result.</summary>
 [GrainType("learning")]
 internal sealed class LearningGrain(LearningServices services) : Grain, ILearningGrain, IDisposable
 {
-    /// <summary>Callers ask twice a second; one that is silent for this long has ended or lost interest.</summary>
+    /// <summary>Callers poll twice a second. A task that is not polled for this long is canceled.</summary>
     private static readonly TimeSpan Abandoned = TimeSpan.FromSeconds(30);
 
-    /// <summary>For how long a repeated call, which may be on its way, still finds the answer instead of starting the task again.</summary>
+    /// <summary>How long the result is kept, so that a retry in flight finds it instead of restarting the task.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
 
     private readonly CancellationTokenSource _stop = new();
@@ -39,7 +39,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
                 services.Pregel.CheckCaller(graph);
             _leaving?.Dispose();
             _answer = new LearningAnswer(0);
-            // Who has seen an answer asks again: the driver before this one is gone.
+            // If the caller has already seen a response, a previous driver ran this task and is gone.
             _ = DriveAsync(task, isRepeated: seen >= 0);
         }
 
@@ -47,7 +47,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             await Task.WhenAny(_changed.Task, Task.Delay(wait, services.Time, cancellationToken));
         if (_stop.IsCancellationRequested)
         {
-            // This silo is stopping, or nobody had asked for a while. The next call begins anew, on a silo that stays.
+            // This silo is stopping, or the task was abandoned. The next call restarts it in a new activation.
             DeactivateOnIdle();
             return new LearningAnswer(-1, IsUnknown: true);
         }
@@ -83,7 +83,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         DeactivateOnIdle();
     }
 
-    /// <summary>Stops the task. Unless it was cancelled or abandoned, its next activation resumes it.</summary>
+    /// <summary>Stops the task. Unless it was canceled or abandoned, its next activation resumes it.</summary>
     public void Dispose()
     {
         _abandonment?.Dispose();
@@ -93,7 +93,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         _stop.Cancel();
     }
 
-    // Does not throw: a failure is the answer.
+    // Does not throw: a failure is reported in the response.
     private async Task DriveAsync(LearningTask task, bool isRepeated)
     {
         using var driving = services.Drive();
@@ -120,7 +120,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
-            // Nobody waits for the answer of this activation.
+            // No caller is waiting for this activation's result.
             services.Trainings.End(id, "Cancelled.");
         }
         finally

@@ -13,13 +13,13 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 {
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(30);
 
-    /// <summary>A training whose driver is silent for so long is forgotten; should it come back, it sends all again.</summary>
+    /// <summary>A training is dropped if its driver makes no call for this long. A returning driver resends everything.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    /// <summary>For how long blocks are kept that nobody uses.</summary>
+    /// <summary>How long unused blocks stay cached.</summary>
     private static readonly TimeSpan KeepBlocks = TimeSpan.FromMinutes(10);
 
-    /// <summary>For how long the notes of a driver are kept that sends no more. A round of a large table may take long.</summary>
+    /// <summary>How long a driver's notes are kept after its last one. A round over a large table can be slow.</summary>
     private static readonly TimeSpan KeepNotes = TimeSpan.FromHours(1);
 
     private readonly Dictionary<Guid, HostedTraining> _trainings = [];
@@ -58,7 +58,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             _trainings.Add(order.Training, training = new HostedTraining(order.Training, services));
         training.LastCall = services.Time.GetTimestamp();
 
-        // A relay that the driver has given up must not cancel the driver's next order.
+        // A late order from an abandoned relay must not cancel the driver's next order.
         if (order.Number < training.Order)
             return new WorkAnswer(WorkState.Failed, Error: "A later order has replaced this one.");
         if (training.Order != order.Number)
@@ -127,7 +127,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             hosted.Dispose();
     }
 
-    /// <summary>What a driver on another silo has done.</summary>
+    /// <summary>The journal of a driver on another silo.</summary>
     private sealed class DriverNotes(Guid driver)
     {
         public Guid Driver { get; } = driver;
@@ -165,7 +165,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             Order = order.Number;
             var stop = _stop.Token;
 
-            // The cancelled order may still load a block. This one would wait for the same block, and fail with the cancellation.
+            // The canceled order may still load a block. This one would wait for the same block, and fail with the cancellation.
             Answer = Answer.ContinueWith(_ => AnswerAsync(order, stop), TaskScheduler.Default).Unwrap();
         }
 
@@ -204,7 +204,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             }
             catch (Exception e)
             {
-                // Not hidden: the driver fails with it.
+                // The driver fails the training with this error.
                 return new WorkAnswer(WorkState.Failed, Error: services.Describe(e));
             }
         }

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>What the trainings of a silo share.</summary>
+/// <summary>The services that all trainings on a silo share.</summary>
 internal sealed partial class LearningServices(
     WorkerSet workers, SiloCalls<ILearningHost> hosts, NetworkRegistry networks, ILocalSiloDetails silo,
     IOptions<ClusterLearningOptions> options,
@@ -58,13 +58,13 @@ internal sealed partial class LearningServices(
 
     public BlockCache Blocks { get; } = new(options.Value.MemoryBytes, time);
 
-    /// <summary>How many units this silo works on at once.</summary>
+    /// <summary>The number of units that this silo processes concurrently.</summary>
     public int Threads => workers.Count;
 
     /// <summary>How many tasks are driven from this silo.</summary>
     public int Driven => Volatile.Read(ref _driven);
 
-    /// <summary>How many silos pay for work of a <see cref="Work.Size"/>. A silo's share must also fit its cache.</summary>
+    /// <summary>The number of silos worth using for a <see cref="Work.Size"/>. A silo's share must also fit its cache.</summary>
     public int SilosFor(long size, int max) => Options.SplitBytes == 0
         ? max
         : (int)Math.Max(1, Math.Min(max, size / Math.Min(Options.SplitBytes, Options.MemoryBytes / 8)));
@@ -83,7 +83,7 @@ internal sealed partial class LearningServices(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var gate = new Lock();
         Partial? merged = null;
-        // Merged at once: the result of a part may take megabytes.
+        // Merge each result immediately, because it may take megabytes.
         var running = units.Select(unit => workers.RunAsync(
             () =>
             {
@@ -107,7 +107,7 @@ internal sealed partial class LearningServices(
         }
     }
 
-    /// <summary>An error for the user. What nobody expected is logged as well.</summary>
+    /// <summary>Returns the error message for the user. Also logs unexpected exceptions.</summary>
     public string Describe(Exception failure)
     {
         // A file may be missing on one machine only.

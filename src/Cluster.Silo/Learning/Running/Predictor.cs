@@ -17,7 +17,7 @@ internal abstract record Predictor
     /// <param name="classes">How many classes there are.</param>
     public virtual (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes) => (Predict(block), null);
 
-    /// <summary>Adds what this model has to tell.</summary>
+    /// <summary>Adds this model's details to the report.</summary>
     public abstract ModelReport Describe(ModelReport report);
 
     protected static double[] Numbers(int[] classes) => Array.ConvertAll(classes, number => (double)number);

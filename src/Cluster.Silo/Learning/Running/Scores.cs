@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Tells users how good predictions are.</summary>
+/// <summary>Computes the quality metrics that users see.</summary>
 internal static class Scores
 {
     private const string OtherClasses = "(not seen in training)";

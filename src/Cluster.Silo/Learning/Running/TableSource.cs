@@ -7,14 +7,12 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>
-/// A table: where its rows lie, and what its columns hold. Every silo that can read the files makes the same numbers of it.
-/// </summary>
-/// <param name="Id">Tells the blocks of this table from others in silos' memory.</param>
+/// <summary>A table's row locations and column types. Every silo that can read the files derives the same numbers.</summary>
+/// <param name="Id">Identifies this table's blocks in the silos' caches.</param>
 /// <param name="Files">The files in the order of their names.</param>
 /// <param name="Parts">The parts that silos read as a whole, in the order of rows.</param>
-/// <param name="Settings">What the user says of the files.</param>
-/// <param name="Columns">The columns; none until all rows were looked at.</param>
+/// <param name="Settings">The user's options.</param>
+/// <param name="Columns">The columns. Empty until all rows have been profiled.</param>
 internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts, CsvSettings Settings, SourceColumn[] Columns)
 {
     private const int MostWarnings = 10;
@@ -27,7 +25,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>The columns whose values are in the names of folders. They come after those of the files.</summary>
     public string[] Partitions { get; init; } = [];
 
-    /// <summary>What the user should know about the files. Each column has its own warning.</summary>
+    /// <summary>Warnings about the files. Each column has its own warning.</summary>
     public string[] Warnings { get; init; } = [];
 
     /// <summary>How many rows the table has.</summary>
@@ -39,8 +37,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
     private string[] Names => [.. Files[0].Names, .. Partitions];
 
-    /// <summary>Looks for the files, finds out how they are written and cuts them into parts.</summary>
-    /// <exception cref="TableException">A file is no table, or the files are different tables.</exception>
+    /// <summary>Lists the files, detects their formats and splits them into parts.</summary>
+    /// <exception cref="TableException">A file is not a table, or the files have different columns.</exception>
     /// <exception cref="InputException">A file is missing or cannot be read.</exception>
     public static async Task<TableSource> FindAsync(
         ReadTask task, LearningServices services, TrainingWorkers workers, bool isEdgeList, CancellationToken cancellationToken)
@@ -60,7 +58,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         var parts = new List<TablePart>();
         long rows = 0;
 
-        // A look at a file's head or footer must not fetch the whole file into this silo's cache.
+        // Reading a file's head or footer must not fetch the whole file into this silo's cache.
         var stores = new StoreInputs(cache.Stores, cancellationToken);
         foreach (var input in List(task, stores, cancellationToken))
         {
@@ -97,10 +95,10 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             : source;
     }
 
-    /// <summary>The bytes of the files, or of so many columns in memory if that is more.</summary>
+    /// <summary>The size of the files, or of this many columns in memory if that is larger.</summary>
     public long Size(int columns) => Math.Max(Files.Sum(file => file.File.Length), Rows * columns * sizeof(double));
 
-    /// <summary>The table with its columns, now that all rows were looked at.</summary>
+    /// <summary>Returns the table with the columns inferred from the profile of all rows.</summary>
     /// <exception cref="TableException">A column has no clear meaning.</exception>
     public TableSource With(TableProfile profile) =>
         this with { Columns = SourceColumns.Decide(Names, profile, [.. Files.Select(file => file.Surveyed(Settings))], Settings) };
@@ -122,7 +120,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public string[] WarningsWithout(IReadOnlyList<string> dropped) =>
         [.. Warnings, .. Columns.Where(column => !dropped.Contains(column.Name)).Select(column => column.Warning).OfType<string>()];
 
-    /// <summary>The place of a column, or -1. Upper and lower case count only where two names differ in nothing else.</summary>
+    /// <summary>The index of a column, or -1. Case matters only where two names differ in nothing else.</summary>
     public int IndexOf(string name)
     {
         var index = Array.FindIndex(Columns, column => column.Name == name);
@@ -132,7 +130,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         return index == Array.FindLastIndex(Columns, column => column.Name.Equals(name, StringComparison.OrdinalIgnoreCase)) ? index : -1;
     }
 
-    /// <summary>Finds out what the columns hold in a part.</summary>
+    /// <summary>Profiles the columns of a part.</summary>
     public TableProfile Profile(int part)
     {
         var (place, file) = (Parts[part], Files[Parts[part].File]);
@@ -174,7 +172,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     /// <summary>The number of the part that holds a row.</summary>
     public int PartOf(long row) => Array.FindLastIndex(Parts, part => part.FirstRow <= row);
 
-    /// <summary>Where a row stands, for errors.</summary>
+    /// <summary>Describes a row's location, for errors.</summary>
     public string PlaceOf(long row)
     {
         var part = Parts[PartOf(row)];
@@ -235,7 +233,7 @@ internal abstract record TableFile(InputFile File, string[] Names)
     public byte[] Partition(string name) =>
         Encoding.UTF8.GetBytes(HivePartitions.Of(File.Path).First(partition => partition.Name == name).Value ?? "");
 
-    /// <summary>What the meaning of the file's values depends on.</summary>
+    /// <summary>The format settings that determine how the file's values are interpreted.</summary>
     public abstract SurveyedFile Surveyed(CsvSettings settings);
 
     /// <summary>
@@ -243,7 +241,7 @@ internal abstract record TableFile(InputFile File, string[] Names)
     /// </summary>
     public abstract IEnumerable<RowRange> Cut(long bytes, List<string> warnings, CancellationToken cancellationToken);
 
-    /// <summary>Finds out what the columns hold in a part.</summary>
+    /// <summary>Profiles the columns of a part.</summary>
     public abstract (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings);
 
     /// <summary>
@@ -255,7 +253,7 @@ internal abstract record TableFile(InputFile File, string[] Names)
     public virtual string[] LoadTexts(TablePart part, CsvSettings settings, int column) =>
         throw new TableException($"Column '{Names[column]}' of {File.Path} does not hold strings, so it cannot be read as text.");
 
-    /// <summary>Where a row of a range stands, for errors.</summary>
+    /// <summary>Describes the location of a row of a range, for errors.</summary>
     public abstract string PlaceOf(RowRange range, long row);
 }
 

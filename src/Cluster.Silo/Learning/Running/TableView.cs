@@ -5,9 +5,9 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>A table as a training sees it: some of its rows, prepared features and the target.</summary>
-/// <param name="Number">Tells the views of a training apart in silos' memory.</param>
+/// <param name="Number">Identifies this view of the training in the silos' caches.</param>
 /// <param name="Source">The table.</param>
-/// <param name="Selections">What leads to the rows.</param>
+/// <param name="Selections">The row selections, applied in order.</param>
 /// <param name="Features">How features are made.</param>
 /// <param name="Target">The column to predict; null where none is needed.</param>
 internal sealed record TableView(int Number, TableSource Source, RowPart[] Selections, Preparation Features, TargetColumn? Target)
@@ -92,7 +92,7 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
         return rows is null ? texts : Array.ConvertAll(rows, row => texts[row]);
     };
 
-    // Where a row stands in the list, or would stand.
+    // The index of a row in the list, or its insertion point.
     private static int IndexOf(int[] sorted, long row)
     {
         if (row > int.MaxValue)
@@ -102,13 +102,13 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     }
 }
 
-/// <summary>One part of a division of rows at random, all rows but some, or some of them.</summary>
-/// <param name="RandomState">The random state of the division.</param>
-/// <param name="TestSize">How many rows are tested with.</param>
-/// <param name="IsTest">Whether this is the part to test with.</param>
-/// <param name="IsInOrder">Whether the last rows are tested with, in place of some at random.</param>
-/// <param name="Without">The numbers of rows that are left out, ascending; else null.</param>
-/// <param name="Places">The places, among the rows so far, of those that stay; else null.</param>
+/// <summary>A row selection: one side of a train-test split, all rows except some, or an explicit list.</summary>
+/// <param name="RandomState">The seed of the split.</param>
+/// <param name="TestSize">The size of the test set.</param>
+/// <param name="IsTest">Whether this is the test set.</param>
+/// <param name="IsInOrder">Whether the test set is the last rows instead of a random sample.</param>
+/// <param name="Without">The rows to exclude, ascending, or null.</param>
+/// <param name="Places">The indexes to keep among the rows selected so far, or null.</param>
 internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, bool IsInOrder, int[]? Without = null, int[]? Places = null)
     : IKept
 {
@@ -147,7 +147,7 @@ internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, b
 /// <param name="Index">The place of its column.</param>
 /// <param name="Classes">The number that each class is; null for a quantity and for texts.</param>
 /// <param name="Codes">For each category of the column its class or number; null if they are the same.</param>
-/// <param name="Others">The class of what was not seen in training.</param>
+/// <param name="Others">The class for values that were not seen in training.</param>
 internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Codes, double Others)
 {
     /// <summary>The target as models predict it: a number, or the number of a class.</summary>

@@ -11,7 +11,7 @@ internal sealed class TrainingListGrain(LearningServices services) : Grain, ITra
     public async Task<IReadOnlyList<TrainingStatus>> ListAsync(CancellationToken cancellationToken)
     {
         var all = await Task.WhenAll(services.Hosts.Active.Select(ListAsync));
-        // A training that another silo went on with is there twice.
+        // A training that another silo resumed is listed twice.
         return
         [
             .. all.SelectMany(trainings => trainings).OrderByDescending(training => training.Started).DistinctBy(training => training.Id),
@@ -26,7 +26,7 @@ internal sealed class TrainingListGrain(LearningServices services) : Grain, ITra
         }
         catch (Exception e) when (e is OrleansException or TimeoutException or IOException)
         {
-            // A silo that is leaving takes its list along.
+            // Omit the trainings of a silo that is leaving.
             return [];
         }
     }

@@ -2,7 +2,7 @@ using Cluster.Learning.Protocol;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>The trainings that this silo drives or drove, for those who want to see them.</summary>
+/// <summary>The status of the current and recent trainings that this silo has driven.</summary>
 internal sealed class TrainingLog(TimeProvider time)
 {
     private const int MostTrainings = 50;

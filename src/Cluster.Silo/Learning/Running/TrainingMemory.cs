@@ -4,7 +4,7 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>What a silo keeps of one training between rounds. All of it can be made again.</summary>
+/// <summary>A silo's cached state for one training. All of it can be rebuilt.</summary>
 internal sealed class TrainingMemory(Guid training, LearningServices services) : IDisposable
 {
     private readonly ConcurrentDictionary<Type, object> _locals =
@@ -26,7 +26,7 @@ internal sealed class TrainingMemory(Guid training, LearningServices services) :
     /// <summary>The objects that orders refer to again and again, by number.</summary>
     public Dictionary<int, object> Kept { get; } = [];
 
-    /// <summary>The object of this silo that stands for one that is not sent.</summary>
+    /// <summary>Returns this silo's instance of a type that is not serialized.</summary>
     public object Local(Type type) => _locals.GetOrAdd(type, static type => Activator.CreateInstance(type)!);
 
     /// <summary>The columns of a part of a table, which all trainings share.</summary>

@@ -10,7 +10,7 @@ namespace Cluster.Learning.Running;
 /// </summary>
 internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposable
 {
-    /// <summary>Larger work is not sent, but done where the driver is.</summary>
+    /// <summary>Larger work runs on the driver's silo instead of being sent.</summary>
     private const int MostBytes = 64 << 20;
 
     /// <summary>How often all silos may be lost before the training fails.</summary>
@@ -21,7 +21,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
 
     private static readonly Task<Partial?> Nothing = Task.FromResult<Partial?>(null);
 
-    /// <summary>A silo that is alive but does not answer for so long takes no part any more.</summary>
+    /// <summary>A live silo that does not respond for this long is dropped from the training.</summary>
     private static readonly CallRetries Retries = new() { Within = TimeSpan.FromSeconds(30) };
 
     private readonly Guid _training = Guid.NewGuid();
@@ -36,7 +36,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     private int _gathered;
     private int _relayFailures;
 
-    /// <summary>What the driver's silo keeps of the work that it does without a message.</summary>
+    /// <summary>The state of the work that runs directly on the driver's silo.</summary>
     public TrainingMemory Here => _here ??= new TrainingMemory(Guid.NewGuid(), services);
 
     /// <summary>Does units of some work and merges their results; null if there is nothing in them.</summary>
@@ -76,7 +76,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     public Task<Partial?> ComputeHereAsync(Work work, IReadOnlyList<int> numbers, CancellationToken cancellationToken) =>
         services.ComputeAsync(work, numbers, Here, cancellationToken);
 
-    /// <summary>Lets the silos forget the training. What does not arrive, they do by themselves after some minutes.</summary>
+    /// <summary>Asks the silos to release the training. A silo that misses the call does so after a few minutes.</summary>
     public async ValueTask DisposeAsync()
     {
         _here?.Dispose();
@@ -84,7 +84,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    // Neighbouring units go to one silo; those of a lost one to whoever has least.
+    // Adjacent units go to the same silo. A lost silo's units go to the least loaded silos.
     private List<WorkShare> Share(List<int> open, int units, int wanted)
     {
         if (_silos.Count == 0 && _gathered++ < MostGatherings)

@@ -4,8 +4,7 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// Something that silos do in units: the parts of a table, or the trees of a forest. Each unit gives the same on any silo, and may be
-/// repeated.
+/// Work that silos do in units, such as a table's parts or a forest's trees. A unit gives the same result on any silo and may be repeated.
 /// </summary>
 internal abstract record Work
 {
@@ -17,12 +16,12 @@ internal abstract record Work
 
     /// <summary>Does one unit; null if there is nothing in it.</summary>
     /// <param name="unit">Its number.</param>
-    /// <param name="memory">What this silo keeps of the training.</param>
+    /// <param name="memory">This silo's state for the training.</param>
     /// <param name="cancellationToken">Stops the work.</param>
     public abstract Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken);
 }
 
-/// <summary>Finds out what the columns of a table hold.</summary>
+/// <summary>Profiles the columns of a table.</summary>
 internal sealed record ProfileWork(TableSource Source) : Work
 {
     public override long Size => Source.Size(Source.Files[0].Names.Length);
@@ -30,14 +29,14 @@ internal sealed record ProfileWork(TableSource Source) : Work
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) => Source.Profile(unit);
 }
 
-/// <summary>Does something with the features of each part.</summary>
+/// <summary>Work on the features of each part.</summary>
 internal abstract record ViewWork(TableView View) : Work
 {
     public sealed override long Size => View.Source.Media is null
         ? long.CreateSaturating((double)Cost * View.Source.Size(Math.Max(View.Source.Files[0].Names.Length, View.Features.Width)))
         : long.MaxValue;
 
-    /// <summary>How many simple passes take as long. By default that of applying a model.</summary>
+    /// <summary>The cost as a multiple of a simple pass. The default is the cost of applying a model.</summary>
     protected virtual int Cost => 8;
 
     public sealed override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
@@ -104,10 +103,10 @@ internal sealed record PredictScoresWork(TableView View, Predictor Model, int Cl
     }
 }
 
-/// <summary>What was predicted for some consecutive rows.</summary>
+/// <summary>The predictions for consecutive rows.</summary>
 internal sealed record Prediction(long FirstRow, double[] Values);
 
-/// <summary>What was predicted for some parts.</summary>
+/// <summary>The predictions for several parts.</summary>
 internal sealed record Predictions(List<Prediction> Parts) : Partial
 {
     public override Partial Merge(Partial other) => new Predictions([.. Parts, .. ((Predictions)other).Parts]);
@@ -115,7 +114,7 @@ internal sealed record Predictions(List<Prediction> Parts) : Partial
 
 /// <summary>Compares predictions with the target.</summary>
 /// <param name="View">The rows.</param>
-/// <param name="Model">What predicts.</param>
+/// <param name="Model">The model to score.</param>
 /// <param name="Classes">How many classes there are, one for unknown ones included; 0 for numbers.</param>
 internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) : ViewWork(View)
 {

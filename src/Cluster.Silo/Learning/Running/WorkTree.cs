@@ -6,7 +6,7 @@ using Cluster.Silo.Compute;
 namespace Cluster.Learning.Running;
 
 /// <summary>Passes an order down a tree of silos, and merges the results on the way up. The driver and each relay run this code.</summary>
-/// <param name="ask">Has a silo carry out an order. Returns null if the silo does not answer.</param>
+/// <param name="ask">Runs an order on a silo. Returns null if the silo does not respond.</param>
 internal sealed class WorkTree(Func<SiloAddress, WorkOrder, Task<WorkAnswer?>> ask)
 {
     private const int MaxChildren = 2;
@@ -77,7 +77,7 @@ internal sealed class WorkTree(Func<SiloAddress, WorkOrder, Task<WorkAnswer?>> a
     }
 }
 
-/// <summary>What a silo and those below it have done of an order.</summary>
+/// <summary>The outcome of an order on a silo and its subtree.</summary>
 /// <param name="Result">The merged result; null if there is nothing in it.</param>
 /// <param name="Undone">The units that the result lacks.</param>
 /// <param name="Lost">The children that did not answer, or run another version.</param>

@@ -12,7 +12,7 @@ internal sealed partial class ModelCatalogGrain(
     [PersistentState("models", "Default")] IPersistentState<StoredDocument> storage, TimeProvider time, ILogger<ModelCatalogGrain> logger)
         : Grain, IModelCatalogGrain
 {
-    /// <summary>After so long a file that was begun and not published is taken for given up.</summary>
+    /// <summary>An upload that is still unpublished after this long counts as abandoned.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromDays(1);
 
     private CatalogRecord _catalog = new();
@@ -94,7 +94,7 @@ internal sealed partial class ModelCatalogGrain(
     {
         if (_catalog.Find(name) is not { } model)
             return;
-        // Noted as unpublished first: should this silo die, the files are deleted later.
+        // Mark the files as unpublished first, so that they are deleted later if this silo fails.
         await ChangeAsync(
             catalog => catalog with
             {
@@ -120,12 +120,12 @@ internal sealed partial class ModelCatalogGrain(
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
-            // Not hidden, and no reason to fail: the next publishing tries again.
+            // The call need not fail: a later upload retries the deletion once the files count as abandoned.
             DeletionFailed(logger, e);
         }
     }
 
-    // After a conflict with another activation the change is made upon what that one wrote.
+    // After a conflict with another activation, rereads the state and reapplies the change.
     private async Task ChangeAsync(Func<CatalogRecord, CatalogRecord> change, CancellationToken cancellationToken)
     {
         while (true)
@@ -177,8 +177,8 @@ internal sealed record CatalogRecord
 
 /// <summary>A model in the catalog.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Current">The version that answers.</param>
-/// <param name="LastNumber">The number that was given last.</param>
+/// <param name="Current">The version being served.</param>
+/// <param name="LastNumber">The last version number assigned.</param>
 /// <param name="Versions">The versions, the oldest first.</param>
 internal sealed record CatalogModel(string Name, int Current, int LastNumber, IReadOnlyList<CatalogVersion> Versions)
 {

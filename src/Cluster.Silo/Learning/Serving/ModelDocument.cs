@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>What the metadata of a model's file say.</summary>
+/// <summary>The metadata in a model's file.</summary>
 internal sealed record ModelDocument
 {
     public const int NewestFormat = 2;
@@ -43,13 +43,13 @@ internal sealed record ModelDocument
     /// <summary>The types of the steps that replace the features, in order. Their numbers are in the report.</summary>
     public string[]? Reducers { get; init; }
 
-    /// <summary>What a linear classifier was trained with.</summary>
+    /// <summary>The loss function of a linear classifier.</summary>
     public ClassifierLoss Loss { get; init; }
 
     /// <summary>The classes of a linear classifier that had rows.</summary>
     public int[]? Present { get; init; }
 
-    /// <summary>How many classes the trees of a classifier tell apart.</summary>
+    /// <summary>The number of classes in a tree classifier.</summary>
     public int Outputs { get; init; }
 
     /// <summary>The kernel of support vectors.</summary>

@@ -8,8 +8,8 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Serving;
 
 /// <summary>
-/// A trained model as an ONNX file, with its preparation. Any program that runs ONNX can use it. Silos read it back as it was trained, with
-/// the same bits: what ONNX does not say is in its metadata.
+/// A trained model and its preprocessing as an ONNX file, which any ONNX runtime can use. Silos restore the model bit for bit, using the
+/// metadata for details that ONNX cannot express.
 /// </summary>
 internal static class ModelFile
 {

@@ -28,7 +28,6 @@ internal sealed class ModelPieceGrain([PersistentState("piece", "Default")] IPer
     }
 }
 
-/// <summary>What is stored of a piece.</summary>
 [GenerateSerializer, Alias("Cluster.Learning.StoredPiece")]
 internal sealed class StoredPiece
 {

@@ -5,8 +5,8 @@ using Orleans.Concurrency;
 namespace Cluster.Learning.Serving;
 
 /// <summary>
-/// Answers for a model on this silo, which loads it when it is first asked. The catalog tells the version for each call, so a new one
-/// answers at once.
+/// Serves a model on this silo, loading it on first use. Each call gets the current version from the catalog, so a new version takes effect
+/// immediately.
 /// </summary>
 [StatelessWorker(1), Reentrant]
 [GrainType("modelserver")]
@@ -56,7 +56,7 @@ internal sealed class ModelServerGrain(ModelLoader loader) : Grain, IModelServer
         }
         catch (Exception e) when (_version is not null && e is TimeoutException or OrleansException)
         {
-            // The catalog's silo has died or its storage is away: what answered last goes on.
+            // The catalog's silo or its storage is unavailable. Keep serving the last known version.
             return _version!;
         }
     }

@@ -31,7 +31,7 @@ internal static class PreparationGraph
 
         for (var i = 0; i < categories.Length; i++)
         {
-            // What was not seen in the training, and the empty text where it is not filled, is none of the columns.
+            // A category not seen in training, or an empty string without an imputer, matches no column.
             var known = features.Encoder!.Categories[i];
             List<string> texts = [.. known.Select(code => names.Categories[i].Categories[(int)code])];
             List<long> places = [.. Enumerable.Range(0, known.Length)];

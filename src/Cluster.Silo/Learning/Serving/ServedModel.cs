@@ -5,12 +5,12 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>A model that answers. Safe for use by many threads at once.</summary>
+/// <summary>A loaded model that serves predictions. Thread-safe.</summary>
 internal abstract class ServedModel
 {
     /// <summary>Opens a model's file.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="options">What it does not say.</param>
+    /// <param name="options">Details that the file does not contain.</param>
     /// <param name="runtime">Runs the models of other programs, where the silo can.</param>
     /// <param name="networks">The networks of this silo.</param>
     /// <param name="media">Its decoders.</param>
@@ -43,7 +43,7 @@ internal abstract class ServedModel
             model.Names.Media is null ? new ServedTrainedModel(model, report, onnx) : new ServedMediaModel(model, report, onnx, media);
     }
 
-    /// <summary>What it needs and gives.</summary>
+    /// <summary>The model's inputs and outputs.</summary>
     public abstract ModelDescription Description { get; }
 
     /// <summary>Predicts some rows.</summary>

@@ -150,7 +150,7 @@ internal sealed class ServedTrainedModel : ServedModel
         {
             JsonValueKind.Null => double.NaN,
             JsonValueKind.Number => field.Value.GetDouble(),
-            // As forms and shells give it.
+            // Forms and shells pass numbers as strings.
             JsonValueKind.String when field.Value.GetString() is "" => double.NaN,
             JsonValueKind.String when double.TryParse(field.Value.GetString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var x)
                 || FeatureText.TryNumber(field.Value.GetString()!, out x, out isDate) => x,

@@ -57,7 +57,7 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         return new BoostingPredictor(booster.Model, [.. booster.Losses]);
     }
 
-    // Takes a step from the previous driver, or computes it off the grain's scheduler and notes it.
+    // Restores a step from the previous driver's journal, or computes it off the grain's scheduler and journals it.
     private async Task<T> StepAsync<T>(string name, Func<Task<T>> compute)
     {
         var part = _learner.NextPart();

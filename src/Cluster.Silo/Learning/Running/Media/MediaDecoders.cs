@@ -11,9 +11,9 @@ internal abstract class MediaDecoders : IProcessLocal
     /// <exception cref="TableException">This silo has no decoders.</exception>
     public virtual void ThrowIfMissing() => throw Missing();
 
-    /// <summary>The numbers of a file. Safe for use by many threads at once.</summary>
+    /// <summary>Decodes a file to numbers. Thread-safe.</summary>
     /// <param name="file">The content of the file.</param>
-    /// <param name="format">What to make of it.</param>
+    /// <param name="format">The target format.</param>
     /// <param name="warnings">Receives what was left out or changed, as sentences without their subject.</param>
     /// <exception cref="InvalidDataException">The file cannot be decoded. The message is such a sentence.</exception>
     public virtual float[] Decode(byte[] file, MediaFormat format, List<string> warnings) => throw Missing();

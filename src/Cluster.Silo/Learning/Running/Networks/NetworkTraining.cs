@@ -3,9 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>
-/// The training of a network after some steps. It holds all that the next step needs, so another driver can go on from it.
-/// </summary>
+/// <summary>The complete state of a network's training between steps. Another driver can resume from it.</summary>
 /// <param name="Batches">The rows of each step.</param>
 /// <param name="Steps">How many steps the training takes.</param>
 /// <param name="State">The weights.</param>

@@ -40,7 +40,7 @@ internal abstract class Cells(DataField described)
         var cells = (Cells)Activator.CreateInstance(typeof(Cells<>).MakeGenericType(column.ClrType), Copy(column, name), null)!;
         cells.Load(group, column);
 
-        // The library rounds both without a word.
+        // The library silently rounds long decimals and nanosecond timestamps.
         if (cells is Cells<decimal> decimals && column is DecimalDataField { Precision: > DecimalDigits, Scale: var scale }
             && (decimal)Math.Pow(10, DecimalDigits - scale) is var limit && decimals.Values.Exists(value => Math.Abs(value ?? 0) >= limit))
             throw new ParquetTypeException($"holds decimals of more than {DecimalDigits} digits.");

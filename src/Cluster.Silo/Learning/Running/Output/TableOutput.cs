@@ -42,7 +42,7 @@ internal sealed class TableOutput(TableFormat format, ResultFile file, bool esca
     /// <summary>How many of the cells a spreadsheet may run as formulas.</summary>
     public long Formulas { get; private set; }
 
-    /// <exception cref="TableException">The file's name does not tell a format.</exception>
+    /// <exception cref="TableException">The file extension is not supported.</exception>
     public static TableFormat FormatOf(string path) => Path.GetExtension(path).ToLowerInvariant() switch
     {
         ".csv" => TableFormat.Csv,

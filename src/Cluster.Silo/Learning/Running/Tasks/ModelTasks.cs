@@ -4,7 +4,7 @@ using Cluster.Learning.Serving;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Carries out the tasks that use a trained model.</summary>
+/// <summary>Runs the tasks that use a trained model.</summary>
 internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
 {
     private const int MostPredictions = 5_000_000;

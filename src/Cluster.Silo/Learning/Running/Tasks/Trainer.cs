@@ -7,9 +7,7 @@ internal sealed record Trainer(Learner Learner, TrainingWorkers Workers, TableVi
 {
     public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Workers, start, View);
 
-    /// <summary>
-    /// The table as trees read it, with the rows in the order that scikit-learn has them in: the random numbers of a forest count by it.
-    /// </summary>
+    /// <summary>Ranks the table for tree training. Rows are in scikit-learn's order, on which a forest's sampling depends.</summary>
     /// <param name="groups">The most groups of values of a feature; null for no limit.</param>
     public async Task<RankedTable> RankAsync(int? groups)
     {
