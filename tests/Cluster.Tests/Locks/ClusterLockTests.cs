@@ -147,6 +147,24 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [Fact]
+    public async Task StickyLock_GrantedWhileAnotherWaits_IsGivenUp()
+    {
+        const string Name = "sticky-queued";
+        var (first, sticky, last) = (cluster.NewClient(), cluster.NewClient(), cluster.NewClient());
+        var held = await first.AcquireAsync(Name, Token);
+        var second = sticky.Lock(Name, sticky: true).AcquireAsync(cancellationToken: Token).AsTask();
+        await WaitFor(async () => await first.DescribeAsync(Name, cancellationToken: Token) is { Waiters.Count: 1 });
+        var third = last.AcquireAsync(Name, Token).AsTask();
+        await WaitFor(async () => await first.DescribeAsync(Name, cancellationToken: Token) is { Waiters.Count: 2 });
+
+        await held.DisposeAsync();
+        await (await second).DisposeAsync();
+
+        Assert.Empty(sticky.Session.ShardOf(Name).Pooled);
+        await (await third.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+    }
+
+    [Fact]
     public async Task ReaderWriterLock_ReadersTogether_WriterAlone()
     {
         var (a, b) = (cluster.NewClient().ReaderWriterLock("rw"), cluster.NewClient().ReaderWriterLock("rw"));

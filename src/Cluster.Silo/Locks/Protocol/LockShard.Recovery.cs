@@ -120,7 +120,7 @@ internal sealed partial class LockShard
         {
             var claim = NewClaim(op, session, now);
             claim.ConfirmedOn = session.Link;
-            if (!_rules.Admits(claim.Queue, claim) && !PutOutOlder(claim))
+            if (!_rules.Admits(claim.Queue, claim) && !PutOutOlder(claim, op.Token))
                 return;
             claim.Queue.Grant(claim, op.Token);
             if (claim.Mode == LockMode.Exclusive)
@@ -131,11 +131,11 @@ internal sealed partial class LockShard
     }
 
     /// <summary>
-    /// Resolves conflicting reclaims, which occur only if the lock was broken shortly before the crash. The newer token should win.
+    /// Resolves conflicting reclaims, which occur only if the lock was broken shortly before the crash. The newer token wins.
     /// </summary>
-    private bool PutOutOlder(LockClaim claim)
+    private bool PutOutOlder(LockClaim claim, long token)
     {
-        if (claim.Queue.Holders.Any(h => h.Token > claim.Token))
+        if (claim.Queue.Holders.Any(h => h.Token > token))
         {
             claim.Session.Claims.Remove(claim.Id);
             Tell(claim, new LockEvent { Kind = LockEventKind.Lost, Claim = claim.Id, Reason = LockReason.Broken });

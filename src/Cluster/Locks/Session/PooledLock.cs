@@ -83,7 +83,6 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         _tokens = new TokenRange(claim.Token, claim.Tokens);
         _nextTokens = default;
         _askedForTokens = false;
-        _isWanted = false;
         _passedOn = 0;
         shard.Later(Next);
     }
@@ -189,6 +188,9 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
             TokensWanted = FirstTokens,
         };
         _tokensWanted = FirstTokens;
+
+        // Not reset on the grant: the link reports a waiter before a grant in the same message, and the shard reports it only once.
+        _isWanted = false;
         shard.Link.Acquire(_claim, now);
     }
 

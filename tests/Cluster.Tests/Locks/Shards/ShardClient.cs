@@ -28,6 +28,8 @@ internal sealed class ShardClient : IClaimListener
     /// <summary>While it is silent: the shard has it among its clients.</summary>
     public bool IsConnected { get; set; }
 
+    public int ExtraTokens { get; private set; }
+
     public void Queued(Claim claim)
     {
     }
@@ -46,7 +48,5 @@ internal sealed class ShardClient : IClaimListener
     {
     }
 
-    public void MoreTokens(Claim claim, long first, int count)
-    {
-    }
+    public void MoreTokens(Claim claim, long first, int count) => ExtraTokens += count;
 }

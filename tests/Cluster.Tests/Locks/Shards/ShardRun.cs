@@ -38,6 +38,12 @@ internal sealed class ShardRun : ILockShardHost
         Activate();
     }
 
+    public LockShard Shard => _shard;
+
+    public TimeSpan Now => _now;
+
+    public ShardClient this[int number] => _clients[number];
+
     public static void Play(ShardStep[] steps, LockTimes times, LockRules rules)
     {
         var run = new ShardRun(times, rules);
@@ -85,7 +91,7 @@ internal sealed class ShardRun : ILockShardHost
     {
     }
 
-    private void Do(ShardStep step)
+    public void Do(ShardStep step)
     {
         var client = _clients[step.Which % Clients];
         switch (step.Kind)

@@ -36,6 +36,9 @@ internal sealed class Claim(long id, LockTerms terms, IClaimListener listener)
     /// <summary>The number of consecutive tokens issued with the grant, starting at <see cref="Token"/>.</summary>
     public int Tokens { get; internal set; }
 
+    /// <summary>The number of further tokens that were requested and have not arrived. A reopened link requests them again.</summary>
+    public int PendingTokens { get; internal set; }
+
     /// <summary>The queue position, or 0 until the shard confirms one.</summary>
     public long Ticket { get; internal set; }
 

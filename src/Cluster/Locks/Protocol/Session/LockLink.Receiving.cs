@@ -75,6 +75,8 @@ internal sealed partial class LockLink
 
         Say(new LockOp { Kind = LockOpKind.CheckedIn }, now, urgent: true);
         _checkIn = _ops.Last;
+        foreach (var claim in _claims.Values.Where(c => c.PendingTokens > 0).OrderBy(c => c.Id))
+            AskForTokens(claim, claim.PendingTokens, now);
         foreach (var claim in _claims.Values.Where(c => c.State == ClaimState.Waiting && c.Ticket == 0).OrderBy(c => c.Id))
         {
             if (claim.Token != 0)
@@ -214,6 +216,7 @@ internal sealed partial class LockLink
                 claim.Listener.Wanted(claim);
                 break;
             case LockEventKind.Tokens:
+                claim.PendingTokens = 0;
                 claim.Listener.MoreTokens(claim, news.Token, news.Tokens);
                 break;
             default:

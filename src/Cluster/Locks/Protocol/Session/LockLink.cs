@@ -112,6 +112,7 @@ internal sealed partial class LockLink
     /// <summary>Asks for more tokens for a held, exclusive claim.</summary>
     public void AskForTokens(Claim claim, int count, TimeSpan now)
     {
+        claim.PendingTokens = count;
         if (claim.State == ClaimState.Held && State == LinkState.Open)
             Say(new LockOp { Kind = LockOpKind.MoreTokens, Claim = claim.Id, Tokens = count }, now, urgent: true);
     }
