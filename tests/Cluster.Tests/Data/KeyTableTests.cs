@@ -42,6 +42,26 @@ public sealed class KeyTableTests
         });
 
     [Fact]
+    public void Order_OfKeysWithAVeryLongPrefix_DoesNotOverflowTheStack()
+    {
+        var table = new KeyTable();
+        var key = new byte[1 << 20];
+        for (var i = 63; i >= 0; i--)
+        {
+            key[^1] = (byte)i;
+            table.GetOrAdd(Key.Of(key), out _) = i;
+        }
+
+        var lastBytes = PairOrder.ByKey(table).Select(slot =>
+        {
+            table.At(slot, out var entry);
+            return (int)entry.Key[^1];
+        });
+
+        Assert.Equal(Enumerable.Range(0, 64), lastBytes);
+    }
+
+    [Fact]
     public void Order_ByKeyAndByValue_IsThatOfAPlainSort() => Gen.Select(Keys, Gen.Long[-3, 3]).Array[0, 500].Sample(
         pairs =>
         {

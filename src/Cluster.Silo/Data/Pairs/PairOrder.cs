@@ -13,6 +13,9 @@ internal static class PairOrder
     /// <summary>Shorter runs are sorted by comparing whole keys.</summary>
     private const int Few = 64;
 
+    /// <summary>Keys that share this many bytes are also compared whole, which bounds the recursion.</summary>
+    private const int MaxPrefixBytes = 1024;
+
     /// <summary>The slots of a table's entries in the order of their keys.</summary>
     public static int[] ByKey(KeyTable table)
     {
@@ -53,7 +56,7 @@ internal static class PairOrder
     /// <summary>Recursively sorts keys with a common prefix by their next eight bytes. URLs and paths often share long prefixes.</summary>
     private static void SortRun(KeyTable table, Span<int> slots, int from)
     {
-        if (slots.Length < Few)
+        if (slots.Length < Few || from >= MaxPrefixBytes)
         {
             slots.Sort((left, right) => CompareKeys(table, left, right));
             return;
