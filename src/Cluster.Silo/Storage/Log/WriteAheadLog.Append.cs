@@ -65,6 +65,7 @@ internal sealed partial class WriteAheadLog
             if (_failure is not null)
                 return Task.FromException<long>(FailedBefore());
             ThrowIfClosed();
+            ThrowIfTooLarge(payload);
             if (_waiting.Count == 0 && TryAdmit(stream, payload, canWait, out var durable))
                 return durable;
             if (cancellationToken.IsCancellationRequested)
@@ -83,6 +84,7 @@ internal sealed partial class WriteAheadLog
         lock (_gate)
         {
             ThrowIfClosed();
+            ThrowIfTooLarge(payload);
             durable = _filling.Durable.Task;
             return _waiting.Count == 0 && TryAdmit(stream, payload, canWait: false, out durable);
         }
@@ -94,13 +96,17 @@ internal sealed partial class WriteAheadLog
             return await await waiting.Admitted.Task;
     }
 
-    private bool TryAdmit(byte stream, ReadOnlySpan<byte> payload, bool canWait, out Task<long> durable)
+    private void ThrowIfTooLarge(ReadOnlySpan<byte> payload)
     {
-        var size = LogBatch.SizeOf(payload.Length);
-        if (size > _options.MaxPendingBytes)
+        if (LogBatch.SizeOf(payload.Length) > _options.MaxPendingBytes)
             throw new ArgumentException(
                 $"A record of {payload.Length} bytes is larger than the {_options.MaxPendingBytes} bytes that may be pending.",
                 nameof(payload));
+    }
+
+    private bool TryAdmit(byte stream, ReadOnlySpan<byte> payload, bool canWait, out Task<long> durable)
+    {
+        var size = LogBatch.SizeOf(payload.Length);
         durable = _filling.Durable.Task;
         if (_pendingBytes + size > _options.MaxPendingBytes)
             return false;

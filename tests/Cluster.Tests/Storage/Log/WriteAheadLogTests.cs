@@ -177,6 +177,7 @@ public sealed class WriteAheadLogTests
         var third = log.AppendAsync(1, Text("third"), TestContext.Current.CancellationToken);
 
         Assert.False(log.TryAppend(1, Text("x"), out _));
+        Assert.Throws<ArgumentException>(() => { _ = log.AppendAsync(1, new byte[4096], cancelled.Token); });
         await cancelled.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => second);
         log.FlushPending();
