@@ -35,8 +35,6 @@ internal sealed class SegmentSet : IDisposable
 
     public int BlockCount(int segment) => _segments[segment].Count;
 
-    public int BlockLength(int segment, int block) => _segments[segment][block].Length;
-
     public long SegmentBytes(int segment) => _segments[segment].Sum(block => (long)block.Length);
 
     /// <summary>Adds a block to a segment; its bytes are copied.</summary>

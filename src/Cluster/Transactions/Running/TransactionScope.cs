@@ -51,16 +51,6 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     /// <summary>Whether the lock owner is the one that waits for the transaction, rather than one created inside it.</summary>
     public bool IsOfCaller(LockOwner owner) => isRoot && context.Origin.Owner?.Number == owner.Number;
 
-    /// <summary>Whether the attempt must abort.</summary>
-    public bool IsDoomed
-    {
-        get
-        {
-            lock (_gate)
-                return _doom is not null;
-        }
-    }
-
     /// <exception cref="InvalidOperationException">The code that the transaction belongs to has returned.</exception>
     public void BeginCall()
     {
