@@ -3,9 +3,8 @@ using System.Globalization;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Tells maps of registers apart. Epochs count milliseconds when a map is founded, and rise far more slowly afterwards, so a later map
-/// never uses an epoch of an earlier one: where only epochs are compared, replicas of different maps do not take each other for their own
-/// either.
+/// Identifies a register map. A map's first epoch is its creation time in milliseconds, and epochs then rise far more slowly than the
+/// clock. A later map therefore never reuses an earlier map's epochs, so even an epoch comparison distinguishes their replicas.
 /// </summary>
 /// <param name="FirstEpoch">The epoch that the map was founded with; 1 for maps of silos of 0.1.0.</param>
 /// <param name="Number">Drawn at random.</param>
@@ -18,7 +17,7 @@ internal readonly record struct MapIdentity(long FirstEpoch, Guid Number)
             long.Parse(text.AsSpan(0, slash), NumberStyles.None, CultureInfo.InvariantCulture), Guid.Parse(text.AsSpan(slash + 1)));
     }
 
-    /// <summary>Whether a replica that knows these epochs can be one of this map's.</summary>
+    /// <summary>Whether a replica with these epochs can belong to this map.</summary>
     public bool CanHave(IEnumerable<long> epochs)
     {
         var first = FirstEpoch;

@@ -5,14 +5,14 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Decides what becomes of the record of the map when it is gone, is older than what silos know, or is not the map that their registers
-/// belong to. What was acknowledged must never read as absent, whichever silos answer first: docs/decisions/0032 has the cases.
+/// Decides how to recover when the stored map is missing, is older than the silos' copies, or does not match their registers. An
+/// acknowledged write must never read as absent, whichever silos respond first. docs/decisions/0032 lists the cases.
 /// </summary>
 /// <param name="record">The record; null when the store has none.</param>
 /// <param name="present">The silos that have answered since the record was read.</param>
-/// <param name="kept">Of each map that they know, the newest copy.</param>
+/// <param name="kept">The newest copy of each map that those silos know.</param>
 /// <param name="missing">Other silos that may hold registers.</param>
-/// <param name="givenUp">Silos for which nobody waits when they are away.</param>
+/// <param name="givenUp">Silos that are not waited for if they are absent.</param>
 internal sealed class MapSettlement(
     RegisterMap? record, IReadOnlyList<ReplicaHostStatus> present, IReadOnlyList<RegisterMap> kept, IReadOnlyCollection<string> missing,
     IReadOnlyCollection<string> givenUp)
@@ -41,8 +41,8 @@ internal sealed class MapSettlement(
         if (kept.FirstOrDefault(map => map.Identity == record.Identity && map.Revision > record.Revision) is { } newer)
             return Continue(newer);
 
-        // A map without registers gives way even to a minority of another one's silos. A map with registers gives way to none that can't be
-        // read: a stray disk must not stop a cluster.
+        // An empty map is disputed even by a minority of another map's silos. A map with registers is disputed only by a recoverable map,
+        // because a stray disk must not stop the cluster.
         var rivals = present.Where(silo => !IsFor(silo, record)).Select(silo => silo.Name).ToList();
         return rivals.Count > 0
             && (!record.MemberNames.Any(name => MayHold(name, record))
@@ -65,7 +65,7 @@ internal sealed class MapSettlement(
             if (present.Any(HoldsRegisters))
                 return NoCopy(present.Where(HoldsRegisters).Select(silo => silo.Name));
 
-            // A majority of a map's members speaks for the others.
+            // A quorum of a map's members is sufficient, so wait here only for non-members.
             var newest = kept.MaxBy(map => map.Revision);
             var strangers = missing.Except(newest?.MemberNames ?? [], StringComparer.Ordinal).ToList();
             if (strangers.Count > 0)
@@ -119,7 +119,7 @@ internal sealed class MapSettlement(
         [.. present.Where(silo => HoldsRegisters(silo) && IsFor(silo, map)).Select(silo => silo.Name)];
 
     /// <summary>
-    /// Whether a member of a map may hold a register of it: not if it says so, has lost the disk that it was a member with, or is given up.
+    /// Whether a member may hold registers of the map. False if it reports none, has lost its original disk, or was declared lost.
     /// </summary>
     private bool MayHold(string name, RegisterMap map) =>
         Find(name) is { } silo ? !silo.IsVacant && IsFor(silo, map) && IsMember(silo, map) : !givenUp.Contains(name);
@@ -129,7 +129,7 @@ internal sealed class MapSettlement(
             configuration.Members.Concat(configuration.Sources)
                 .Any(member => member.Name == silo.Name && member.Incarnation == silo.Incarnation));
 
-    /// <summary>Whether the members refuse what they served before the dispute, so that what they say of themselves stays true.</summary>
+    /// <summary>Whether the members reject the epochs from before the dispute, so that their reported status stays valid.</summary>
     private bool IsSealed(RegisterMap map) => present.Where(silo => IsFor(silo, map)).All(silo => !map.Shards
         .Where((configuration, shard) => configuration.Members.Contains(silo.Member(shard)) && silo.Epochs[shard] < configuration.Epoch)
         .Any());
@@ -158,7 +158,7 @@ internal sealed class MapSettlement(
             shards.Add(continued);
         }
 
-        // Above all that silos have seen, so that each of them takes it.
+        // Exceed every revision that a silo has seen, so that all silos accept the map.
         var revision = present.Select(silo => silo.Revision).Append(map.Revision).Append(record?.Revision ?? 0).Max()
             + ConfigurationRecovery.Ahead;
         return (map with { Revision = revision, Shards = shards }).Undisputed();

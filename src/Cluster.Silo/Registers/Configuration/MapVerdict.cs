@@ -1,17 +1,17 @@
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>What becomes of the record of the map.</summary>
-/// <param name="Kind">What to do.</param>
+/// <summary>The decision about the stored map.</summary>
+/// <param name="Kind">The action to take.</param>
 /// <param name="Map">The map to store in the record's place.</param>
 /// <param name="Problem">Why registers can't be served yet.</param>
 internal sealed record MapVerdict(MapVerdict.Step Kind, RegisterMap? Map = null, RegisterProblem? Problem = null)
 {
     public enum Step
     {
-        /// <summary>The record holds. Silos whose registers belong to another map take no part.</summary>
+        /// <summary>The stored map is valid. Silos whose registers belong to another map are excluded.</summary>
         Serve,
 
-        /// <summary>There never was a map.</summary>
+        /// <summary>No map has ever existed, so create the first.</summary>
         Found,
 
         Store,

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// What this silo knows of the record of configurations. It may lag behind the record; replicas refuse who acts on an old one. A silo that
-/// holds registers takes no map but the one that they belong to.
+/// This silo's cached copy of the register map. It may be stale; replicas reject requests from old epochs. A silo that holds registers
+/// accepts only the map that they belong to.
 /// </summary>
 internal sealed class RegisterConfigurations(
     RegisterMapStorage storage, ReplicaStorage replicas, TimeProvider time, ILogger<RegisterConfigurations> logger)
@@ -27,20 +27,20 @@ internal sealed class RegisterConfigurations(
     public RegisterMap? Latest { get; private set; }
 
     /// <summary>
-    /// Ends once there is a map by which registers are served. Until then nobody can tell an absent register from one that is elsewhere.
+    /// Completes once a usable map is known. Until then, an absent register is indistinguishable from one on another silo.
     /// </summary>
     public Task Serving => _serving.Task;
 
     /// <summary>Why registers are not served here, where that is known.</summary>
     public RegisterProblem? Problem => _problem ?? (_stalled.IsEmpty ? null : Stalled.FirstOrDefault()) ?? _lostDisks;
 
-    /// <summary>Whether this silo surely holds no register of any kind. Set by whoever looks after them.</summary>
+    /// <summary>Whether this silo definitely holds no register of any kind. Set by <c>ConvergentReplicas</c>.</summary>
     public Func<bool> IsVacant { get; set; } = () => false;
 
     private IEnumerable<RegisterProblem> Stalled =>
         _stalled.Where(shard => Latest?.Shards[shard.Key].Epoch == shard.Value.Epoch).Select(shard => shard.Value.Problem);
 
-    /// <summary>Takes a map over if it is newer, and keeps it before anybody acts on it.</summary>
+    /// <summary>Adopts a map if it is newer, and saves it locally before publishing it.</summary>
     public void Take(RegisterMap map)
     {
         lock (_gate)
@@ -75,7 +75,7 @@ internal sealed class RegisterConfigurations(
         }
     }
 
-    /// <summary>Takes note of why registers can't be served yet, as the silo that looks after the map found out.</summary>
+    /// <summary>Records the master's reason why registers cannot be served yet.</summary>
     public void Hold(RegisterProblem problem)
     {
         lock (_gate)
@@ -85,7 +85,7 @@ internal sealed class RegisterConfigurations(
         }
     }
 
-    /// <summary>Takes note of why a shard's replica cannot catch up with an epoch; null when nothing keeps it any more.</summary>
+    /// <summary>Records why a shard's replica cannot catch up with an epoch. A null reason clears the problem.</summary>
     public void Stall(int shard, long epoch, string? reason)
     {
         lock (_gate)
@@ -118,7 +118,7 @@ internal sealed class RegisterConfigurations(
         _lostDisks = reason is null ? null : new RegisterProblem(reason, IsLasting: false);
     }
 
-    /// <summary>Reads the record soon, if that is not under way.</summary>
+    /// <summary>Starts reloading the map, unless a reload is running.</summary>
     public void Refresh()
     {
         lock (_gate)
@@ -130,7 +130,7 @@ internal sealed class RegisterConfigurations(
 
     private static TaskCompletionSource NotYet() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>On a full disk the proposers and the master go on with a later state of the kept map. Replicas wait for the copy.</summary>
+    /// <summary>Saves the map. If the disk is full, proposers and the master use the new revision, but replicas wait for it.</summary>
     private void Keep(RegisterMap map)
     {
         try

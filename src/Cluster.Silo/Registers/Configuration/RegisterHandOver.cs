@@ -4,7 +4,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>Lets others take over this silo's replicas before it stops, unless all stop.</summary>
+/// <summary>Hands this silo's replicas over to other silos during shutdown, unless all silos are stopping.</summary>
 internal sealed class RegisterHandOver(
     ReplicaHosts hosts,
     RegisterConfigurations configurations,
@@ -45,7 +45,7 @@ internal sealed class RegisterHandOver(
     private async Task<bool> IsSomebodyStayingAsync() =>
         (await Task.WhenAll(hosts.Names.Where(name => name != hosts.Local).Select(MayStayAsync))).Contains(true);
 
-    /// <summary>Whether a silo does not say that it leaves, too. One that is slow to answer may well take over.</summary>
+    /// <summary>Whether a silo may be staying. One that fails to respond counts, since it may still take over.</summary>
     private async Task<bool> MayStayAsync(string name)
     {
         try

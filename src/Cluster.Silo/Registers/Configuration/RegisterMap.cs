@@ -11,11 +11,11 @@ namespace Cluster.Silo.Registers.Configuration;
 /// <param name="Shards">By shard.</param>
 internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfiguration> Shards)
 {
-    // Both stand among the zones, under names that no silo has: silos of 0.1.0 hand zones on, and drop what they do not know.
+    // Stored in Zones under keys that are not silo names, because silos of 0.1.0 preserve zones but drop unknown properties.
     private const string IdentityKey = "$map";
     private const string RivalsKey = "$rivals";
 
-    /// <summary>The zones of silos, for when they are gone for a while.</summary>
+    /// <summary>The zone of each silo, remembered while the silo is absent.</summary>
     public IReadOnlyDictionary<string, string> Zones { get; init; } = new Dictionary<string, string>();
 
     /// <summary>
@@ -25,13 +25,12 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string[]? Ring { get; init; }
 
-    /// <summary>Null as long as only silos of 0.1.0 have looked after the map.</summary>
+    /// <summary>Null if only silos of 0.1.0 have written the map.</summary>
     [JsonIgnore]
     public MapIdentity? Identity => Zones.TryGetValue(IdentityKey, out var text) ? MapIdentity.Parse(text) : null;
 
     /// <summary>
-    /// Silos that came with registers of another map. Until it is settled which map holds, nothing is served. Empty when there is no such
-    /// dispute.
+    /// Silos that joined with registers of another map. Nothing is served until the dispute is resolved. Empty if there is no dispute.
     /// </summary>
     [JsonIgnore]
     public IReadOnlyList<string> Rivals => Zones.TryGetValue(RivalsKey, out var names) ? names.Split(',') : [];
@@ -54,7 +53,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     /// <summary>The first map of a cluster.</summary>
     /// <param name="members">The members of each shard.</param>
     /// <param name="zones">The zones of silos.</param>
-    /// <param name="now">When.</param>
+    /// <param name="now">The current time, which becomes the first epoch.</param>
     public static RegisterMap Found(
         IReadOnlyList<IReadOnlyList<ReplicaMember>> members, IReadOnlyDictionary<string, string> zones, DateTimeOffset now)
     {
@@ -78,7 +77,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
         {
             RegisterShards.Count => map,
 
-            // From before there were shards in memory: as if they had never got under way.
+            // The record predates in-memory shards. Add them as never activated.
             RegisterShards.Durable =>
                 map with { Shards = [.. map.Shards, .. map.Shards.Select(durable => ReplicaConfiguration.First(durable.Members))] },
             _ => throw new JsonException(
@@ -113,7 +112,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
         return ranked is [var first] ? first.Name : null;
     }
 
-    /// <summary>For each member, how far it comes after a silo: on the ring, or else by name.</summary>
+    /// <summary>Each member's distance after the given silo, in ring order or else in name order.</summary>
     public Dictionary<string, int> DistancesFrom(string silo)
     {
         var names = (Ring ?? []).Union(MemberNames, StringComparer.Ordinal).ToList();
@@ -122,19 +121,19 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
             .ToDictionary(name => name.Item, name => (name.Index - own + names.Count) % names.Count, StringComparer.Ordinal);
     }
 
-    /// <summary>Whether a silo can take part: it holds nothing, or what it holds belongs to this map.</summary>
-    /// <param name="isVacant">Whether the silo surely holds no register.</param>
-    /// <param name="kept">The identity of the map that it has kept beside its log; null where there is none.</param>
+    /// <summary>Whether a silo can take part: it is empty, or its registers belong to this map.</summary>
+    /// <param name="isVacant">Whether the silo definitely holds no register.</param>
+    /// <param name="kept">The identity of the map saved next to its log, or null.</param>
     /// <param name="epochs">The epochs that its replicas on disk know.</param>
     public bool IsFor(bool isVacant, MapIdentity? kept, IEnumerable<long> epochs) =>
         isVacant || (kept is null ? Identity is not { } identity || identity.CanHave(epochs) : kept == Identity);
 
-    /// <summary>The map with an identity, which one of silos of 0.1.0 lacks.</summary>
+    /// <summary>Adds an identity to a map created by 0.1.0.</summary>
     public RegisterMap Identify() =>
         this with { Revision = Revision + 1, Zones = Set(Zones, IdentityKey, new MapIdentity(1, Guid.NewGuid()).ToString()) };
 
     /// <summary>
-    /// Ends service until it is settled which map holds: its replicas refuse what they served until now, and nothing is activated.
+    /// Suspends service until the dispute is resolved. Replicas reject their previous epochs, and no configuration is activated.
     /// </summary>
     public RegisterMap Dispute(IEnumerable<string> rivals) =>
         new(Revision + 1, [.. Shards.Select(configuration => configuration.Next(configuration.Members))])
@@ -142,7 +141,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
             Zones = Set(Zones, RivalsKey, string.Join(',', rivals)),
         };
 
-    /// <summary>The map goes on: the rivals have given up their registers.</summary>
+    /// <summary>Ends the dispute in favor of this map, after the rivals have discarded their registers.</summary>
     public RegisterMap Settle() => Undisputed() with { Revision = Revision + 1 };
 
     public RegisterMap Undisputed() =>

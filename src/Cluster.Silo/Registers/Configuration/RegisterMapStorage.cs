@@ -5,10 +5,7 @@ using Orleans.Storage;
 
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>
-/// Reads and writes the record of all configurations in the grain storage named <c>Default</c>, each write naming the ETag of what was
-/// read.
-/// </summary>
+/// <summary>Reads and writes the register map in the grain storage named <c>Default</c>. Writes are conditional on the ETag.</summary>
 internal sealed class RegisterMapStorage(IServiceProvider services)
 {
     public const string StateName = "registers";
@@ -17,10 +14,10 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
     /// <summary>The record is read often, and seldom changes.</summary>
     private volatile Parsed? _last;
 
-    // Asked for when it is first used: a silo without grain storage is to be refused by whoever checks for that.
+    // Resolved lazily, so that startup validation is the first to report missing grain storage.
     private JsonRow Row => new(services.GetRequiredKeyedService<IGrainStorage>("Default"), StateName, Key);
 
-    /// <summary>The record, null before the first, and the ETag to write over it.</summary>
+    /// <summary>Returns the map (null if none is stored) and its ETag.</summary>
     public async Task<(RegisterMap? Map, string? ETag)> ReadAsync()
     {
         var (json, eTag) = await Row.ReadAsync();
@@ -29,11 +26,11 @@ internal sealed class RegisterMapStorage(IServiceProvider services)
             eTag);
     }
 
-    /// <summary>Replaces the record that was read, and gives the new ETag.</summary>
-    /// <exception cref="InconsistentStateException">There is another record by now.</exception>
+    /// <summary>Replaces the stored map and returns the new ETag.</summary>
+    /// <exception cref="InconsistentStateException">The map has changed since it was read.</exception>
     public async Task<string?> WriteAsync(RegisterMap map, string? eTag)
     {
-        // A silo of an earlier release that joined now would know no floor, and give out versions again.
+        // Lock out earlier releases, which do not support floors and would reuse versions.
         if (HasFloors(map) && services.GetServices<GrainDatabase>().FirstOrDefault(database => database.Name == "Default") is { } grains)
             await grains.RaiseFormatAsync(StorageFormat.WithFloors, CancellationToken.None);
         return await Row.WriteAsync(map.ToString(), eTag);

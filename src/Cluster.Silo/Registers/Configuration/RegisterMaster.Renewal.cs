@@ -8,7 +8,7 @@ internal sealed partial class RegisterMaster
     public static string[] GivenUp(ClusterRegistersOptions options) =>
         options.GivenUp?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 
-    /// <summary>Asks the silo that looks after the configurations to look now.</summary>
+    /// <summary>Asks the master to check the configurations now.</summary>
     public Task WakeFirstAsync()
     {
         Wake();
@@ -16,8 +16,7 @@ internal sealed partial class RegisterMaster
     }
 
     /// <summary>
-    /// Whether this silo has to look after the configurations beside the first one: its replicas wait for a new epoch, and the first
-    /// silo is of a release that does not know of that.
+    /// Whether this silo must act as a second master: its replicas need a new epoch, and the first silo's release cannot detect that.
     /// </summary>
     private async Task<bool> StandsInForAsync(string first)
     {

@@ -11,8 +11,8 @@ using Orleans.Storage;
 namespace Cluster.Silo.Registers.Configuration;
 
 /// <summary>
-/// Looks after the configurations of all shards: one silo does so at a time, the first by name, and if two do, the record lets one of them
-/// through. Nothing that is safe rests on who it is.
+/// Manages the configurations of all shards. The first silo by name acts as the master. If two silos do, the map's compare-and-swap admits
+/// only one of their writes, so safety does not depend on a single master.
 /// </summary>
 internal sealed partial class RegisterMaster(
     ReplicaHosts hosts,
@@ -29,16 +29,13 @@ internal sealed partial class RegisterMaster(
 {
     private static readonly TimeSpan BusyPace = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>While a shard changes its members nobody can write to it, so not all change at once.</summary>
+    /// <summary>Limits concurrent reconfigurations, because a shard accepts no writes while its members change.</summary>
     private const int ShardsAtOnce = 16;
 
-    /// <summary>A configuration that does not get under way for so long is given up for another.</summary>
+    /// <summary>A configuration that is not activated within this time may be replaced.</summary>
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// What keeps registers from being served is told when it has lasted so long: silos that start together need a moment to answer each
-    /// other.
-    /// </summary>
+    /// <summary>How long a problem must last before it is reported. Silos that start together need time to reach each other.</summary>
     private static readonly TimeSpan ToldAfter = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _wake = new(0, 1);
@@ -50,7 +47,7 @@ internal sealed partial class RegisterMaster(
     /// <summary>Whether this silo wants its replicas taken over.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <summary>Looks at the map now, and keeps this silo alert for a while.</summary>
+    /// <summary>Triggers a check of the map, and makes this silo poll faster for a while.</summary>
     public void Wake()
     {
         clock.Alert();
@@ -91,7 +88,7 @@ internal sealed partial class RegisterMaster(
     {
         try
         {
-            // Until it is a member itself, it can't know who the others are.
+            // The member list is unreliable until it includes this silo.
             var names = hosts.Names;
             if (!names.Contains(hosts.Local))
                 return true;
@@ -105,7 +102,7 @@ internal sealed partial class RegisterMaster(
         }
         catch (InconsistentStateException)
         {
-            // Somebody else looks after the configurations, too.
+            // Another silo is also acting as the master.
             return true;
         }
         catch (Exception failure)
@@ -118,8 +115,7 @@ internal sealed partial class RegisterMaster(
 
     private async Task<bool> LookAfterAsync(IList<string> names)
     {
-        // The silos first: what they know of maps was stored before, so a record that is read afterwards is no older unless its store lost
-        // data.
+        // Query the silos first. Their maps were stored earlier, so the record read next is at least as new, unless the store lost data.
         var present = await DescribeAsync(names);
         var (map, eTag) = await storage.ReadAsync();
         if (MapSettlement.IsNeeded(map, present))
@@ -164,13 +160,13 @@ internal sealed partial class RegisterMaster(
     }
 
     /// <summary>
-    /// The silos that may hold registers and have not answered: all that membership lists, and those with a log beside another one's.
+    /// Silos that may hold registers but have not responded: those in membership, and those whose log is next to a responder's.
     /// </summary>
     private List<string> FindMissing(IReadOnlyList<ReplicaHostStatus> present, string[] givenUp)
     {
         var members = membership.CurrentSnapshot.Members.Values.ToLookup(member => member.Status == SiloStatus.Dead, member => member.Name);
 
-        // Orleans draws a name for a silo that was given none. Once that silo has ended, none comes back under the name.
+        // Orleans generates a random name for an unnamed silo. After that silo exits, the name never returns.
         var former = members[true].Concat(present.SelectMany(silo => silo.Neighbours ?? [])).Where(name => !IsDrawn().IsMatch(name));
         return
         [
@@ -221,7 +217,7 @@ internal sealed partial class RegisterMaster(
         return true;
     }
 
-    /// <summary>Tells all silos why registers can't be served, once it is clear that it lasts.</summary>
+    /// <summary>Notifies all silos why registers cannot be served, once the problem has persisted.</summary>
     private async Task HoldAsync(RegisterProblem problem)
     {
         if (_waiting is not { } waiting || waiting.Problem != problem)
@@ -278,7 +274,7 @@ internal sealed partial class RegisterMaster(
         return false;
     }
 
-    /// <summary>Tells members that have not caught up to do so; until they have, they do not vote.</summary>
+    /// <summary>Asks lagging members to catch up. They do not vote until they have.</summary>
     private async Task JoinAsync(RegisterMap map, RegisterPlanner planner)
     {
         var behind = map.Shards
@@ -318,7 +314,7 @@ internal sealed partial class RegisterMaster(
         }
         catch (Exception failure)
         {
-            // It is told again, or found dead.
+            // A later pass retries, or the silo is declared dead.
             logger.NotTold(failure, name);
         }
     }

@@ -10,9 +10,9 @@ namespace Cluster.Silo.Registers.Configuration;
 /// </summary>
 /// <param name="Replicas">How many silos hold each shard.</param>
 /// <param name="Present">The silos that answer.</param>
-/// <param name="GoneForLong">The names of silos that have been gone for so long that they are to be replaced.</param>
-/// <param name="KnownZones">The zones of silos as they were when they were there last.</param>
-/// <param name="Map">The map so far; null when the first one is planned.</param>
+/// <param name="GoneForLong">The silos that have been absent long enough to be replaced.</param>
+/// <param name="KnownZones">The last known zone of each silo.</param>
+/// <param name="Map">The current map; null when planning the first.</param>
 internal sealed record RegisterPlanner(
     int Replicas,
     IReadOnlyList<ReplicaHostStatus> Present,
@@ -62,8 +62,8 @@ internal sealed record RegisterPlanner(
         var chosen = _ring?.Choose(shard, Replicas, name => _present.ContainsKey(name) || absent.Exists(member => member.Name == name))
             ?? ReplicaPlacement.Choose($"register shard {shard}", candidates, Replicas).Select(candidate => candidate.Name).ToList();
 
-        // Fewer members than wanted: a silo that is gone may come back, and as a member it does no harm until then, for its
-        // share of a majority is taken by no one else.
+        // Fill any remaining slots with absent members. They may return, and do no harm meanwhile, since no other silo could take their
+        // place in a quorum.
         chosen.AddRange(absent.Select(member => member.Name).Except(chosen).Take(Replicas - chosen.Count));
         var planned = chosen.ConvertAll(name => _present.TryGetValue(name, out var host)
             ? host.Member(shard)
@@ -75,28 +75,26 @@ internal sealed record RegisterPlanner(
     public IEnumerable<int> ShardsByUrgency(RegisterMap map) => Enumerable.Range(0, map.Shards.Count)
         .OrderBy(shard => map.Shards[shard].Members.All(member => IsThere(member, shard) && !_present[member.Name].IsLeaving));
 
-    /// <summary>Whether enough members are there, with the disks that were meant, for a later configuration to catch up from.</summary>
+    /// <summary>Whether a quorum of members is present with its original disks, so that a later configuration can catch up.</summary>
     public bool HasQuorum(int shard, IReadOnlyList<ReplicaMember> members) =>
         members.Count(member => IsThere(member, shard)) >= ReplicaConfiguration.QuorumOf(members.Count);
 
-    /// <summary>Whether a member that is there needs a later configuration, be it with the same members.</summary>
+    /// <summary>Whether a present member needs a new epoch, even if the members stay the same.</summary>
     public bool IsOutdated(int shard, ReplicaConfiguration configuration) =>
         configuration.Members.Any(member => IsOutdated(member, shard, configuration.Epoch));
 
-    /// <summary>Whether too few members vote because some are outdated. A later configuration then holds nobody up.</summary>
+    /// <summary>Whether outdated members leave the shard without a quorum. Reconfiguring it then blocks no further writes.</summary>
     public bool IsHalted(int shard, ReplicaConfiguration configuration) =>
         IsOutdated(shard, configuration)
         && configuration.Members.Count(member => Votes(member, shard, configuration.Epoch)) < configuration.Quorum;
 
-    /// <summary>
-    /// Whether so many members are there anew, and what they were kept in is gone, that no majority of them will ever be there again.
-    /// </summary>
+    /// <summary>Whether so many members restarted without their data that a quorum is permanently lost.</summary>
     public bool IsLost(int shard, IReadOnlyList<ReplicaMember> members) =>
         members.Count > 0
             && members.Count(member => _present.ContainsKey(member.Name) && !IsThere(member, shard)) > members.Count
                 - ReplicaConfiguration.QuorumOf(members.Count);
 
-    /// <summary>Whether a member that is there has not caught up with the configuration.</summary>
+    /// <summary>Whether a present member has not caught up with the configuration.</summary>
     public bool IsBehind(ReplicaMember member, int shard, long epoch) =>
         IsThere(member, shard) && _present[member.Name].Complete[shard] < epoch;
 

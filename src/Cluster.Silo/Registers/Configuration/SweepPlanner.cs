@@ -2,26 +2,26 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Configuration;
 
-/// <summary>Decides for the master when the sweep of a shard begins, is activated or is given up.</summary>
+/// <summary>Decides when the master starts, activates or abandons the sweep of a shard.</summary>
 /// <param name="removeAfter">See <see cref="ClusterRegistersOptions.RemoveAfter"/>.</param>
 /// <param name="time">The clock.</param>
 internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
 {
-    /// <summary>A shard stands still while it is swept.</summary>
+    /// <summary>Limits concurrent sweeps, because a sweep blocks its shard.</summary>
     private const int ShardsAtOnce = 4;
 
     private static readonly TimeSpan GivenUpAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>What made one sweep fail would stop the next shard, too.</summary>
+    /// <summary>The cause of a failed sweep would probably block the next shard, too.</summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<int, (long Epoch, long Since)> _running = [];
     private long? _failedAt;
 
-    /// <summary>Adds the changes that sweeps need, and takes out the activation of a sweep that not all members have joined.</summary>
-    /// <param name="changes">What the master is about to change, by shard.</param>
+    /// <summary>Adds the changes that sweeps need, and removes the activation of a sweep that not all members have joined.</summary>
+    /// <param name="changes">The master's planned changes, by shard.</param>
     /// <param name="map">The map before these changes.</param>
-    /// <param name="planner">What the silos have answered.</param>
+    /// <param name="planner">Holds the status of the silos that responded.</param>
     /// <param name="silos">How many silos were asked.</param>
     public void Amend(Dictionary<int, ReplicaConfiguration> changes, RegisterMap map, RegisterPlanner planner, int silos)
     {
@@ -34,7 +34,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
                 Continue(changes, shard, configuration, planner);
         }
 
-        // A silo of an earlier release knows no floor, neither as a replica nor as the master. One with a full disk cannot take part.
+        // Earlier releases do not support floors, as a replica or as the master. A silo with a full disk cannot take part either.
         var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.Untidy is not null && !silo.IsLeaving);
         if (isCalm && areAllAble && !(_failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure))
             Begin(changes, map, planner);
@@ -52,7 +52,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
             .Distinct()
             .Where(shard => !changes.ContainsKey(shard) && map.Shards[shard].IsActive && HaveAllCaughtUp(shard, map.Shards[shard], planner))
 
-            // A replica that has not yet heard of the last sweep still reports its garbage.
+            // A replica that has not yet applied the last sweep still reports its garbage.
             .Where(shard => !(map.Shards[shard].SweepBefore > before - TimeSpan.MicrosecondsPerSecond))
             .OrderBy(shard => map.Shards[shard].Origin);
         foreach (var shard in due.Take(room).ToList())
@@ -64,7 +64,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
         var behind = sweep.Members.Count(member => planner.IsBehind(member, shard, sweep.Epoch));
         if (sweep.IsActive)
         {
-            // Nobody can join a sweep that is over, so a member that has lost it needs another epoch.
+            // A finished sweep cannot be joined, so a member that lost it needs a new epoch.
             if (behind > 0 && planner.HasQuorum(shard, sweep.Members))
                 changes[shard] = sweep.Next(sweep.Members);
             return;

@@ -3,8 +3,8 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Promises;
 
-/// <summary>A promise as it stands in a register.</summary>
-/// <param name="Promise">Its name.</param>
-/// <param name="At">The version that the register was given with it: no other promise ever has the same.</param>
-/// <param name="After">What the register is to hold if it is kept; null for absence.</param>
+/// <summary>A transaction's promise (prepared write) as stored in a register.</summary>
+/// <param name="Promise">The promise's ID.</param>
+/// <param name="At">The register version that stored the promise. No other promise has the same one.</param>
+/// <param name="After">The register's value if the transaction commits; null for a deletion.</param>
 internal sealed record PendingChange(RegisterPromise Promise, Carstamp At, byte[]? After);

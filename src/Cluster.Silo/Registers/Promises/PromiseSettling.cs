@@ -3,23 +3,22 @@ using Cluster.Registers.Protocol;
 namespace Cluster.Silo.Registers.Promises;
 
 /// <summary>
-/// What somebody does about a promise that stands in the way: wait for its decision, for a while; then make it, and obey whichever was
-/// first. Whoever keeps promises may be slow or dead; after the patience nobody can tell, and nothing rests on it.
+/// Resolves a promise that blocks an operation. Waits for its decision until a timeout, then tries to abort it, and follows whichever
+/// decision was recorded first. The coordinator may be slow or dead; safety does not depend on which.
 /// </summary>
 /// <remarks>
-/// Of two who promise at once the older breaks the promise of the younger at once, and the younger waits: so they never wait for each other
-/// in a circle.
+/// In a conflict, the older transaction aborts the younger immediately, and the younger waits for the older. This prevents deadlock.
 /// </remarks>
 internal sealed class PromiseSettling
 {
     private readonly TimeSpan _until;
     private readonly PromiseRules _rules;
 
-    /// <param name="met">The promise.</param>
-    /// <param name="own">The promise on whose behalf the operation is done that met it; null for a plain operation.</param>
-    /// <param name="patience">How long a decision is waited for.</param>
-    /// <param name="now">The time.</param>
-    /// <param name="rules">The rules, as they are or broken.</param>
+    /// <param name="met">The blocking promise.</param>
+    /// <param name="own">The blocked operation's own promise; null outside a transaction.</param>
+    /// <param name="patience">How long to wait for a decision.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="rules">The rules; null for the standard ones.</param>
     public PromiseSettling(RegisterPromise met, RegisterPromise? own, TimeSpan patience, TimeSpan now, PromiseRules? rules = null)
     {
         _rules = rules ?? PromiseRules.Standard;
@@ -34,8 +33,8 @@ internal sealed class PromiseSettling
 
     private SettlingStep Breaking => _rules.DecidesBeforeItBreaks ? SettlingStep.Break : SettlingStep.Undo;
 
-    /// <summary>The answer to <see cref="SettlingStep.Ask"/> and <see cref="SettlingStep.Break"/>.</summary>
-    /// <param name="isKept">What is decided; null when nothing is, or when that could not be learned.</param>
+    /// <summary>Handles the result of <see cref="SettlingStep.Ask"/> or <see cref="SettlingStep.Break"/>.</summary>
+    /// <param name="isKept">True for commit, false for abort; null if undecided or unknown.</param>
     /// <param name="now">The time.</param>
     public void Told(bool? isKept, TimeSpan now)
     {
@@ -45,6 +44,6 @@ internal sealed class PromiseSettling
             Step = Breaking;
     }
 
-    /// <summary>The register has been seen to; the promise does not stand any more, or something else does.</summary>
+    /// <summary>Records that the register no longer holds the promise.</summary>
     public void Settled() => Step = SettlingStep.Over;
 }

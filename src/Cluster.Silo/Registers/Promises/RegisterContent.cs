@@ -5,16 +5,15 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Promises;
 
 /// <summary>
-/// What a register holds as its users see it: a value, its version, and perhaps a promise beside it. The version is that of the last change
-/// that took effect, so a promise that comes to nothing leaves no trace.
+/// A register's content as users see it: a value, its version, and an optional promise. The version is that of the last change that took
+/// effect, so an aborted promise leaves no trace.
 /// </summary>
 /// <param name="Version">The version of the value.</param>
 /// <param name="Stored">The value as it is stored; null when the register is absent.</param>
 /// <param name="Pending">A change that may take effect.</param>
 /// <remarks>
-/// The first byte of what is stored tells the layout. Most values stand alone. A promise is stored with its name, the value before and its
-/// version, and the value promised; a value that comes back after a promise was broken is stored with its version, since the register's own
-/// has moved on.
+/// The first stored byte identifies the layout. Most values are stored alone. A promise is stored with its ID, the previous value and
+/// version, and the promised value. A value restored after an abort is stored with its version, because the register's has advanced.
 /// </remarks>
 internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, PendingChange? Pending)
 {
@@ -27,12 +26,12 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
 
     public static bool IsPromise(byte[]? held) => held is [PromiseLayout, ..];
 
-    /// <summary>What is held, without the version that a value has after a broken promise.</summary>
+    /// <summary>Strips the version header from a value that was restored after an abort.</summary>
     public static ReadOnlySpan<byte> WithoutVersion(ReadOnlySpan<byte> held) =>
         held is [RestoredLayout, ..] && held.Length >= RestoredHeader ? held[RestoredHeader..] : held;
 
-    /// <summary>Reads what a register holds.</summary>
-    /// <exception cref="FormatException">It was written by a version that knows more than this one.</exception>
+    /// <summary>Decodes a register's value.</summary>
+    /// <exception cref="FormatException">The promise or the restored value is malformed.</exception>
     public static RegisterContent Of(Versioned held) => held.Value switch
     {
         [RestoredLayout, ..] when held.Value.Length >= RestoredHeader =>
@@ -43,9 +42,9 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
         _ => new RegisterContent(held.Version, held.Value, null),
     };
 
-    /// <summary>This content with a promise beside it, for a register that has none.</summary>
+    /// <summary>Encodes this content with a promise. The register must have none pending.</summary>
     /// <param name="promise">The promise.</param>
-    /// <param name="after">What is promised, as it is stored; null for absence.</param>
+    /// <param name="after">The promised value in stored form; null for a deletion.</param>
     public byte[] With(RegisterPromise promise, byte[]? after)
     {
         var (before, promised) = (Stored ?? [], after ?? []);
@@ -59,7 +58,7 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
         return bytes;
     }
 
-    /// <summary>What the register is to hold when the promise is over; null for absence.</summary>
+    /// <summary>Returns the bytes to store when the promise commits or aborts; null for a deletion.</summary>
     public byte[]? Settled(bool isKept)
     {
         if (isKept)
@@ -81,7 +80,7 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
         return new RegisterContent(ReadVersion(held.AsSpan(1 + NameBytes)), before, pending);
     }
 
-    /// <summary>A stored value has at least the byte of its layout; nothing stands for absence.</summary>
+    /// <summary>A stored value has at least its layout byte, so an empty remainder means absent.</summary>
     private static byte[]? Rest(byte[] held, int from) => held.Length == from ? null : held[from..];
 
     private static Carstamp ReadVersion(ReadOnlySpan<byte> from) => new(

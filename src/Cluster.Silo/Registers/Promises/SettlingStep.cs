@@ -1,20 +1,20 @@
 namespace Cluster.Silo.Registers.Promises;
 
-/// <summary>What is to be done next about a promise that was met.</summary>
+/// <summary>The next step in resolving a blocking promise.</summary>
 internal enum SettlingStep
 {
-    /// <summary>Look whether it is decided; if it is not, a while may pass until the answer.</summary>
+    /// <summary>Look up the decision. The lookup may wait if there is none yet.</summary>
     Ask,
 
-    /// <summary>Decide that it is broken, unless it is decided.</summary>
+    /// <summary>Record an abort, unless a decision exists.</summary>
     Break,
 
-    /// <summary>Put the promised value, if the promise still stands.</summary>
+    /// <summary>Write the promised value if the promise is still pending.</summary>
     Keep,
 
-    /// <summary>Put the value before, if the promise still stands.</summary>
+    /// <summary>Restore the previous value if the promise is still pending.</summary>
     Undo,
 
-    /// <summary>Nothing: the operation that met it may be begun again.</summary>
+    /// <summary>Done. The blocked operation can retry.</summary>
     Over,
 }

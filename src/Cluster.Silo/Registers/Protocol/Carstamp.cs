@@ -22,7 +22,7 @@ internal readonly record struct Carstamp([property: Id(0)] long Time, [property:
         return order == 0 ? Step.CompareTo(other.Step) : order;
     }
 
-    /// <summary>The version that stands <paramref name="steps"/> read-modify-writes behind this one.</summary>
+    /// <summary>Returns the version that is <paramref name="steps"/> read-modify-writes after this one.</summary>
     public Carstamp Plus(long steps) => this with { Step = Step + steps };
 
     public override string ToString() => $"{Time}.{Writer}.{Step}";

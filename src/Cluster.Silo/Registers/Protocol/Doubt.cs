@@ -1,9 +1,9 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>What is known of whether a replica still has everything that it acknowledged. Later members are worse.</summary>
+/// <summary>The evidence on whether a replica still has everything that it acknowledged, from best to worst.</summary>
 internal enum Recall
 {
-    /// <summary>The replica has not looked yet, or is of a release that does not say.</summary>
+    /// <summary>Unknown: the replica has not checked yet, or its release does not report this.</summary>
     Untold,
 
     /// <summary>The replica has run without a break since it caught up.</summary>
@@ -24,7 +24,7 @@ internal enum Recall
 /// <param name="Through">The last epoch in which it may have voted before the restart. It votes again in a later one.</param>
 internal readonly record struct Doubt(Recall Recall, long Through)
 {
-    /// <summary>The doubt of a replica that has not yet compared its disk with the store.</summary>
+    /// <summary>The state of a replica that has not yet checked its log against grain storage.</summary>
     public static Doubt Unchecked { get; } = new(Recall.Untold, long.MaxValue);
 
     /// <summary>The doubt of a replica after a start.</summary>
@@ -34,7 +34,7 @@ internal readonly record struct Doubt(Recall Recall, long Through)
     public static Doubt After(Recall found, long complete, ReplicaConfiguration configuration) =>
         new(found, Math.Max(complete, configuration.IsActive ? configuration.Epoch : configuration.Epoch - 1));
 
-    /// <summary>Whether a silo's replica is a member of a configuration or a source for it. If not, it is never asked.</summary>
+    /// <summary>Whether a silo's replica is a member or a source of a configuration. Other replicas receive no requests.</summary>
     public static bool Matters(string silo, ReplicaConfiguration configuration) =>
         configuration.Members.Concat(configuration.IsActive ? [] : configuration.Sources).Any(member => member.Name == silo);
 }

@@ -4,12 +4,12 @@ using Cluster.Silo.Registers.Promises;
 
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>Says which registers a sweep removes. Times are microseconds since 1970.</summary>
+/// <summary>Decides which registers a sweep removes. Times are microseconds since 1970.</summary>
 internal static class Garbage
 {
     public static long TimeOf(DateTimeOffset time) => (time.UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>Whether what a register holds is absent, or will be. A register in which a promise stands is not.</summary>
+    /// <summary>Whether a register is deleted or has a time to live. False while it holds a pending promise.</summary>
     public static bool IsMortal(ReadOnlySpan<byte> held) => EndOf(held) is not null;
 
     /// <summary>Whether a register was changed last before a time, and was deleted or had expired by then.</summary>
@@ -19,7 +19,7 @@ internal static class Garbage
     public static bool IsOver(LastWriterWins value, long before) =>
         IsOver(value.Value, (value.Version.At.Physical - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond, before);
 
-    /// <summary>In milliseconds; null for never.</summary>
+    /// <summary>The expiry time in milliseconds; null if the value never expires.</summary>
     private static long? EndOf(ReadOnlySpan<byte> held)
     {
         var stored = RegisterContent.WithoutVersion(held);

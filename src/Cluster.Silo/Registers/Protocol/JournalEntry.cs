@@ -3,8 +3,8 @@ using Cluster.Silo.Registers.Convergent;
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// A change of a replica's state. State is only ever changed by applying entries, so that replaying them rebuilds it. Replaying the last of
-/// them once more over the result changes nothing, so a snapshot may be taken while entries are being made.
+/// A change to a replica's state. State changes only through entries, so replaying them rebuilds it. Replaying a suffix of the journal over
+/// the result has no effect, so a snapshot can be taken while entries are appended.
 /// </summary>
 internal abstract record JournalEntry;
 
@@ -20,7 +20,7 @@ internal sealed record AcceptedEntry(string Register, Proposal Proposal) : Journ
 /// <summary>The accepted proposal for this version was chosen and became current.</summary>
 internal sealed record ChosenEntry(string Register, Carstamp Version) : JournalEntry;
 
-/// <summary>The state that a quorum of the last configuration gave for a register; the initial state removes it.</summary>
+/// <summary>A register's state as transferred from a quorum of the previous configuration. The initial state removes it.</summary>
 internal sealed record InstalledEntry(string Register, RegisterState State) : JournalEntry;
 
 /// <summary>
@@ -35,8 +35,8 @@ internal sealed record MergedEntry(string Key, ConvergentState State) : JournalE
 internal sealed record ForgottenEntry(string Key) : JournalEntry;
 
 /// <summary>Registers that the replica does not hold are absent at the version (<paramref name="Time"/>, 0, 0).</summary>
-/// <param name="Time">Above that of every version that was removed.</param>
-/// <param name="Before">Above the <see cref="OperationId.Number"/> of every change that was removed.</param>
+/// <param name="Time">Greater than the time of every removed version.</param>
+/// <param name="Before">Greater than the <see cref="OperationId.Number"/> of every removed change.</param>
 internal sealed record FloorEntry(long Time, long Before) : JournalEntry
 {
     public static FloorEntry None { get; } = new(0, 0);
@@ -46,8 +46,8 @@ internal sealed record FloorEntry(long Time, long Before) : JournalEntry
     public static FloorEntry Of(Versioned floor) => new(floor.Version.Time, floor.Author.Number);
 }
 
-/// <summary>The sweep that the replica owes if an epoch is activated.</summary>
-/// <param name="Epoch">The epoch; 0 when no sweep is owed.</param>
+/// <summary>The sweep that the replica must run if the epoch is activated.</summary>
+/// <param name="Epoch">The epoch; 0 if no sweep is pending.</param>
 /// <param name="Floor">The time of the floor afterwards.</param>
 /// <param name="Before">See <see cref="ReplicaConfiguration.SweepBefore"/>.</param>
 internal sealed record SweepEntry(long Epoch, long Floor, long Before) : JournalEntry

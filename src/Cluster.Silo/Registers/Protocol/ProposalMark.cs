@@ -1,7 +1,7 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Tells proposals apart. A replica accepts them in this order only: ballots by its promise, bases because its version grows.
+/// Identifies a proposal. A replica accepts proposals in ascending order, because its promised ballot and its version only increase.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ProposalMark")]
 internal readonly record struct ProposalMark([property: Id(0)] Ballot Ballot, [property: Id(1)] Carstamp Base) : IComparable<ProposalMark>

@@ -1,14 +1,14 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>A change as its proposer knows it.</summary>
+/// <summary>Identifies a proposed change.</summary>
 /// <param name="Author">The attempt that made it.</param>
 /// <param name="Base">The version that it was to follow. Each version has at most one chosen successor.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ProposedChange")]
 internal readonly record struct ProposedChange([property: Id(0)] OperationId Author, [property: Id(1)] Carstamp Base);
 
 /// <summary>
-/// The changes of a shard's registers that a replica took over last. A proposer that another one has overtaken learns from them what became
-/// of its own change. They are in memory only: what is forgotten leaves the question open, and never answers it wrongly.
+/// The latest decided changes on a shard's replica. An overtaken proposer uses them to learn the outcome of its own change. They are kept
+/// in memory only: losing one leaves an outcome unknown, but never produces a wrong one.
 /// </summary>
 internal sealed class RecentChanges
 {
@@ -17,12 +17,10 @@ internal sealed class RecentChanges
     private readonly (string Register, OperationId Author, Carstamp? Base)[] _last = new (string, OperationId, Carstamp?)[Length];
     private int _next;
 
-    /// <summary>A decided value becomes current.</summary>
+    /// <summary>Records that a decided value became current.</summary>
     /// <param name="register">The register.</param>
-    /// <param name="accepted">
-    /// The last proposal that the replica has accepted: where it is the value's own, it tells what the value follows.
-    /// </param>
-    /// <param name="author">Who made the value.</param>
+    /// <param name="accepted">The replica's last accepted proposal. If it produced this value, it supplies the base.</param>
+    /// <param name="author">The attempt that produced the value.</param>
     public void Add(string register, Proposal? accepted, OperationId author)
     {
         _last[_next] = (register, author, accepted is not null && accepted.Result.Author == author ? accepted.Base : null);
@@ -30,8 +28,7 @@ internal sealed class RecentChanges
     }
 
     /// <summary>
-    /// True: the change was chosen. False: another one was chosen in its place, so that it never was and never will be. Null: not known
-    /// here.
+    /// Returns true if the change was chosen, false if another was chosen on its base (so it never will be), and null if unknown.
     /// </summary>
     public bool? Find(string register, ProposedChange change)
     {

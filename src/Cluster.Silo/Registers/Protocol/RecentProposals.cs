@@ -1,7 +1,7 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// The two proposals that a replica accepted last. As it accepts them in order, they tell of most others that it never had them.
+/// The last two proposals that a replica accepted. It accepts in order, so they prove that it accepted none between or after them.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RecentProposals")]
 internal readonly record struct RecentProposals([property: Id(0)] ProposalMark Last, [property: Id(1)] ProposalMark Previous)
@@ -13,6 +13,6 @@ internal readonly record struct RecentProposals([property: Id(0)] ProposalMark L
         return mark > Previous && mark < Last ? this with { Previous = mark } : this;
     }
 
-    /// <summary>Whether the proposal was surely never accepted.</summary>
+    /// <summary>Whether the proposal was definitely never accepted.</summary>
     public bool Exclude(ProposalMark mark) => mark > Last || (mark > Previous && mark < Last);
 }

@@ -3,7 +3,7 @@ using Cluster.Silo.Registers.Repair;
 
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <remarks>The two ends of a transfer: the pages that a source gives, and what the joining replica makes of them.</remarks>
+/// <remarks>Both ends of a state transfer: serving pages as a source, and installing them as a joining replica.</remarks>
 internal sealed partial class RegisterReplica
 {
     private StateTransfer BeginTransfer(ReplicaConfiguration configuration)
@@ -17,11 +17,11 @@ internal sealed partial class RegisterReplica
         SweepIfActivated(request.SourceEpoch);
         if (request.Leaf is null)
         {
-            // A silo of an earlier release asks. It knows no floor, so as a voter it would bring removed registers and versions back.
+            // The requester's release does not support floors. As a voter it would resurrect removed registers and versions.
             if (Floor.Version != Carstamp.Zero)
                 return new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false);
 
-            // It wants the registers in the order of their names.
+            // Earlier releases page by register name.
             KeyValuePair<string, RegisterState>[] registers =
             [
                 .. _table.Names
@@ -33,7 +33,7 @@ internal sealed partial class RegisterReplica
             return new FetchResponse(PageAnswer, Epoch, registers, IsLast: registers.Length < request.Limit, Recall);
         }
 
-        // The asker must get all weaker values below the origin, so no further ones are made.
+        // The requester must receive all weaker values below the origin, so stop creating them.
         Weak.Raise(request.WeakOrigin ?? 0);
         if (request.WithCollections && Weak.Bytes > 0)
             LogWeakChanges();
@@ -42,8 +42,7 @@ internal sealed partial class RegisterReplica
     }
 
     /// <summary>
-    /// Holds the answer back until all weaker changes are durable. A silo that forgot a change that others have seen would make another
-    /// one of the same name.
+    /// Delays the response until all weaker changes are durable. A silo that lost a change that others have seen would reuse its ID.
     /// </summary>
     private void LogWeakChanges()
     {
@@ -54,7 +53,7 @@ internal sealed partial class RegisterReplica
         Change(new EpochEntry(Epoch, CompleteEpoch));
     }
 
-    /// <summary>Makes this replica hold what the sources hold, and nothing else: what they lack may have been removed.</summary>
+    /// <summary>Replaces this replica's state with the sources' state. A register that they lack may have been swept.</summary>
     private void TakeOver(StateTransfer transfer)
     {
         var (configuration, merged) = (transfer.Configuration, transfer.Merged);
@@ -92,7 +91,7 @@ internal sealed partial class RegisterReplica
         bool IsOwn(string register) => merged.IsOwn(_table.LeafOf(register));
     }
 
-    /// <summary>Nothing is left of a shard that begins anew. Weaker readers see this replica's values until the next writes.</summary>
+    /// <summary>Clears a shard that restarts empty. Weaker readers still see this replica's values until the next writes.</summary>
     private void BeginAnew()
     {
         SetFloor(FloorEntry.None);

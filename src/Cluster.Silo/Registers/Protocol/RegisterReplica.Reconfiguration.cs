@@ -3,8 +3,8 @@ namespace Cluster.Silo.Registers.Protocol;
 internal sealed partial class RegisterReplica
 {
     /// <summary>
-    /// Begins to join a configuration: earlier epochs are refused from now on. Returns the transfer that has to be carried out, or null
-    /// when there is nothing to do: the configuration is an older one, or means another disk, or this replica has caught up already.
+    /// Starts joining a configuration, and rejects earlier epochs from now on. Returns the transfer to run, or null if the configuration is
+    /// outdated, names another disk, or this replica has already caught up.
     /// </summary>
     public ReplicaResult<StateTransfer?> Join(string name, ReplicaConfiguration configuration)
     {
@@ -21,12 +21,12 @@ internal sealed partial class RegisterReplica
     }
 
     /// <summary>
-    /// Gives a page of this replica's registers to a replica that joins a later configuration. From then on this replica refuses earlier
-    /// epochs, so that nothing can be decided behind the back of the transfer.
+    /// Returns a page of registers for a replica that joins a later configuration. This replica then rejects earlier epochs, so that the
+    /// transfer cannot miss a decision.
     /// </summary>
     public ReplicaResult<FetchResponse> Fetch(FetchRequest request)
     {
-        // A silo that came back with another disk is not the member that is asked. What it has caught up with since may be another map's.
+        // A silo that restarted with another disk is not the requested member. Its data may belong to another map.
         if (request.Incarnation != 0 && request.Incarnation != Incarnation)
             return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Recall.Lost), 0);
         if (request.Epoch < Epoch)
@@ -40,7 +40,7 @@ internal sealed partial class RegisterReplica
         return Respond(page, EntryCount);
     }
 
-    /// <summary>Takes over what a complete transfer brought, and votes as soon as the entries are durable.</summary>
+    /// <summary>Installs a complete transfer. The replica votes as soon as the entries are durable.</summary>
     /// <returns>The epoch that this replica is complete for.</returns>
     public ReplicaResult<long> Install(StateTransfer transfer)
     {
@@ -56,7 +56,7 @@ internal sealed partial class RegisterReplica
         return Respond(CompleteEpoch, EntryCount);
     }
 
-    /// <summary>Which configuration this replica serves, as far as that is durable.</summary>
+    /// <summary>Returns the replica's epochs. The response waits until they are durable.</summary>
     public ReplicaResult<ReplicaStanding> Stand() => Respond(Standing, 0);
 
     private void Seal(long epoch)

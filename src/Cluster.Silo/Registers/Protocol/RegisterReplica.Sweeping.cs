@@ -13,12 +13,12 @@ internal sealed partial class RegisterReplica
     private SweepEntry _sweep = SweepEntry.None;
     private bool _knowsConfiguration;
 
-    /// <summary>What a register holds that this replica does not: it is absent, at a version above all that were removed.</summary>
+    /// <summary>The value of any register that this replica does not hold: absent, at a version above all removed ones.</summary>
     public Versioned Floor => _table.Blank.Current;
 
     /// <summary>
-    /// Whether weaker values of silos that are no members may be merged now. During a sweep, one member alone would get them, and the
-    /// others would refuse them afterwards.
+    /// Whether weaker values from non-members may be merged now. During a sweep, only one member would receive them, and the others would
+    /// reject them afterward.
     /// </summary>
     public bool HearsFormerMembers => IsServing && _sweep.Epoch == 0;
 
@@ -28,7 +28,7 @@ internal sealed partial class RegisterReplica
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
     public long MortalBytes => _table.MortalBytes + Weak.MortalBytes;
 
-    /// <summary>About how much memory a sweep would free. Looks at every register.</summary>
+    /// <summary>Estimates how much memory a sweep would free. Scans every register.</summary>
     /// <param name="before">See <see cref="ReplicaConfiguration.SweepBefore"/>.</param>
     public long GarbageBytes(long before)
     {
@@ -42,7 +42,7 @@ internal sealed partial class RegisterReplica
         return bytes + WeakGarbage(before).Sum(held => WeakStore.SizeOf(held.Key, held.Value));
     }
 
-    /// <summary>Takes note of the newest configuration that the silo knows.</summary>
+    /// <summary>Applies the newest configuration that the silo knows.</summary>
     /// <returns>The epoch that this replica is complete for.</returns>
     public ReplicaResult<long> Notice(string name, ReplicaConfiguration configuration)
     {
@@ -60,11 +60,11 @@ internal sealed partial class RegisterReplica
     private static bool IsGarbage(ValueView value, long before) =>
         value.IsBlank || Garbage.IsOver(value.Value, value.MadeAt, before);
 
-    /// <summary>A weaker deletion of a strong value stays: without it, that value would show again.</summary>
+    /// <summary>Excludes weaker deletions of strong values, because removing one would expose the strong value again.</summary>
     private IEnumerable<(string Key, LastWriterWins Value)> WeakGarbage(long before) =>
         Weak.Values.Where(held => Garbage.IsOver(held.Value, before) && !Weak.HasStrong(held.Key));
 
-    /// <summary>Carries out the sweep of an epoch that is known to have been activated. After a crash halfway, it is repeated.</summary>
+    /// <summary>Runs the sweep of an epoch that is known to be activated. A sweep interrupted by a crash runs again.</summary>
     private void SweepIfActivated(long epoch)
     {
         if (_sweep is not { Epoch: > 0 } sweep || sweep.Epoch != epoch || CompleteEpoch != epoch)
@@ -84,7 +84,7 @@ internal sealed partial class RegisterReplica
         Change(SweepEntry.None);
     }
 
-    /// <summary>A former member took no part in the sweep. Nobody will ask for its values again, and nobody would take them.</summary>
+    /// <summary>Drops the values of a former member that missed the sweep. No replica will request or accept them again.</summary>
     private void Release(ReplicaConfiguration configuration)
     {
         if (Epoch > configuration.Epoch || Bytes == 0)
@@ -112,7 +112,7 @@ internal sealed partial class RegisterReplica
         if (floor.Value == Floor)
             return;
 
-        // Behind the floor in the log, a weaker value would be taken for a late copy of one that was removed.
+        // If logged after the floor, a weaker value would be mistaken for a late copy of a removed one.
         foreach (var (key, state) in Weak.Unwritten.Where(delta => delta.Value.Value is not null).ToList())
             Change(new MergedEntry(key, state));
         Change(floor);

@@ -3,12 +3,12 @@ using Cluster.Silo.Registers.Repair;
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// One replica of the registers of one shard. Takes messages in and gives answers and journal entries out; it knows no time, no network
-/// and no disk, and is not safe for concurrent calls.
+/// One replica of a shard's registers. A state machine that turns requests into responses and journal entries, without using a clock, the
+/// network or the disk. Not thread-safe.
 /// </summary>
 /// <remarks>
 /// For each register it keeps a multi-writer ABD replica (the current version) and one open instance of CASPaxos, for the successor of
-/// that version. When the current version moves on, the instance is over. docs/decisions tells why both together are linearizable.
+/// that version. The instance ends when the current version advances. Decision 1 explains why the combination is linearizable.
 /// </remarks>
 internal sealed partial class RegisterReplica
 {
@@ -17,9 +17,9 @@ internal sealed partial class RegisterReplica
     private readonly RecentChanges _changes = new();
     private long _epochEntry;
 
-    /// <param name="incarnation">The identity of the disk: another one after it was lost.</param>
-    /// <param name="journal">The entries that the disk gave back, in their order.</param>
-    /// <param name="prefix">The letter of its registers in <see cref="Weak"/>.</param>
+    /// <param name="incarnation">The identity of the disk. It changes when the disk is lost.</param>
+    /// <param name="journal">The recovered entries, in order.</param>
+    /// <param name="prefix">The key prefix of its registers in <see cref="Weak"/>.</param>
     public RegisterReplica(ulong incarnation, IEnumerable<JournalEntry> journal, char prefix = WeakStore.ValuePrefix)
     {
         (Incarnation, _table) = (incarnation, new RegisterTable(prefix));
@@ -27,7 +27,7 @@ internal sealed partial class RegisterReplica
             Apply(entry);
     }
 
-    /// <summary>Set later by who replays a log, which tells its identity only at the end.</summary>
+    /// <summary>Set after replay, because the log reports its identity only at the end of recovery.</summary>
     public ulong Incarnation { get; set; }
 
     /// <summary>The shard's registers as weaker readers see them.</summary>
@@ -62,10 +62,10 @@ internal sealed partial class RegisterReplica
     public IEnumerable<KeyValuePair<string, RegisterState>> Freeze() =>
         _table.All.ToArray().Select(held => KeyValuePair.Create(held.Register, held.State.Unpack()));
 
-    /// <summary>Entries that stand for the state as it is now. Replaying later entries over them gives the same again.</summary>
+    /// <summary>Returns a snapshot of the current state as entries. Later entries can safely be replayed over it.</summary>
     public IEnumerable<JournalEntry> Capture()
     {
-        // Strong values that other replicas reported are found again by comparison. The floor comes after the values below it.
+        // Omit strong values reported by other replicas: anti-entropy restores them. The floor must follow the values below it.
         JournalEntry[] rest =
         [
             .. Weak.Registers
@@ -77,7 +77,7 @@ internal sealed partial class RegisterReplica
         return Freeze().Select(register => new InstalledEntry(register.Key, register.Value)).Concat(rest);
     }
 
-    /// <summary>Applies an entry that the disk gave back.</summary>
+    /// <summary>Applies an entry recovered from the log.</summary>
     public void Replay(JournalEntry entry) => Apply(entry);
 
     /// <summary>The state of a register, for watching and tests; it may not be durable yet.</summary>
@@ -96,7 +96,7 @@ internal sealed partial class RegisterReplica
         // Proposers act under active configurations only.
         SweepIfActivated(request.Epoch);
 
-        // The replica's own string: the request's would outlive its message wherever a change is remembered.
+        // Use the table's string instance. Otherwise the change history would keep each request's copy alive.
         var register = _table.Intern(request.Register);
         var state = Peek(register);
         var answer = request switch
@@ -144,7 +144,7 @@ internal sealed partial class RegisterReplica
         }
         else if (state.Current.Version > proposal.Base)
         {
-            // The instance is over here. A guarded proposal that was chosen may be what is current; otherwise it came too late.
+            // This instance has ended. A guarded proposal is too late, unless it was chosen and is the current value.
             return !proposal.Guarded || state.Current.Author == proposal.Result.Author ? ReplicaAnswer.Done : ReplicaAnswer.Overtaken;
         }
 
@@ -185,7 +185,7 @@ internal sealed partial class RegisterReplica
                 _table.Put(accepted.Register, state, EntryCount);
                 break;
             case ChosenEntry chosen:
-                // If a crash undoes this, the accepted proposal is still there and says the same: no answer has to wait for it.
+                // If a crash loses this entry, the accepted proposal still holds the value, so no response needs to wait for it.
                 state = Peek(chosen.Register);
                 if (state.Accepted is { } won && won.Result.Version == chosen.Version)
                 {

@@ -1,13 +1,13 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>What a replica knows of one register.</summary>
+/// <summary>A replica's state for one register.</summary>
 /// <param name="Current">The newest decided value: written by a plain write, or chosen as a successor.</param>
 /// <param name="Promised">Proposals of lower ballots are refused.</param>
 /// <param name="Accepted">
 /// The last proposal accepted. It counts only while it builds on the current version, see <see cref="Open"/>.
 /// </param>
 /// <param name="Recent">
-/// Which proposals were accepted last, kept when they are over, so that a proposer can learn that its own was not.
+/// The last accepted proposals. They outlive their instances, so that a proposer can learn that its own was never accepted.
 /// </param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.RegisterState")]
 internal sealed record RegisterState(
@@ -21,13 +21,13 @@ internal sealed record RegisterState(
     /// </summary>
     public Proposal? Open => Accepted is not null && Accepted.Base == Current.Version ? Accepted : null;
 
-    /// <summary>Whether both say the same. No two values have one version, so their bytes are not compared.</summary>
+    /// <summary>Whether the states are equivalent. A version identifies its value, so the bytes are not compared.</summary>
     public bool IsSameAs(RegisterState other) =>
         (Current.Version, Promised, Open?.Mark, Recent) == (other.Current.Version, other.Promised, other.Open?.Mark, other.Recent);
 
     /// <summary>
-    /// What several replicas of a quorum know together: the newest decided value, the highest promise, and of the proposals open on that
-    /// value the one with the highest ballot, which is the only one that can have been chosen.
+    /// Merges the states of a quorum. Keeps the newest decided value, the highest promise, and the open proposal on that value with the
+    /// highest ballot, which is the only one that can have been chosen.
     /// </summary>
     public static RegisterState Merge(IEnumerable<RegisterState> states)
     {

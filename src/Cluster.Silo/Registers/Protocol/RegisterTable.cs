@@ -8,14 +8,14 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <summary>The states of a strong replica's registers. The ones changed last are objects, and the others are packed.</summary>
 internal sealed class RegisterTable
 {
-    /// <summary>What a packed register takes beside its name and value.</summary>
+    /// <summary>The bytes that a packed register uses in addition to its name and value.</summary>
     private const int Overhead = 240;
 
     private readonly LeafTable<Slot> _table;
     private readonly Cell?[] _recent = new Cell?[64];
     private int _next;
 
-    /// <param name="prefix">The letter of its registers in the <see cref="WeakStore"/>.</param>
+    /// <param name="prefix">The key prefix of its registers in the <see cref="WeakStore"/>.</param>
     public RegisterTable(char prefix)
     {
         Prefix = prefix;
@@ -27,7 +27,7 @@ internal sealed class RegisterTable
 
     public WeakStore Weak { get; }
 
-    /// <summary>The state of a register that is not here.</summary>
+    /// <summary>The state of any register that is not in the table.</summary>
     public RegisterState Blank { get; set; } = RegisterState.Initial;
 
     public int Count => _table.Count;
@@ -57,10 +57,10 @@ internal sealed class RegisterTable
     public IEnumerable<(string Register, PackedState State)> InLeaf(int leaf) =>
         _table.InLeaf(leaf).Select(cell => (cell.Name, cell.Value.State));
 
-    /// <summary>The table's own string for a name, so that the caller's copy need not live on.</summary>
+    /// <summary>Returns the table's string instance for a name, so that the caller's copy can be collected.</summary>
     public string Intern(string register) => _table.Find(register)?.Name ?? register;
 
-    /// <summary>The number of the journal entry that an answer about a register has to wait for.</summary>
+    /// <summary>The number of the journal entry that must be durable before a response about the register is sent.</summary>
     public long DurableThrough(string register) => _table.Find(register)?.Value.DurableThrough ?? 0;
 
     public long ChangedAt(ReadOnlySpan<char> register) => _table.Find(register)?.ChangedAt ?? 0;

@@ -3,20 +3,20 @@ using System.Text.Json.Serialization;
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Who replicates a shard: a record that is changed only by compare-and-swap (Lamport, Malkhi, Zhou: Vertical Paxos and Primary-Backup
-/// Replication, PODC 2009).
+/// The replica set of a shard, changed only by compare-and-swap (Lamport, Malkhi, Zhou: Vertical Paxos and Primary-Backup Replication, PODC
+/// 2009).
 /// </summary>
 /// <remarks>
 /// A new configuration first catches up from the last active one and is activated when a quorum of its members has. Proposers act
 /// under active configurations only; one that was never active can be given up, since nothing was ever decided under it.
 /// </remarks>
-/// <param name="Epoch">Counts configurations up; the first is 1.</param>
+/// <param name="Epoch">Increases with each configuration. The first is the map's founding epoch.</param>
 /// <param name="Members">The replicas.</param>
 /// <param name="IsActive">Whether a quorum of the members has caught up.</param>
 /// <param name="SourceEpoch">The last active configuration before this one; 0 before the first.</param>
 /// <param name="Sources">Its members.</param>
 /// <param name="Origin">
-/// Changes under this configuration have no lower time. It rises when the shard is swept, restored or begins with nothing; else it is 0.
+/// The minimum time of new versions. It rises when the shard is swept, restored or restarted empty; until then it is 0.
 /// </param>
 /// <param name="SweepBefore">
 /// Set for a sweep: registers that were deleted or had expired before this time are removed. Microseconds since 1970.
@@ -42,8 +42,7 @@ internal sealed record ReplicaConfiguration(
         : new ReplicaConfiguration(Epoch + 1, members, false, SourceEpoch, Sources, Origin);
 
     /// <summary>
-    /// A configuration that has nothing to catch up from. Only for a shard of which no quorum can ever be had again: all that it held is
-    /// given up.
+    /// Returns a configuration without sources, which discards the shard's data. Use it only if the quorum is permanently lost.
     /// </summary>
     public ReplicaConfiguration BeginAnew(IReadOnlyList<ReplicaMember> members) => new(Epoch + 1, members, false, 0, [], Epoch + 1);
 

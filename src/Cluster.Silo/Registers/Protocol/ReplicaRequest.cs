@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>What a proposer asks of a replica.</summary>
+/// <summary>A request from a proposer to a replica.</summary>
 /// <param name="Epoch">The configuration that the proposer acts under; a replica serves only its own.</param>
 /// <param name="Register">The register's name.</param>
 internal abstract record ReplicaRequest(long Epoch, string Register);
@@ -17,18 +17,18 @@ internal sealed record PrepareRequest(long Epoch, string Register, Ballot Ballot
 /// <summary>Asks to accept a proposal.</summary>
 /// <param name="Epoch">See <see cref="ReplicaRequest"/>.</param>
 /// <param name="Register">See <see cref="ReplicaRequest"/>.</param>
-/// <param name="Proposal">What to accept.</param>
+/// <param name="Proposal">The proposal.</param>
 /// <param name="BaseBallot">The ballot that chose the base, by which a replica that had accepted it knows that it was chosen.</param>
 /// <param name="BaseValue">
-/// The base itself, for replicas that may not have it. A replica never accepts a successor of what it does not hold.
+/// The base value, for replicas that may lack it. A replica accepts a successor only if it holds the base.
 /// </param>
 internal sealed record ProposeRequest(long Epoch, string Register, Proposal Proposal, Ballot? BaseBallot, Versioned? BaseValue)
     : ReplicaRequest(Epoch, Register);
 
-/// <summary>Tells that the proposal accepted under this ballot was chosen. Nobody waits for the answer.</summary>
+/// <summary>Notifies a replica that the proposal accepted under this ballot was chosen. One-way.</summary>
 internal sealed record CommitRequest(long Epoch, string Register, Ballot Ballot, Carstamp Version) : ReplicaRequest(Epoch, Register);
 
-/// <summary>A request on its way to a replica; the answer is given back with the same attempt.</summary>
+/// <summary>An outgoing request. Its response must be passed back with the same attempt number.</summary>
 internal sealed record ReplicaCall(string Replica, long Attempt, ReplicaRequest Request);
 
 /// <summary>A replica's answer, with its epoch and the register's state after the request.</summary>
@@ -36,7 +36,7 @@ internal sealed record ReplicaCall(string Replica, long Attempt, ReplicaRequest 
 internal sealed record ReplicaResponse(
     [property: Id(0)] ReplicaAnswer Answer, [property: Id(1)] long Epoch, [property: Id(2)] RegisterState State);
 
-/// <summary>What a replica made of a request.</summary>
+/// <summary>The outcome of a request at a replica.</summary>
 internal enum ReplicaAnswer
 {
     Done,
@@ -44,24 +44,24 @@ internal enum ReplicaAnswer
     /// <summary>A higher ballot was promised. Final: this ballot is never accepted here any more.</summary>
     Outbid,
 
-    /// <summary>A guarded proposal met a newer version. Final.</summary>
+    /// <summary>The replica has a newer version than the guarded proposal's base. Final.</summary>
     Overtaken,
 
-    /// <summary>The proposal's base is not here; send it along.</summary>
+    /// <summary>The replica lacks the proposal's base. Retry with the base value.</summary>
     BaseMissing,
 
     /// <summary>The replica knows a later configuration.</summary>
     StaleEpoch,
 
-    /// <summary>The replica has not caught up under the request's configuration, or has not heard of it.</summary>
+    /// <summary>The replica does not know the request's configuration, has not caught up with it, or is in doubt.</summary>
     NotServing,
 }
 
-/// <summary>What handling a message led to.</summary>
-/// <param name="Response">The answer, to be held back until it may leave.</param>
-/// <param name="Entries">Changes to append to the journal, in this order, before anything that a later message leads to.</param>
+/// <summary>The result of handling a message.</summary>
+/// <param name="Response">The response, to be sent once its state is durable.</param>
+/// <param name="Entries">Entries to append to the journal in order, before those of any later message.</param>
 /// <param name="DurableThrough">
-/// The answer must not leave before this many entries of the replica are durable: it tells of state that a crash could otherwise undo.
+/// The number of entries that must be durable before the response is sent. Otherwise a crash could undo the state that it reports.
 /// </param>
 internal readonly record struct ReplicaResult<TResponse>(TResponse Response, JournalEntry[] Entries, long DurableThrough);
 

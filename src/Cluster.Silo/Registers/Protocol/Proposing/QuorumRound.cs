@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>Asks all replicas something and waits for a quorum of answers; an operation is one such round or a few in a row.</summary>
+/// <summary>Sends a request to the replicas and waits for a quorum of responses. An operation does this one or more times.</summary>
 internal abstract class QuorumRound(RegisterProposer proposer)
 {
     private readonly List<(string Replica, ReplicaResponse Response)> _answers = [];
@@ -10,14 +10,14 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     private int _agreed;
     private int _refused;
 
-    /// <summary>Distinguishes the questions of all rounds of a proposer.</summary>
+    /// <summary>Identifies the current request among all rounds of the proposer.</summary>
     public long Attempt { get; private set; }
 
     protected RegisterProposer Proposer => proposer;
 
     protected int Quorum => proposer.Configuration.Quorum;
 
-    /// <summary>Replicas that need not be asked because of what they said in the question before.</summary>
+    /// <summary>The number of replicas that count toward the quorum because their previous response already showed the value.</summary>
     protected int Holders { get; private set; }
 
     protected IEnumerable<ReplicaResponse> Agreed => Answers(agreed: true);
@@ -28,10 +28,10 @@ internal abstract class QuorumRound(RegisterProposer proposer)
 
     protected IEnumerable<ReplicaResponse> Refusals => Answers(agreed: false);
 
-    /// <summary>Every replica has answered, and none agreed.</summary>
+    /// <summary>Whether every replica rejected the request.</summary>
     protected bool IsRefusedByAll => _unanswered.Count == 0 && Holders == 0 && _agreed == 0;
 
-    /// <summary>So many refused for good that no quorum can be had any more.</summary>
+    /// <summary>Whether so many replicas rejected the request that a quorum is impossible.</summary>
     protected bool IsHopeless => _refused > proposer.Configuration.Members.Count - Quorum;
 
     /// <summary>Begins the round, or begins it again under another configuration.</summary>
@@ -65,7 +65,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         }
     }
 
-    /// <summary>Asks those again who have not answered: either message may have been lost. Called from time to time.</summary>
+    /// <summary>Retries unanswered requests, since the request or the response may have been lost. Called periodically.</summary>
     public virtual void Resend()
     {
         foreach (var (replica, request) in _unanswered)
@@ -73,8 +73,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         Widen();
     }
 
-    /// <summary>Asks those replicas, too, that were spared.</summary>
-    /// <returns>The replicas that have kept the round waiting; none when nobody was spared.</returns>
+    /// <summary>Sends the request to the replicas that were skipped at first.</summary>
+    /// <returns>The replicas that were slow to respond; empty if no replica was skipped.</returns>
     public IReadOnlyList<string> Widen()
     {
         if (_spared.Count == 0)
@@ -86,10 +86,10 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         return waitedFor;
     }
 
-    /// <summary>Asks every replica for which <paramref name="holds"/> is not true of its answer to the last question.</summary>
-    /// <param name="request">The question.</param>
-    /// <param name="holds">Null to ask all.</param>
-    /// <param name="spares">Whether to ask no more than a quorum as long as they answer, where the proposer knows whom to prefer.</param>
+    /// <summary>Sends a request to every replica whose previous response does not satisfy <paramref name="holds"/>.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="holds">Null to exclude no replica.</param>
+    /// <param name="spares">Whether to contact only a quorum at first, if the proposer ranks the replicas.</param>
     protected void Ask(ReplicaRequest request, Func<RegisterState, bool>? holds = null, bool spares = false)
     {
         var holders = holds is null

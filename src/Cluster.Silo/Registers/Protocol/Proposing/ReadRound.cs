@@ -1,13 +1,12 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// A linearizable read: one round trip when a quorum agrees, two when it does not. The second makes sure that a quorum holds what the
-/// read returns before it returns: the write-back of ABD for a decided value, and for a proposal its own acceptance, under its own ballot.
+/// A linearizable read: one round trip if a quorum agrees, otherwise two. The second ensures that a quorum holds the result before the read
+/// returns. It writes back a decided value, as in ABD, or resends an open proposal under that proposal's ballot.
 /// </summary>
 /// <remarks>
-/// A read that may lag behind by some versions takes the decided value and leaves a proposal for so many versions more alone: one round
-/// trip, always. Nothing that completed can lie behind that proposal, since whoever accepted a successor of it would have shown it as
-/// decided.
+/// A bounded read returns the decided value in one round trip if an open proposal is within its version bound. No completed write can be
+/// newer than that proposal: a replica that accepted a successor would have reported the proposal as decided.
 /// </remarks>
 internal sealed class ReadRound(RegisterProposer proposer, RegisterOperation operation, long maxVersionsBehind) : QuorumRound(proposer)
 {
@@ -40,7 +39,7 @@ internal sealed class ReadRound(RegisterProposer proposer, RegisterOperation ope
         }
         else if (merged.Open is { } open)
         {
-            // It may have been chosen, and then whoever proposed it may have been answered: it must not be passed over.
+            // The proposal may already be chosen and acknowledged, so the read must not ignore it.
             _found = open.Result;
             bool Holds(RegisterState state) => state.Open is { } own && own.Ballot == open.Ballot && own.Base == open.Base;
             if (Count(Holds) >= Quorum)
@@ -53,8 +52,8 @@ internal sealed class ReadRound(RegisterProposer proposer, RegisterOperation ope
             _found = merged.Current;
             if (_found.Version.Step > 0)
             {
-                // Only a chosen value is ever current with a step: a quorum has accepted it, and every later quorum shows it. Nothing to
-                // write back.
+                // A current value with a nonzero step was chosen. A quorum accepted it and every later quorum sees it, so no write-back is
+                // needed.
                 Complete(_found);
                 return;
             }

@@ -1,4 +1,4 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>The value that a read-modify-write puts in place; null makes the register absent.</summary>
+/// <summary>The new value from a read-modify-write; null deletes the register.</summary>
 internal sealed record RegisterChange(byte[]? Value);

@@ -1,34 +1,33 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>An operation on one register, as its proposer carries it out.</summary>
+/// <summary>The proposer's state for one operation on a register.</summary>
 /// <param name="change">
-/// For a read-modify-write: maps what the register holds to what it shall hold, or to null to leave it alone. It may be called several
-/// times and must not have effects. Null for reads and plain writes.
+/// For a read-modify-write, maps the current value to the new one, or to null for no change. It may be called several times and must have
+/// no side effects. Null for reads and plain writes.
 /// </param>
 /// <param name="completed">Called once, when the outcome is known.</param>
 internal sealed class RegisterOperation(Func<Versioned, RegisterChange?>? change, Action<RegisterOperation>? completed)
 {
     public RegisterOutcome Outcome { get; private set; }
 
-    /// <summary>Whether a round is under way for it, or was.</summary>
+    /// <summary>Whether a round has been started for the operation.</summary>
     public bool IsBegun { get; internal set; }
 
-    /// <summary>What was read or written; what the register held, when a read-modify-write left it alone. Null unless done.</summary>
+    /// <summary>The value read or written, or the current value if a read-modify-write changed nothing. Null unless done.</summary>
     public Versioned? Result { get; private set; }
 
-    /// <summary>Of a read: how many versions newer than the result may have been acknowledged before it began, at most.</summary>
+    /// <summary>For a read, the maximum number of newer versions that may have been acknowledged before it began.</summary>
     public long VersionsBehind { get; private set; }
 
-    /// <summary>Whether the register was changed.</summary>
     public bool Changed { get; private set; }
 
     /// <summary>
-    /// With <see cref="RegisterOutcome.Unknown"/>: the change of which nobody knows whether it was chosen. Replicas may remember, see
+    /// With <see cref="RegisterOutcome.Unknown"/>, the change that may or may not have been chosen. Replicas may still know; see
     /// <see cref="RecentChanges"/>.
     /// </summary>
     public ProposedChange? Overtaken { get; private set; }
 
-    /// <summary>What the round under way makes of the operation, should it succeed.</summary>
+    /// <summary>The operation's result if the current round succeeds.</summary>
     internal (Versioned Result, bool Changed) Tentative { get; set; }
 
     internal RegisterChange? Apply(Versioned current) => change!(current);
@@ -47,6 +46,6 @@ internal sealed class RegisterOperation(Func<Versioned, RegisterChange?>? change
         completed?.Invoke(this);
     }
 
-    /// <summary>The change that was overtaken is known to have been chosen before. Nobody is told again.</summary>
+    /// <summary>Records that the overtaken change was chosen after all. Does not invoke the callback again.</summary>
     internal void Find() => (Outcome, Result, Changed) = (RegisterOutcome.Done, Tentative.Result, Tentative.Changed);
 }

@@ -1,15 +1,15 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Carries out operations on one register against the replicas of a configuration. Takes operations, answers and the passing of time in
-/// and gives requests out; it is not safe for concurrent calls.
+/// Runs operations on one register against the replicas of a configuration. A state machine whose inputs are operations, responses and
+/// timer ticks, and whose outputs are requests. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Any number of proposers may act on a register at once without harm to its linearizability. Where one does most of the work, its
-/// changes take one round trip and one sync of the log.
+/// A register stays linearizable with any number of concurrent proposers. If one proposer does most of the work, its changes take one round
+/// trip and one log sync.
 /// </remarks>
 /// <param name="register">The register's name.</param>
-/// <param name="id">Belongs to this object alone, for ever: versions and ballots are made unique by it.</param>
+/// <param name="id">Unique to this instance and never reused. It makes versions and ballots unique.</param>
 /// <param name="configuration">An active configuration.</param>
 internal sealed class RegisterProposer(string register, long id, ReplicaConfiguration configuration)
 {
@@ -28,27 +28,27 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
 
     public ReplicaConfiguration Configuration { get; private set; } = configuration;
 
-    /// <summary>An epoch later than the configuration's that a replica spoke of: time to read the configuration again.</summary>
+    /// <summary>A later epoch that a replica reported. If it is set, the configuration must be reloaded.</summary>
     public long? LaterEpoch { get; private set; }
 
-    /// <summary>How many rounds are under way or are about to begin.</summary>
+    /// <summary>The number of running rounds plus queued updates.</summary>
     public int Active => _rounds.Count + _waiting.Count;
 
-    /// <summary>Whether an update has given way to another proposer and waits for the next <see cref="Resend"/>.</summary>
+    /// <summary>Whether an update is backing off after a conflict, until the next <see cref="Resend"/>.</summary>
     public bool IsYielding => _update?.IsYielding == true;
 
     /// <summary>
-    /// Which replicas reads ask: a quorum of those with the lowest ranks, and the others only when these are slow (<see cref="Widen"/>).
-    /// Any quorum will do, and each one more that is asked costs as much again. Null to ask all at once.
+    /// Ranks replicas for reads. A read contacts the lowest-ranked quorum, and the others only if it is slow (<see cref="Widen"/>). Any
+    /// quorum is correct, and each extra replica adds cost. Null to contact all replicas.
     /// </summary>
     public Func<string, int>? Rank { get; init; }
 
-    /// <summary>Gives the time for <see cref="OperationId.Number"/>. A wrong one only makes sweeps late, or outcomes unknown.</summary>
+    /// <summary>The clock for <see cref="OperationId.Number"/>. A wrong time only delays sweeps or makes outcomes unknown.</summary>
     public Func<long>? Clock { get; init; }
 
     internal RegisterLead? Lead { get; set; }
 
-    /// <summary>A linearizable read, or one that may miss so many of the versions that were acknowledged before it began.</summary>
+    /// <summary>Starts a linearizable read, or a bounded read that may miss the given number of acknowledged versions.</summary>
     public RegisterOperation Read(Action<RegisterOperation>? completed = null, long maxVersionsBehind = 0)
     {
         var operation = new RegisterOperation(null, completed) { IsBegun = true };
@@ -60,14 +60,14 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     /// <remarks>Not for shards that are swept: it could come between a version and a successor that is lifted to the origin.</remarks>
     public RegisterOperation WriteWithoutLead(byte[]? value, Action<RegisterOperation>? completed = null)
     {
-        // Our own newer version would make the replicas refuse what we propose on the old one.
+        // This write outdates the cached version, so the replicas would reject proposals based on it.
         Lead = null;
         var operation = new RegisterOperation(null, completed) { IsBegun = true };
         new WriteRound(this, operation, value).Start();
         return operation;
     }
 
-    /// <summary>A linearizable write in one round trip for who leads.</summary>
+    /// <summary>Queues a linearizable write. It takes one round trip if this proposer is the leader.</summary>
     public RegisterOperation Write(byte[]? value, Action<RegisterOperation>? completed = null)
     {
         var change = new RegisterChange(value);
@@ -84,10 +84,10 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
         return operation;
     }
 
-    /// <summary>Takes back an operation that has not been begun; true if it surely has no effect.</summary>
+    /// <summary>Removes an operation that has not started. Returns true if it is guaranteed to have no effect.</summary>
     public bool TryWithdraw(RegisterOperation operation) => _waiting.Remove(operation);
 
-    /// <summary>Stops asking for a read that nobody waits for any more.</summary>
+    /// <summary>Cancels a read whose caller no longer waits.</summary>
     public void Abandon(RegisterOperation read)
     {
         foreach (var round in _rounds.Values.ToArray())
@@ -97,7 +97,7 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
         }
     }
 
-    /// <summary>Acts under another configuration from now on; what is under way goes on there.</summary>
+    /// <summary>Switches to a later configuration and restarts the running rounds under it.</summary>
     public void Configure(ReplicaConfiguration configuration)
     {
         if (!configuration.IsActive)
@@ -119,18 +119,18 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
             round.Receive(replica, response);
     }
 
-    /// <summary>To be called from time to time while operations are under way, at intervals that differ between proposers.</summary>
+    /// <summary>Retries running rounds. Call it periodically, at intervals that differ between proposers.</summary>
     public void Resend()
     {
         foreach (var round in _rounds.Values.ToArray())
             round.Resend();
     }
 
-    /// <summary>To be called when reads take longer than they should: asks the replicas that were spared.</summary>
-    /// <returns>The replicas that were waited for; none when nobody was spared.</returns>
+    /// <summary>Sends pending reads to the replicas that were skipped. Call it when reads are slow.</summary>
+    /// <returns>The replicas that were slow to respond; empty if no replica was skipped.</returns>
     public IReadOnlyList<string> Widen() => _rounds.Count == 0 ? [] : [.. _rounds.Values.SelectMany(round => round.Widen())];
 
-    /// <summary>The requests to send, each once. Changes that have come since the last time begin now, together.</summary>
+    /// <summary>Drains the outgoing requests. Queued updates start first, as one batch, unless a batch is running.</summary>
     public ReplicaCall[] TakeCalls()
     {
         StartWaiting();
@@ -143,7 +143,7 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
 
     internal void Send(ReplicaCall call) => _calls.Add(call);
 
-    /// <summary>Tells all replicas something to which no answer is awaited.</summary>
+    /// <summary>Sends a one-way request to all replicas.</summary>
     internal void Announce(ReplicaRequest request)
     {
         for (var index = 0; index < Configuration.Members.Count; index++)

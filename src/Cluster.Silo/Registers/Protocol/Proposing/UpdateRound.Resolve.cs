@@ -3,15 +3,15 @@ namespace Cluster.Silo.Registers.Protocol;
 internal sealed partial class UpdateRound
 {
     /// <summary>
-    /// Whether our proposal was made before this epoch's sweep, which decided every proposal that a member held. So none holds ours, and
-    /// it is made anew at the origin: below that, it would not bury the weaker writes that were made since the sweep began.
+    /// Whether our proposal predates this epoch's sweep. The sweep decided every proposal that a member held, so no member holds ours. It
+    /// must be recreated at the origin: a lower version would not supersede weaker writes made since the sweep began.
     /// </summary>
     private bool PrecedesSweep =>
         Proposer.Configuration is { SweepBefore: not null, Origin: var origin } && _mine!.Result.Version.Time < origin;
 
     /// <summary>
-    /// Our proposal failed to be accepted by a quorum, yet some replica may hold it and somebody may have it chosen. A quorum that has
-    /// promised our new ballot shows whether it was chosen, can still be, or is over.
+    /// Resolves our proposal after it missed a quorum. A replica may still hold it, and another proposer may get it chosen. The quorum that
+    /// promised our new ballot shows whether it was chosen, can still be chosen, or is obsolete.
     /// </summary>
     private void Resolve(RegisterState merged)
     {
@@ -43,7 +43,7 @@ internal sealed partial class UpdateRound
     }
 
     /// <summary>
-    /// Nothing else was chosen on our base, nor anything newer completed: what we proposed is as good under the new ballot.
+    /// Retries our proposal under the new ballot. This is safe because nothing else was chosen on its base, and nothing newer completed.
     /// </summary>
     private void ProposeAgain()
     {
@@ -51,7 +51,7 @@ internal sealed partial class UpdateRound
         AskToAccept(baseBallot: null, _mineBase);
     }
 
-    /// <summary>The register has moved on from our base, and whether over our proposal or past it these answers don't tell.</summary>
+    /// <summary>Reports an unknown outcome: the register is past our base, and the responses don't show if our proposal won.</summary>
     private void Lose()
     {
         Proposer.Finish(this);

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Carries out changes to a register by CASPaxos (Rystsov, arXiv:1802.07000), all that were waiting as one: one round trip for
-/// who leads already, two for who has to take the lead.
+/// Applies all queued changes of a register as one batch, using CASPaxos (Rystsov, arXiv:1802.07000). It takes one round trip if the
+/// proposer is already the leader, and two if it must prepare first.
 /// </summary>
 internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOperation[] operations) : QuorumRound(proposer)
 {
@@ -17,22 +17,22 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     private enum Phase
     {
-        /// <summary>Asking for promises.</summary>
+        /// <summary>Waiting for a quorum to promise the ballot.</summary>
         Preparing,
 
-        /// <summary>Having another proposer's proposal chosen, which may have been chosen before.</summary>
+        /// <summary>Completing an open proposal that the prepare phase found, since it may already be chosen.</summary>
         Finishing,
 
-        /// <summary>Having our own proposal chosen.</summary>
+        /// <summary>Waiting for a quorum to accept our proposal.</summary>
         Proposing,
 
-        /// <summary>Nothing is to be changed, and what that rests on was known from before: asking whether it still holds.</summary>
+        /// <summary>The batch leaves the cached value unchanged. Checking that this value is still current.</summary>
         Confirming,
 
-        /// <summary>Nothing is to be changed: making sure that a quorum holds what that rests on.</summary>
+        /// <summary>The batch changes nothing. Writing the value that it read back to a quorum.</summary>
         Settling,
 
-        /// <summary>Letting a proposer with a higher ballot go first.</summary>
+        /// <summary>Backing off in favor of a competing proposer.</summary>
         Yielding,
     }
 
@@ -67,7 +67,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     {
         if (_isProposing && IsRefusedByAll && Refusals.All(refusal => _tried.TrueForAll(refusal.State.Recent.Exclude)))
         {
-            // No replica has it, none will take it: nobody can ever have it chosen.
+            // No replica has accepted our proposal and none will, so it can never be chosen.
             (_mine, _isProposing) = (null, false);
             Prepare();
             return;
@@ -115,7 +115,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         Ask(new PrepareRequest(Epoch, Proposer.Register, _ballot));
     }
 
-    /// <summary>Waits for the next <see cref="Resend"/> before it tries with a higher ballot.</summary>
+    /// <summary>Backs off until the next <see cref="Resend"/>, which retries with a higher ballot.</summary>
     private void Yield()
     {
         Proposer.Lead = null;
@@ -139,7 +139,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         }
     }
 
-    /// <summary>Has the only proposal that can have been chosen on this base chosen under our ballot.</summary>
+    /// <summary>Proposes, under our ballot, the only value that may already be chosen on this base.</summary>
     private void Finish(Proposal open, Versioned current)
     {
         _known = current;
@@ -159,7 +159,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
             ProposeAgain();
         else
         {
-            // Chosen on the same base as ours was meant for: ours can't be chosen any more, and never was.
+            // Another proposal was chosen on our base, so ours never was and never will be.
             _mine = null;
             ProposeOwn(isGuarded: false);
         }

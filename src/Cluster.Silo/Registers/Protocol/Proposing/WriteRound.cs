@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// A plain write without a leader, in two round trips that no other proposer can hold up: ask a quorum for the newest version, then
-/// store under a newer one (Lynch and Shvartsman's multi-writer form of ABD).
+/// A leaderless write in two round trips, which no other proposer can block. It reads the newest version from a quorum, then stores the
+/// value under a higher one (Lynch and Shvartsman's multi-writer form of ABD).
 /// </summary>
 internal sealed class WriteRound(RegisterProposer proposer, RegisterOperation operation, byte[]? value) : QuorumRound(proposer)
 {
@@ -10,7 +10,7 @@ internal sealed class WriteRound(RegisterProposer proposer, RegisterOperation op
 
     public override void Start()
     {
-        // Once stored anywhere it may have been read: it goes on under the version that it has.
+        // A value stored on any replica may have been read, so a restarted round keeps its version.
         if (_written is null)
             Ask(new ReadRequest(Proposer.Configuration.Epoch, Proposer.Register));
         else

@@ -1,25 +1,25 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Continues a shard when the record of its configuration is lost, from the newest configuration that a silo has kept. That one may be
-/// older than the lost record: it is good only if nothing can have been decided under a later one.
+/// Recovers a shard's lost configuration record from the newest copy on a silo. The copy may be older than the lost record, so it is usable
+/// only if nothing can have been decided under a later configuration.
 /// </summary>
 /// <remarks>
-/// Before a configuration is activated, a quorum of the members that it catches up from refuse earlier epochs. So where a quorum of them is
-/// there and knows no later epoch, none was activated.
+/// Before a configuration is activated, a quorum of its sources is sealed against earlier epochs. So if a quorum of them responds and knows
+/// no later epoch, no later configuration was activated.
 /// </remarks>
 internal static class ConfigurationRecovery
 {
-    /// <summary>The shard continues so many epochs later: silos that are away may know some that nobody else has heard of.</summary>
+    /// <summary>The number of epochs to skip, because absent silos may know epochs that no other silo has seen.</summary>
     public const long Ahead = 1000;
 
-    /// <summary>The configuration to go on with, whose members catch up first; null when too few replicas are there to tell.</summary>
+    /// <summary>Returns the next configuration, whose members must catch up first; null if too few replicas responded.</summary>
     /// <param name="kept">The newest configuration that a silo has kept.</param>
     /// <param name="found">
-    /// The replicas that are there. They have to be asked when the record is known to be lost: what they said before may be out of date.
+    /// The replicas that responded. Query them after the record is known to be lost, because earlier responses may be stale.
     /// </param>
     /// <param name="isEverySiloHere">Whether no other silo can have a replica of the shard.</param>
-    /// <param name="isInMemory">Whether a replica that was restarted has lost all.</param>
+    /// <param name="isInMemory">Whether a replica loses its data when it restarts.</param>
     public static ReplicaConfiguration? TryContinue(
         ReplicaConfiguration kept, IReadOnlyCollection<FoundReplica> found, bool isEverySiloHere, bool isInMemory)
     {
@@ -36,11 +36,11 @@ internal static class ConfigurationRecovery
         if (kept.IsActive)
             return IsLatest(kept.Members) ? kept : null;
 
-        // The first configuration has nothing to catch up from, so nobody was sealed when it was given up for another.
+        // The first configuration has no sources, so replacing it would not have sealed any replica.
         if (kept.SourceEpoch == 0 ? !isEverySiloHere || found.Any(replica => replica.Epoch > kept.Epoch) : !IsLatest(kept.Sources))
             return null;
 
-        // The lost record may have called it active.
+        // The lost record may have marked it active.
         var members = found.Where(replica => kept.Members.Contains(replica.Member)).ToList();
         if (members.Count(replica => replica.Complete == kept.Epoch && replica.Epoch == kept.Epoch) >= kept.Quorum)
             return kept.Activate();
@@ -51,7 +51,7 @@ internal static class ConfigurationRecovery
                 quorumOf.Count);
     }
 
-    /// <summary>Whether so many have come back with nothing that no majority will ever be there again.</summary>
+    /// <summary>Whether so many members restarted without their data that a quorum is permanently lost.</summary>
     private static bool IsLost(IReadOnlyList<ReplicaMember> members, IReadOnlyCollection<FoundReplica> found) =>
         found.Count(replica => members.Any(member => member.Name == replica.Member.Name && member != replica.Member)) > members.Count
             - ReplicaConfiguration.QuorumOf(members.Count);

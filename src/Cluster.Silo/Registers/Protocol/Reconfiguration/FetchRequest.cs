@@ -1,13 +1,13 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>Asks a member of the last active configuration for a page of its registers.</summary>
-/// <param name="Epoch">The configuration that the asker joins.</param>
-/// <param name="SourceEpoch">The last active configuration, for which the answerer must be complete.</param>
+/// <param name="Epoch">The configuration that the requester joins.</param>
+/// <param name="SourceEpoch">The last active configuration, with which the source must have caught up.</param>
 /// <param name="After">The last name of the page before, or null for the first page.</param>
 /// <param name="Limit">How many registers a page has; a shorter page is the last.</param>
-/// <param name="Incarnation">The disk of the member that is meant. 0 from silos of 0.1.0, which do not say.</param>
+/// <param name="Incarnation">The expected identity of the source's disk. Silos of 0.1.0 send 0.</param>
 /// <param name="Leaf">The first leaf of the page. Null from earlier releases, which use <paramref name="After"/> and the limit.</param>
-/// <param name="Digests">The digests of the asker's leaves, so that equal ones are not sent; null when it has no registers.</param>
+/// <param name="Digests">The requester's leaf digests, so that equal leaves are skipped; null if it has no registers.</param>
 /// <param name="WeakOrigin">Set to ask for weaker values, in place of strong ones: the origin of a sweep, else 0.</param>
 /// <param name="WithCollections">Whether counters, sets and maps come with the weaker values. Silos of 0.3.0 ignore it.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.FetchRequest")]
@@ -23,9 +23,9 @@ internal sealed record FetchRequest(
     [property: Id(23)] bool WithCollections = false);
 
 /// <summary>A page of a sealed replica's registers.</summary>
-/// <param name="Answer">What became of the request.</param>
+/// <param name="Answer">The outcome of the request.</param>
 /// <param name="Epoch">The replica's epoch.</param>
-/// <param name="Registers">The page in the order of names, between silos of which one is of an earlier release.</param>
+/// <param name="Registers">The page in name order. Used only if either silo runs an earlier release.</param>
 /// <param name="IsLast">Whether no page follows.</param>
 /// <param name="Recall">Whether the replica may have forgotten something.</param>
 /// <param name="Packed">The page by leaves, see <see cref="TransferPages"/>.</param>
@@ -42,15 +42,15 @@ internal sealed record FetchResponse(
     [property: Id(21)] int Next = 0,
     [property: Id(22)] Versioned? Floor = null);
 
-/// <summary>What became of a <see cref="FetchRequest"/>.</summary>
+/// <summary>The outcome of a <see cref="FetchRequest"/>.</summary>
 internal enum FetchAnswer
 {
     Page,
 
-    /// <summary>The answerer knows a later configuration.</summary>
+    /// <summary>The source knows a later configuration.</summary>
     StaleEpoch,
 
-    /// <summary>The answerer is empty or has missed the source configuration; it cannot stand for a member of it.</summary>
+    /// <summary>The source is empty or missed the source configuration, so it cannot supply that configuration's data.</summary>
     Incomplete,
 
     /// <summary>A page of a replica that may have forgotten something; <see cref="FetchResponse.Recall"/> says why.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Protocol;
 
-/// <summary>What a replica knows of configurations.</summary>
+/// <summary>The epochs that a replica reports during configuration recovery.</summary>
 /// <param name="Member">The silo, and the disk that the replica is on.</param>
 /// <param name="Epoch">Requests of earlier epochs are refused.</param>
 /// <param name="Complete">The last epoch that it had caught up with.</param>

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// Decides when a transfer has heard enough. Every acknowledged write reached a quorum of the sources, so the transfer has it unless
-/// all of that quorum are silent or have forgotten it.
+/// Decides when a transfer has read enough sources. Every acknowledged write reached a quorum of them, so the transfer has the write unless
+/// every member of that quorum is unreachable or has lost it.
 /// </summary>
 /// <param name="members">The sources.</param>
 internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
@@ -11,13 +11,13 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     private readonly int _quorum = ReplicaConfiguration.QuorumOf(members.Count);
     private bool _hasWaited;
 
-    /// <summary>Whether the sources that gave their last page hold everything that was acknowledged.</summary>
+    /// <summary>Whether the sources that sent their last page hold every acknowledged write.</summary>
     public bool IsEnough =>
         Given(Recall.Whole) >= _quorum
         || (_hasWaited && Given(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum)
         || (!Silent.Any() && Given(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum);
 
-    /// <summary>The sources that have neither given their last page nor said that they have nothing to give.</summary>
+    /// <summary>The sources that have neither sent their last page nor reported that they have no data.</summary>
     public IEnumerable<string> Silent => With(Recall.Untold);
 
     /// <summary>
@@ -30,7 +30,7 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
     public IEnumerable<string> With(Recall recall) =>
         _sources.Where(source => source.Value.Recall == recall).Select(source => source.Key).Order(StringComparer.Ordinal);
 
-    /// <summary>Counts a source's answer to the request that was outstanding; true if it brings a page.</summary>
+    /// <summary>Records a source's response to the outstanding request. Returns true if it contains a page.</summary>
     public bool Count(string name, FetchResponse response)
     {
         var source = _sources[name];
@@ -47,8 +47,8 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
         return false;
     }
 
-    /// <summary>The silent sources were waited for. From now on a source counts if it was restarted and shows no sign of a loss.</summary>
-    /// <param name="givenUp">Silos that the operator has declared gone for good; they count as having lost everything.</param>
+    /// <summary>Ends the wait for unresponsive sources. From now on, a restarted source counts if it shows no data loss.</summary>
+    /// <param name="givenUp">Silos that the operator declared permanently lost. They count as having lost all data.</param>
     public void StopWaiting(IEnumerable<string> givenUp)
     {
         _hasWaited = true;

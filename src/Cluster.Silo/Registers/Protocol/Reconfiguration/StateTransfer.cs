@@ -30,12 +30,11 @@ internal sealed class StateTransfer
     public bool IsComplete =>
         Configuration.SourceEpoch == 0 || (Tally.IsEnough && (!IsSweep || _sources.Values.All(source => source.Complete)));
 
-    /// <summary>What to ask of whom next; asking again is harmless.</summary>
+    /// <summary>The next request for each source. The requests are idempotent.</summary>
     public IEnumerable<(string Source, FetchRequest Request)> Outstanding => IsComplete
         ? []
         : _sources.Where(source => IsAsked(source.Value)).Select(source => (source.Key, RequestFor(source.Value)));
 
-    /// <summary>What the sources know together.</summary>
     public TransferredShard Merged { get; } = new();
 
     private bool IsSweep => Configuration.SweepBefore is not null;
@@ -46,7 +45,7 @@ internal sealed class StateTransfer
     /// </summary>
     private bool ReplacesQuorum => Configuration.Members.Except(Configuration.Sources).Count() >= Configuration.Quorum;
 
-    /// <summary>Takes the answer to a request; false if it was refused, or answered before.</summary>
+    /// <summary>Adds a response. Returns false for a rejection or a duplicate.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
         if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !Suits(response))
@@ -70,8 +69,8 @@ internal sealed class StateTransfer
         !IsSweep || (response.Answer == FetchAnswer.Page && response.Floor?.Version.Time < Configuration.Origin);
 
     /// <summary>
-    /// A source that gives its weaker values makes later ones over the new origin. A strong write of the old epoch would not bury those,
-    /// so a sweep asks for them only when all sources are sealed.
+    /// After a source sends its weaker values, it bases new weaker writes on the new origin. A strong write of the old epoch would not
+    /// supersede those, so a sweep requests weaker values only after all sources are sealed.
     /// </summary>
     private bool IsAsked(Source source) =>
         !source.Complete && (!IsSweep || !source.HasGivenStrong || _sources.Values.All(other => other.HasGivenStrong));

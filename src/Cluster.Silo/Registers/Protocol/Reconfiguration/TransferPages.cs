@@ -12,7 +12,7 @@ internal static class TransferPages
 
     private enum Kind : byte
     {
-        /// <summary>The asker has this leaf already.</summary>
+        /// <summary>The requester already has this leaf.</summary>
         SameLeaf = 1,
         Register = 2,
         WeakValue = 3,
@@ -59,7 +59,7 @@ internal static class TransferPages
         return (page.Written.ToArray(), leaf);
     }
 
-    /// <exception cref="FormatException">The bytes are no page that this version knows.</exception>
+    /// <exception cref="FormatException">The page is malformed or has an unknown format.</exception>
     public static void Read(byte[] page, TransferredShard into)
     {
         var reader = new ByteReader(page);

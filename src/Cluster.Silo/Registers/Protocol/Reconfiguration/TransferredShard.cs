@@ -4,8 +4,8 @@ using Cluster.Silo.Registers.Layout;
 namespace Cluster.Silo.Registers.Protocol;
 
 /// <summary>
-/// What the sources of a <see cref="StateTransfer"/> know together. Pages are merged as they come: those of a source that does not
-/// complete only make the quorum larger.
+/// The merged state of the sources of a <see cref="StateTransfer"/>. Pages are merged on arrival. Pages from a source that never finishes
+/// are harmless, since they only enlarge the quorum.
 /// </summary>
 internal sealed class TransferredShard
 {
@@ -27,7 +27,7 @@ internal sealed class TransferredShard
     /// <summary>The counters, sets and maps that were sent, by their keys.</summary>
     public IReadOnlyDictionary<string, ConvergentState> Collections => _collections;
 
-    /// <summary>Whether a source has in this leaf just what the joining replica has, and so did not send it.</summary>
+    /// <summary>Whether a source skipped this leaf because it equals the joining replica's.</summary>
     public bool IsOwn(int leaf) => _own.Contains(leaf);
 
     public void Add(FetchResponse page)
