@@ -4,13 +4,14 @@ using NetArchTest.Rules;
 
 namespace Cluster.Tests.Architecture;
 
-/// <summary>Slices see each other along declared edges only, and the foundation sees none of them.</summary>
+/// <summary>Slices and the foundation see other slices along declared edges only.</summary>
 public sealed class SliceTests
 {
     private static readonly string[] Slices =
-        ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams", "Graphs"];
+        ["Data", "Locks", "Registers", "Transactions", "Sagas", "Learning", "Sql", "Streams", "Graphs", "Backup"];
 
-    private static readonly string[] Foundation = ["Health", "Membership", "Messaging", "Placement", "Storage"];
+    private static readonly string[] Foundation =
+        ["Client", "Health", "Membership", "Messaging", "Scaling", "Security", "Shapes", "Storage"];
 
     // What batch jobs, SQL, streams and training share.
     private static readonly string[] DataHelpers = ["Compute", "Files", "Stores", "Tables"];
@@ -32,6 +33,10 @@ public sealed class SliceTests
         ("Files", "Stores"), ("Stores", "Files"), ("Stores", "Compute"), ("Tables", "Stores"), // Both kinds of path have the same rules.
         ("Stores", "Tables"), // Uploads and deletions stay out of the folders of tables.
         ("Tables", "Files"), ("Tables", "Data"), // Records become rows with the shapes and codecs of pipelines.
+        ("Shapes", "Data"), // Stored types are described by the codecs of pipelines.
+        ("Scaling", "Compute"), // The advice counts waiting tasks.
+        .. new[] { "Locks", "Registers", "Transactions", "Stores", "Tables" }.Select(slice => ("Backup", slice)),
+        .. Slices.Append("Files").Select(slice => ("Security", slice)), // Access rules name the calls of every slice.
         .. new[] { "Data", "Sql", "Streams", "Learning", "Graphs" }.SelectMany(slice => DataHelpers.Select(helper => (slice, helper))),
     ];
 
@@ -48,6 +53,17 @@ public sealed class SliceTests
         // The silo's learning is in Cluster.Learning, beside the descriptions of what it trains.
         AssertSeesNoUndeclaredSlice(
             typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
+
+    [Fact]
+    public void Rooms_AreTheSourceFolders()
+    {
+        string[] projects = ["Cluster", "Cluster.Silo"];
+        var folders = projects.SelectMany(project => new DirectoryInfo(Path.Combine(Repository.Root, "src", project)).GetDirectories())
+            .Select(folder => folder.Name)
+            .Except(["bin", "obj", "Background"]); // Background has no namespace of its own.
+
+        Assert.Equal(folders.Order(), Slices.Concat(DataHelpers).Concat(Foundation).Order());
+    }
 
     [Fact]
     public void Rule_ShownAnExistingEdge_FindsIt() =>
