@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// The changes that a state has seen: per actor all up to a number, and single ones beyond. A change that is in the context and not in
-/// the state was removed; that is how removals need no tombstones.
+/// The changes that a state has seen: a version vector, plus individual dots beyond it. A change that is in the context but not in the
+/// state was removed, so removals need no tombstones.
 /// </summary>
 internal sealed class CausalContext
 {
@@ -18,14 +18,14 @@ internal sealed class CausalContext
     /// <summary>Per actor, the number up to which all changes were seen.</summary>
     public IReadOnlyDictionary<long, long> UpTo => _upTo;
 
-    /// <summary>Single changes that were seen beyond.</summary>
+    /// <summary>Individual changes seen beyond the version vector.</summary>
     public IReadOnlyCollection<Dot> Beyond => _beyond;
 
     public ulong Digest
     {
         get
         {
-            // A sum, since the order of the entries means nothing.
+            // A sum is independent of the order of the entries.
             var digest = 0UL;
             foreach (var (actor, number) in _upTo)
                 digest += Fingerprint.Combine(1, new Dot(actor, number).Digest);
@@ -42,7 +42,7 @@ internal sealed class CausalContext
 
     public bool Contains(Dot dot) => dot.Number <= _upTo.GetValueOrDefault(dot.Actor) || _beyond.Contains(dot);
 
-    /// <summary>The name of the actor's next change. Only the actor itself may ask, of its own copy.</summary>
+    /// <summary>Returns the ID of the actor's next change. Only the actor may call this, on its own copy.</summary>
     public Dot Next(long actor)
     {
         var newest = _upTo.GetValueOrDefault(actor);

@@ -3,8 +3,8 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// The state of a register of any convergent type, so that replicas of all types share their messages, hints and trees. A register is of
-/// one type for ever: the types live under names of their own.
+/// The state of a register of any convergent type, so that all types share messages, hints and trees. A register never changes its type,
+/// because each type has its own key prefix.
 /// </summary>
 internal sealed class ConvergentState : IConvergent<ConvergentState>
 {

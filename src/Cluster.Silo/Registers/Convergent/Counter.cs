@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>A counter that goes up and down: two that only grow.</summary>
+/// <summary>A PN-counter: one grow-only counter for increments and one for decrements.</summary>
 internal sealed class Counter : IConvergent<Counter>
 {
     private readonly GrowOnlyCounter _up;
@@ -20,9 +20,7 @@ internal sealed class Counter : IConvergent<Counter>
 
     public static Counter Of(GrowOnlyCounter up, GrowOnlyCounter down) => new(up, down);
 
-    /// <summary>
-    /// The delta that adds an amount, which may be negative and must not be 0. Only the actor itself may ask, of its own copy.
-    /// </summary>
+    /// <summary>Returns the delta that adds a nonzero, signed amount. Only the actor may call this, on its own copy.</summary>
     public Counter Add(long actor, long amount) => amount > 0
         ? new Counter(_up.Add(actor, amount), GrowOnlyCounter.Empty)
         : new Counter(GrowOnlyCounter.Empty, _down.Add(actor, checked(-amount)));

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>Names one change for ever: the n-th of an actor.</summary>
+/// <summary>The unique ID of a change: an actor and its sequence number.</summary>
 internal readonly record struct Dot(long Actor, long Number)
 {
     public ulong Digest => Fingerprint.Combine(Fingerprint.Of(Actor), Fingerprint.Of(Number));

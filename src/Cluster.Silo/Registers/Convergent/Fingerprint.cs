@@ -2,9 +2,7 @@ using System.Buffers.Binary;
 
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>
-/// 64-bit hashes that are the same in every process, unlike <see cref="object.GetHashCode"/>. Not meant against attackers.
-/// </summary>
+/// <summary>Non-cryptographic 64-bit hashes that are the same in every process, unlike <see cref="object.GetHashCode"/>.</summary>
 internal static class Fingerprint
 {
     private const ulong Offset = 14695981039346656037;
@@ -18,7 +16,7 @@ internal static class Fingerprint
         return Mix(hash);
     }
 
-    /// <summary>Several times as fast as <see cref="Of(ReadOnlySpan{byte})"/>, and another hash.</summary>
+    /// <summary>Several times as fast as <see cref="Of(ReadOnlySpan{byte})"/>, but returns a different hash.</summary>
     public static ulong OfWords(ReadOnlySpan<byte> bytes)
     {
         var hash = (ulong)bytes.Length;
@@ -29,12 +27,12 @@ internal static class Fingerprint
 
     public static ulong Of(string text) => Continue(Offset, text);
 
-    /// <summary>The hash of the two joined.</summary>
+    /// <summary>Hashes the concatenation of the arguments.</summary>
     public static ulong Of(char first, string text) => Continue((Offset ^ first) * Prime, text);
 
     public static ulong Of(long value) => Mix((ulong)value + 0x9E3779B97F4A7C15);
 
-    /// <summary>Depends on the order of the two.</summary>
+    /// <summary>Combines two hashes. The result depends on their order.</summary>
     public static ulong Combine(ulong first, ulong second) => Mix(first * 31 + second);
 
     private static ulong Continue(ulong hash, string text)

@@ -11,7 +11,7 @@ internal sealed class GrowOnlyCounter : IConvergent<GrowOnlyCounter>
 
     public static GrowOnlyCounter Empty { get; } = new(ImmutableDictionary<long, long>.Empty);
 
-    /// <summary>What each actor has counted.</summary>
+    /// <summary>The count of each actor.</summary>
     public IReadOnlyDictionary<long, long> Counts => _counts;
 
     public long Value
@@ -38,7 +38,7 @@ internal sealed class GrowOnlyCounter : IConvergent<GrowOnlyCounter>
 
     public static GrowOnlyCounter Of(IEnumerable<KeyValuePair<long, long>> counts) => new(counts.ToImmutableDictionary());
 
-    /// <summary>The delta that adds to the actor's count. Only the actor itself may ask, of its own copy.</summary>
+    /// <summary>Returns the delta that adds to the actor's count. Only the actor may call this, on its own copy.</summary>
     public GrowOnlyCounter Add(long actor, long amount)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(amount);

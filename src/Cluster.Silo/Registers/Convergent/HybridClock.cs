@@ -1,14 +1,13 @@
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// Gives out times that only grow and that come after every time it was told of, even when the physical clock lags or jumps back.
-/// Safe for use by many threads.
+/// Issues increasing timestamps that exceed every observed one, even if the physical clock lags or jumps back. Thread-safe.
 /// </summary>
 /// <param name="time">The physical clock.</param>
-/// <param name="actor">Belongs to this clock alone.</param>
+/// <param name="actor">An ID unique to this clock.</param>
 /// <param name="maxAhead">
-/// How far a time from elsewhere may lie ahead of the physical clock. Beyond it a clock is broken, and taking its time over would let every
-/// later write of the whole cluster carry it on.
+/// How far a remote timestamp may be ahead of the physical clock. A later one comes from a faulty clock, and adopting it would spread the
+/// error to every later write in the cluster.
 /// </param>
 internal sealed class HybridClock(TimeProvider time, long actor, TimeSpan maxAhead)
 {
@@ -27,7 +26,7 @@ internal sealed class HybridClock(TimeProvider time, long actor, TimeSpan maxAhe
         }
     }
 
-    /// <summary>Makes later times come after <paramref name="seen"/>; false, and nothing is done, if that lies too far ahead.</summary>
+    /// <summary>Advances the clock to at least <paramref name="seen"/>. Returns false, with no effect, if it is too far ahead.</summary>
     public bool TryWitness(HybridTime seen)
     {
         if (seen.Physical - time.GetUtcNow().UtcTicks > maxAhead.Ticks)

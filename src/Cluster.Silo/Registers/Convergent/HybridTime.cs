@@ -1,11 +1,11 @@
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// A time of a hybrid logical clock (Kulkarni et al. 2014): close to physical time, and greater than every time its maker had seen.
+/// A hybrid logical clock timestamp (Kulkarni et al. 2014): close to physical time, and greater than all that its clock had seen.
 /// </summary>
 /// <param name="Physical">Ticks (100 ns) since year 1, UTC.</param>
 /// <param name="Logical">Orders times with the same physical part.</param>
-/// <param name="Actor">Who made it; makes times of different makers distinct.</param>
+/// <param name="Actor">The issuing clock. It breaks ties between clocks.</param>
 internal readonly record struct HybridTime(long Physical, int Logical, long Actor) : IComparable<HybridTime>
 {
     public ulong Digest =>

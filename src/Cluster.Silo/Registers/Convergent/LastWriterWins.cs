@@ -2,12 +2,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>
-/// The newest of the weaker writes to a register; null is an absent value, which stands as a tombstone until a newer write.
-/// </summary>
+/// <summary>The newest weaker write to a register. A null value is a tombstone.</summary>
 /// <remarks>
-/// How weaker writes are ordered against strong ones: each carries the newest strong version that its replica knew, and that comes first in
-/// the order. So a strong write buries every weaker write that had not seen it, and a weaker write made over it shows until the next.
+/// Each weaker write carries the newest strong version that its replica knew, and is ordered by that first. A strong write therefore
+/// supersedes every weaker write that had not seen it. A weaker write based on it is visible until the next write.
 /// </remarks>
 internal sealed record LastWriterWins(WeakVersion Version, byte[]? Value) : IConvergent<LastWriterWins>
 {

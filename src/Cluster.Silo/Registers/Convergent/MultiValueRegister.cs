@@ -1,8 +1,6 @@
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>
-/// A register that keeps every value that no other write had seen: it never drops one of two concurrent writes unnoticed.
-/// </summary>
+/// <summary>A register that keeps all concurrently written values until a write that has seen them replaces them.</summary>
 internal sealed class MultiValueRegister<T> : IConvergent<MultiValueRegister<T>>
 {
     private readonly ObservedRemoveMap<int, T> _values;

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// A map. A put replaces the values of its key that it has seen, and a removal removes those that it has seen; so of a put and a removal
-/// that did not know of each other the put wins, and of two such puts both values stay until a later put.
+/// A map in which a put or a removal affects only the values that it has observed. A put wins over a concurrent removal. Concurrent puts
+/// keep both values until a later put.
 /// </summary>
 internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemoveMap<TKey, TValue>>
     where TKey : notnull
@@ -27,7 +27,7 @@ internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemo
 
     public IEnumerable<TKey> Keys => _entries.Keys;
 
-    /// <summary>By the changes that are in it: what a change put under its key never differs.</summary>
+    /// <summary>Hashes only the dots, because a dot determines its key and value.</summary>
     public ulong Digest
     {
         get
@@ -50,7 +50,7 @@ internal sealed class ObservedRemoveMap<TKey, TValue> : IConvergent<ObservedRemo
 
     public bool Contains(TKey key) => _entries.ContainsKey(key);
 
-    /// <summary>The values of a key; more than one when puts did not know of each other.</summary>
+    /// <summary>The values of a key; more than one after concurrent puts.</summary>
     public IEnumerable<TValue> Values(TKey key) =>
         _entries.TryGetValue(key, out var values) ? values.OrderBy(v => v.Key.Actor).Select(v => v.Value) : [];
 

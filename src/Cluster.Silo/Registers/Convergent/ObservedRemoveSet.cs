@@ -1,9 +1,6 @@
 namespace Cluster.Silo.Registers.Convergent;
 
-/// <summary>
-/// A set. A removal removes the additions that it has seen: of an addition and a removal that did not know of each other, the addition
-/// wins.
-/// </summary>
+/// <summary>A set in which a removal affects only the additions that it has observed, so a concurrent addition wins.</summary>
 internal sealed class ObservedRemoveSet<T> : IConvergent<ObservedRemoveSet<T>>
     where T : notnull
 {

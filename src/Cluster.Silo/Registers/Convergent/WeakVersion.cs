@@ -3,7 +3,7 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Convergent;
 
 /// <summary>
-/// The version of a weaker write: the strong version it was made over, then its own time. A strong write has no time of its own.
+/// The version of a weaker write: the strong version that it is based on, then its own timestamp. A strong write has no timestamp.
 /// </summary>
 internal readonly record struct WeakVersion(Carstamp Over, HybridTime At) : IComparable<WeakVersion>
 {

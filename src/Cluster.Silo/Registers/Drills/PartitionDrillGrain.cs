@@ -7,7 +7,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Silo.Registers.Drills;
 
-/// <summary>Carries out partition drills. Two at once, after two activations, would do no harm: each cut ends by itself.</summary>
+/// <summary>Runs partition drills. Concurrent drills from duplicate activations are harmless, because every cut expires.</summary>
 [Reentrant]
 [GrainType("partitiondrill")]
 internal sealed class PartitionDrillGrain(

@@ -9,8 +9,8 @@ using Orleans.Serialization;
 namespace Cluster.Silo.Registers.Drills;
 
 /// <summary>
-/// One partition drill: asks each silo, as a client of that silo would, for strong and eventual operations all the time; cuts the links
-/// between two sides, restores them, and goes on until all read the same. Safe for use by many threads at once.
+/// One partition drill. It continuously sends strong and eventual operations to each silo, as a client would. It cuts the links between two
+/// sides, restores them, and continues until all silos read the same value. Thread-safe.
 /// </summary>
 internal sealed class PartitionRun(
     IReadOnlyDictionary<string, IReplicaHost> hosts, IReadOnlyList<string> cutOff, TimeSpan cutFor, Serializer serializer,
@@ -32,12 +32,12 @@ internal sealed class PartitionRun(
     private static readonly TimeSpan GoOnFor = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// How much longer than the drill needs a silo stays cut off that is not told of the healing: silos learn of the cut at different
-    /// times, and none may be back before the others are healed.
+    /// How much longer a cut lasts if its silo misses the request to heal. Silos start their cuts at different times, and no cut may expire
+    /// before the others are healed.
     /// </summary>
     private static readonly TimeSpan Untold = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the drill has written is gone after so long.</summary>
+    /// <summary>The time to live of the drill's values.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(10);
 
     private readonly Lock _gate = new();
@@ -66,7 +66,7 @@ internal sealed class PartitionRun(
 
     private TimeSpan Now => time.GetElapsedTime(_began);
 
-    /// <summary>Goes through all phases. Never fails: what went wrong is told by <see cref="Describe"/>.</summary>
+    /// <summary>Runs all phases. Never throws; <see cref="Describe"/> reports failures.</summary>
     public async Task RunAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -164,7 +164,7 @@ internal sealed class PartitionRun(
             }
             catch (Exception failure)
             {
-                // Its cut ends by itself.
+                // The silo's cut expires anyway.
                 logger.NotTold(failure, silo);
             }
         }
@@ -198,7 +198,7 @@ internal sealed class PartitionRun(
         yield return CallAsync(silo, route, ConsistencyKind.Strong, isRead: false, end);
         yield return CallAsync(silo, route, ConsistencyKind.Eventual, isRead: true, end);
 
-        // One writer on each side: so that one can see by whose value is read how far it has come.
+        // Use one writer per side, so that the values read show how far each side's writes have spread.
         var side = cutOff.Contains(silo) ? cutOff : hosts.Keys.Except(cutOff);
         if (silo == side.Min(StringComparer.Ordinal))
             yield return CallAsync(silo, route, ConsistencyKind.Eventual, isRead: false, end);
@@ -236,8 +236,7 @@ internal sealed class PartitionRun(
     }
 
     /// <summary>
-    /// Eventual values are written while the silos are cut off, and before by the larger side only; afterwards nobody writes, so that they
-    /// can come to agree.
+    /// The larger side writes eventual values before the cut, and both sides during it. Writes then stop, so that the silos converge.
     /// </summary>
     private bool MayNotWrite(string silo)
     {

@@ -4,7 +4,7 @@ using Cluster.Silo.Registers.Messages;
 
 namespace Cluster.Silo.Registers.Drills;
 
-/// <summary>The way to one certain silo, for a drill that wants to know what clients of that silo see.</summary>
+/// <summary>A route to one specific silo, so that a drill sees what that silo's clients see.</summary>
 internal sealed class SiloRoute : IRegisterRoute
 {
     private readonly IReplicaHost _host;

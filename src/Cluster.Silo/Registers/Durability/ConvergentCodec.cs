@@ -6,8 +6,7 @@ using Cluster.Silo.Registers.Repair;
 namespace Cluster.Silo.Registers.Durability;
 
 /// <summary>
-/// The bytes of convergent states and of the messages about them. Layouts of states are part of the files on disk: new ones get new
-/// numbers.
+/// Encodes convergent states and their messages. State layouts are part of the on-disk format, so a new layout needs a new number.
 /// </summary>
 internal static class ConvergentCodec
 {
@@ -29,7 +28,7 @@ internal static class ConvergentCodec
         States = 5,
     }
 
-    /// <summary>A record of the log: a register of a shard merges a state.</summary>
+    /// <summary>Encodes a log record that merges a state into a register.</summary>
     public static byte[] EncodeRecord(int shard, string register, ConvergentState state) => Bytes(writer =>
     {
         writer.Write7BitEncodedInt(shard);
@@ -37,7 +36,7 @@ internal static class ConvergentCodec
         Write(writer, state);
     });
 
-    /// <exception cref="FormatException">The bytes are no record that this version knows.</exception>
+    /// <exception cref="FormatException">The record is malformed or has an unknown format.</exception>
     public static (int Shard, string Register, ConvergentState State) DecodeRecord(ReadOnlySpan<byte> bytes) =>
         Read(bytes.ToArray(), reader => (reader.Read7BitEncodedInt(), reader.ReadString(), ReadState(reader)));
 
@@ -91,7 +90,7 @@ internal static class ConvergentCodec
         }
     });
 
-    /// <exception cref="FormatException">The bytes are no message that this version knows.</exception>
+    /// <exception cref="FormatException">The message is malformed or has an unknown format.</exception>
     public static ConvergentMessage Decode(byte[] bytes) => Read(bytes, reader => (MessageKind)reader.ReadByte() switch
     {
         MessageKind.Delta => new DeltaMessage<ConvergentState>(reader.Read7BitEncodedInt64(), reader.ReadString(), ReadState(reader)),
@@ -215,7 +214,7 @@ internal static class ConvergentCodec
     {
         var count = reader.Read7BitEncodedInt();
 
-        // No item is shorter than a byte: a count beyond what is left is damage, and must not be asked of memory.
+        // Every item takes at least one byte, so a larger count is corrupt. Reject it before allocating.
         if (count < 0 || count > reader.BaseStream.Length - reader.BaseStream.Position)
             throw new EndOfStreamException();
         var all = new T[count];

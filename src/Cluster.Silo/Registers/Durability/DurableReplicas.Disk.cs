@@ -4,7 +4,7 @@ using Cluster.Silo.Storage.Log;
 
 namespace Cluster.Silo.Registers.Durability;
 
-/// <summary>What the replicas do about their disk: when it may be an older copy, and when it is full.</summary>
+/// <summary>Handles a disk that is full or may be an older copy.</summary>
 internal sealed partial class DurableReplicas
 {
     /// <inheritdoc cref="RecoveredLog.Start"/>
@@ -13,7 +13,7 @@ internal sealed partial class DurableReplicas
     /// <inheritdoc cref="WriteAheadLog.DurableSequence"/>
     public long Position => _log.DurableSequence;
 
-    /// <summary>Whether the log waits for room. Until there is some, the replicas take no changes, and answer reads.</summary>
+    /// <summary>Whether the log is waiting for disk space. Meanwhile the replicas serve reads but accept no changes.</summary>
     public bool IsFull => _log.Full is not null;
 
     /// <inheritdoc cref="WriteAheadLog.Advanced"/>
@@ -39,7 +39,7 @@ internal sealed partial class DurableReplicas
     /// <summary>Whether a shard's replica can take changes now.</summary>
     public bool HasRoom(int shard) => !IsFull || RegisterShards.IsInMemory(shard);
 
-    /// <summary>Fails instead of waiting for a full disk: it is asked many times a second, and the calls would pile up.</summary>
+    /// <summary>Fails instead of waiting for disk space, because this is called many times a second and calls would pile up.</summary>
     private Task<ReplicaStanding> StandWhileFullAsync(int shard, LogFullException full) =>
         Shard(shard).Run(replica => replica.Stand()) is (var standing, null)
             ? Task.FromResult(standing)

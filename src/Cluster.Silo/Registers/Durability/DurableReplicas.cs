@@ -9,14 +9,13 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Silo.Registers.Durability;
 
 /// <summary>
-/// The replicas of all shards of one silo, over its write-ahead log: changes are appended in order, and no answer leaves before what it
-/// tells of is on the disk. Answers of all shards share the syncs.
+/// A silo's replicas of all shards, backed by its write-ahead log. Changes are appended in order, and a response is sent only after the
+/// state that it reports is durable. All shards share the syncs.
 /// </summary>
 /// <remarks>
-/// When an append fails, memory is ahead of the disk and nothing that the replicas would say can be trusted: from then on everything fails,
-/// and the log has to be opened again. A full disk is no such failure if the log waits for room.
-/// Shards that are kept in memory are in no log: their disk is the process, and is lost with it.
-/// Safe for use by many threads; each shard handles one message at a time.
+/// After a failed append, memory is ahead of the disk and responses cannot be trusted. Every call then fails until the log is reopened. A
+/// full disk is not such a failure if the log waits for space. In-memory shards are not logged, and are lost with the process. Thread-safe;
+/// each shard handles one message at a time.
 /// </remarks>
 internal sealed partial class DurableReplicas : IAsyncDisposable
 {
@@ -43,17 +42,17 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         }
     }
 
-    /// <summary>The identity of the disk: another one after it was lost.</summary>
+    /// <summary>The identity of the disk. It changes when the disk is lost.</summary>
     public ulong Incarnation => _log.Recovered.Identity;
 
-    /// <summary>The identity of what a shard is kept in: of the disk, or of this process's memory.</summary>
+    /// <summary>The identity of a shard's storage: the disk, or this process's memory.</summary>
     public ulong IncarnationOf(int shard) => RegisterShards.IsInMemory(shard) ? _memory : Incarnation;
 
     /// <summary>Opens the log and rebuilds the replicas from it.</summary>
     /// <exception cref="LogCorruptException">Synced data is damaged or missing.</exception>
     /// <param name="directory">The log's folder.</param>
-    /// <param name="options">Sizes.</param>
-    /// <param name="logger">Told of cut tails, failures and snapshots.</param>
+    /// <param name="options">The log's options.</param>
+    /// <param name="logger">Logs truncated tails, failures and snapshots.</param>
     public static DurableReplicas Open(ILogDirectory directory, WriteAheadLogOptions options, ILogger logger) =>
         Open(directory, options, logger, flushes: true).Replicas;
 
@@ -70,18 +69,18 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         return (new DurableReplicas(log, replicas), log);
     }
 
-    /// <summary>Handles a proposer's request; the task completes when the answer may leave.</summary>
+    /// <summary>Handles a proposer's request. The task completes when the response may be sent.</summary>
     /// <exception cref="LogFullException">The disk is full.</exception>
     /// <exception cref="LogFailedException">The log failed.</exception>
     public Task<ReplicaResponse> HandleAsync(int shard, ReplicaRequest request) =>
         Shard(shard).RunAsync(replica => replica.Handle(request));
 
     /// <summary>
-    /// Handles requests in their order, with one sync for all changes that they lead to; the task completes when all answers may leave.
-    /// There is none for commits, and for what failed.
+    /// Handles requests in order, with one sync for all their changes. The task completes when all responses may be sent. The response is
+    /// null for a commit or a failed request.
     /// </summary>
     /// <param name="calls">The requests and the shards that they are for.</param>
-    /// <param name="failed">Told what failed.</param>
+    /// <param name="failed">Called with the shard and the exception of each failure.</param>
     public async Task<ReplicaResponse?[]> HandleAsync(IReadOnlyList<ReplicaShardRequest> calls, Action<int, IOException> failed)
     {
         var responses = new ReplicaResponse?[calls.Count];
@@ -135,15 +134,15 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     }
 
     /// <summary>
-    /// Answers to proposers and acknowledgements of convergent states wait for this task. A backup sets it before it calls
-    /// <see cref="Freeze"/>, so that nobody learns of a later change until all silos have frozen theirs.
+    /// Responses to proposers and acknowledgments of convergent states wait for this task. A backup sets it before it calls
+    /// <see cref="Freeze"/>, so that no later change is acknowledged until all silos have frozen their replicas.
     /// </summary>
     public Task Held { get; set; } = Task.CompletedTask;
 
     /// <summary>A shard's registers as they are now, in no order. Later changes do not show in the result.</summary>
     public IEnumerable<KeyValuePair<string, RegisterState>> Freeze(int shard) => Shard(shard).Freeze();
 
-    /// <summary>Gives a page of a shard to a replica that joins a later configuration.</summary>
+    /// <summary>Returns a page of a shard for a replica that joins a later configuration.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
     public Task<FetchResponse> FetchAsync(int shard, FetchRequest request) => Shard(shard).RunAsync(replica => replica.Fetch(request));
 
@@ -156,15 +155,15 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
     public Task<long> InstallAsync(int shard, StateTransfer transfer) => Shard(shard).RunAsync(replica => replica.Install(transfer));
 
-    /// <summary>Which configuration a shard's replica serves.</summary>
+    /// <summary>Returns the epochs of a shard's replica.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
     public Task<ReplicaStanding> StandAsync(int shard) =>
         _log.Full is { } full ? StandWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.Stand());
 
-    /// <summary>Told of each decided value as a replica learns of it, under the gate of its shard and before it is durable.</summary>
+    /// <summary>Called under the shard's lock when a replica learns a decided value, before that value is durable.</summary>
     public Action<int, string, Versioned>? Decided { get; set; }
 
-    /// <summary>Told of each value that a replica accepts, which may be decided or never will be; under the gate of its shard.</summary>
+    /// <summary>Called under the shard's lock when a replica accepts a value, which may never be decided.</summary>
     public Action<string, Versioned>? Accepted { get; set; }
 
     /// <inheritdoc cref="DurableShard.Touched"/>
@@ -187,7 +186,7 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <summary>All values that are accepted and not known to be decided.</summary>
     public IEnumerable<(string Register, Versioned Value)> AllAccepted() => Existing.SelectMany(shard => shard.AllAccepted());
 
-    /// <summary>What this silo's replica knows of a register; it may not be durable yet.</summary>
+    /// <summary>Returns the local state of a register, which may not be durable yet.</summary>
     public RegisterState Peek(int shard, string register) => Shard(shard).Peek(register);
 
     /// <summary>Whether a change was chosen, as far as this silo's replica remembers, see <see cref="RecentChanges.Find"/>.</summary>
@@ -196,10 +195,10 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
     /// <summary>About how much memory the registers of all shards take.</summary>
     public long Bytes => Existing.Sum(shard => shard.Replica.Bytes);
 
-    /// <summary>How many files of the log a start would have to read behind the newest snapshot.</summary>
+    /// <summary>The number of log segments after the newest snapshot, which a restart would have to read.</summary>
     public int SegmentCount => _log.SegmentCount;
 
-    /// <summary>Replaces the log so far by the replicas' state; they go on serving meanwhile.</summary>
+    /// <summary>Replaces the log so far with a snapshot. The replicas keep serving meanwhile.</summary>
     public Task SaveSnapshotAsync(CancellationToken cancellationToken = default) => _log.SaveSnapshotAsync(Capture, cancellationToken);
 
     public ValueTask DisposeAsync() => _log.DisposeAsync();
@@ -226,7 +225,7 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         }
     }
 
-    /// <summary>Each shard is captured when its turn comes, so that only one is in memory twice.</summary>
+    /// <summary>Captures shards lazily, so that only one at a time is in memory twice.</summary>
     private IEnumerable<LogRecord> Capture() =>
         Existing.Where(shard => !RegisterShards.IsInMemory(shard.Shard)).SelectMany(shard => shard.Capture());
 

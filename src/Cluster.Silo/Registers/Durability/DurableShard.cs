@@ -4,7 +4,7 @@ using Cluster.Silo.Storage.Log;
 
 namespace Cluster.Silo.Registers.Durability;
 
-/// <summary>One shard's replica, and which of its changes are on the disk; without a log they need not be.</summary>
+/// <summary>Wraps one shard's replica and tracks which changes are durable. Without a log, all changes count as durable.</summary>
 internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAheadLog? log, Action<int, string, Versioned> decided)
 {
     [ThreadStatic]
@@ -21,7 +21,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     /// <summary>Guards <see cref="Replica"/>, also for the convergent replica that shares its registers.</summary>
     public Lock Gate => _gate;
 
-    /// <summary>To be used under <see cref="Gate"/>; what makes journal entries goes through <see cref="Run"/>.</summary>
+    /// <summary>Use only under <see cref="Gate"/>. Calls that create journal entries must go through <see cref="Run"/>.</summary>
     public RegisterReplica Replica => replica;
 
     public long Epoch
@@ -47,8 +47,8 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     }
 
     /// <summary>
-    /// Has the replica handle a message and appends what that leads to. The response may leave when the task, if there is one, has
-    /// completed and <see cref="Verify"/> finds nothing wrong; the log is not hurried, so that more may be appended first.
+    /// Passes a message to the replica and appends the resulting entries. The response may be sent once the task, if any, completes and
+    /// <see cref="Verify"/> succeeds. Does not request a sync, so that more entries can join the batch.
     /// </summary>
     /// <exception cref="IOException">A change could not be appended, now or before.</exception>
     public (TResponse Response, Task? Durable) Run<TResponse>(Func<RegisterReplica, ReplicaResult<TResponse>> step)
@@ -65,8 +65,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
     }
 
     /// <summary>
-    /// Makes sure that no change was lost so far: one that was appended before another may have been refused by the log, and the other one
-    /// taken.
+    /// Checks that no change has been lost. The log may have rejected an earlier append and accepted a later one.
     /// </summary>
     /// <exception cref="IOException">A change could not be written.</exception>
     public void Verify()
@@ -75,7 +74,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             Usable();
     }
 
-    /// <summary>Records that stand for the state as it is now, see <see cref="RegisterReplica.Capture"/>. They are encoded later.</summary>
+    /// <summary>Returns a snapshot as lazily encoded log records. See <see cref="RegisterReplica.Capture"/>.</summary>
     public IEnumerable<LogRecord> Capture()
     {
         var bytes = new ByteWriter();
@@ -90,7 +89,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         }
     }
 
-    /// <summary>Told of each value that this replica has accepted, which may be decided or never will be; under the gate.</summary>
+    /// <summary>Called under the lock when the replica accepts a value, which may never be decided.</summary>
     public Action<string, Versioned>? Accepted { get; set; }
 
     public IReadOnlyList<(string Register, Versioned Value)> AllAccepted()
@@ -99,7 +98,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             return [.. replica.Undecided];
     }
 
-    /// <summary>Told the shard and name of each register that accepts a proposal or gets a decided value; under the gate.</summary>
+    /// <summary>Called under the lock with the shard and name of each register that accepts a proposal or a decided value.</summary>
     public Action<int, string>? Touched { get; init; }
 
     public string[] Names(string prefix)
@@ -141,7 +140,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         return (result.Response, WhenDurable(result.DurableThrough));
     }
 
-    /// <summary>The replica, unless memory is ahead of the disk: whatever it said from now on might be undone.</summary>
+    /// <summary>Returns the replica, or throws if an append has failed, since a restart could then undo any response.</summary>
     private RegisterReplica Usable()
     {
         while (_failure is null && _appends.TryPeek(out var first) && first.Durable.IsCompleted)
@@ -196,7 +195,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
                 var stream = JournalCodec.EncodeRecord(bytes, shard, entry);
                 var append = log.AppendLaterAsync(stream, bytes.Written);
 
-                // Records of one batch of the log have one task.
+                // Records in the same log batch share a task.
                 if (last is not null && last != append)
                     _appends.Enqueue((_appended, last));
                 last = append;
@@ -212,13 +211,13 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         }
     }
 
-    /// <summary>Null when so much is durable already.</summary>
+    /// <summary>Returns a task that completes when this many entries are durable, or null if they already are.</summary>
     private Task? WhenDurable(long through)
     {
         if (through <= _durable)
             return null;
 
-        // The log makes records durable in their order: who waits for one waits for all before it.
+        // Records become durable in order, so waiting for one also waits for all earlier ones.
         foreach (var append in _appends)
         {
             if (append.Through >= through)

@@ -4,8 +4,7 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Durability;
 
 /// <summary>
-/// The bytes of journal entries, each with the number of the shard it belongs to. Kinds and layouts are part of the files on disk: new ones
-/// get new numbers.
+/// Encodes journal entries with their shard number. Kinds and layouts are part of the on-disk format, so new ones need new numbers.
 /// </summary>
 internal static class JournalCodec
 {
@@ -29,7 +28,7 @@ internal static class JournalCodec
         return writer.Written.ToArray();
     }
 
-    /// <summary>Writes the bytes of an entry behind what was written.</summary>
+    /// <summary>Appends an entry to the writer.</summary>
     public static void Encode(ByteWriter writer, int shard, JournalEntry entry)
     {
         writer.WriteCompact(shard);
@@ -79,7 +78,7 @@ internal static class JournalCodec
         }
     }
 
-    /// <exception cref="FormatException">The bytes are no journal entry that this version knows.</exception>
+    /// <exception cref="FormatException">The entry is malformed or has an unknown kind.</exception>
     public static (int Shard, JournalEntry Entry) Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new ByteReader(bytes);
@@ -101,7 +100,7 @@ internal static class JournalCodec
         return reader.IsAtEnd ? (shard, entry) : throw new FormatException("The journal entry has bytes after its end.");
     }
 
-    /// <summary>Writes the record of an entry of any kind behind what was written.</summary>
+    /// <summary>Appends the log record for an entry of any kind to the writer.</summary>
     /// <returns>The stream of the log that it belongs to.</returns>
     public static byte EncodeRecord(ByteWriter writer, int shard, JournalEntry entry)
     {

@@ -3,20 +3,20 @@ using Cluster.Silo.Storage.Log;
 
 namespace Cluster.Silo.Registers.Durability;
 
-/// <summary>What grain storage remembers of a silo's log, so that an older copy of the log can be recognized.</summary>
+/// <summary>The position of a silo's log, saved in grain storage so that an older copy of the log can be detected.</summary>
 /// <remarks>
-/// After a start that shows a loss, the mark stays where it is and the start is not forgotten until the replicas have caught up.
-/// So each further start finds the same, and the newest folder passes if the operator puts it back.
+/// If a start detects data loss, the mark and that start's record are preserved until the replicas have caught up. Every restart then
+/// detects the same loss, and the newest folder passes the check if the operator restores it.
 /// </remarks>
 /// <param name="Incarnation">The identity of the log.</param>
 /// <param name="Position">A record that was durable in it.</param>
-/// <param name="Actor">Names the silo's changes of counters, sets and maps. A silo that forgot some of them needs a new name.</param>
+/// <param name="Actor">The silo's actor ID for counters, sets and maps. A silo that lost some of its changes needs a new one.</param>
 internal sealed record LogMark(ulong Incarnation, long Position, long Actor)
 {
     /// <summary>The mark of a log: the stored one, unless that is another log's.</summary>
     public static LogMark Of(ulong incarnation, LogMark? stored) =>
         stored?.Incarnation == incarnation ? stored : new LogMark(incarnation, 0, (long)incarnation);
 
-    /// <summary>What a start shows of the log.</summary>
+    /// <summary>Checks the log, as found at startup, for data loss.</summary>
     public Recall Judge(LogStart start) => start.Last < Position ? Recall.Lost : start.IsCut ? Recall.Cut : Recall.Restarted;
 }

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Cluster.Silo.Registers.Layout;
 
-/// <summary>Reads what <see cref="ByteWriter"/> has laid out.</summary>
+/// <summary>Reads the format of <see cref="ByteWriter"/>.</summary>
 internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 {
     private ReadOnlySpan<byte> _left = bytes;
@@ -39,14 +39,14 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public string ReadString() => Encoding.UTF8.GetString(Take(ReadCompactInt32()));
 
-    /// <summary>Bytes with their number before them; null for none.</summary>
+    /// <summary>Reads a length-prefixed byte array, which may be null.</summary>
     public byte[]? ReadBytes()
     {
         var length = ReadCompactInt32();
         return length < 0 ? null : Take(length).ToArray();
     }
 
-    /// <summary>The same without a copy; false for none.</summary>
+    /// <summary>Reads length-prefixed bytes without copying. Returns false for null.</summary>
     public bool TryReadBytes(out ReadOnlySpan<byte> value)
     {
         var length = ReadCompactInt32();
@@ -54,7 +54,7 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return length >= 0;
     }
 
-    /// <exception cref="FormatException">There are not so many.</exception>
+    /// <exception cref="FormatException">Too few bytes remain.</exception>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private ReadOnlySpan<byte> Take(int count)
     {

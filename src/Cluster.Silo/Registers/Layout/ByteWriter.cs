@@ -5,15 +5,14 @@ using System.Text;
 namespace Cluster.Silo.Registers.Layout;
 
 /// <summary>
-/// Lays out values one behind the other in a buffer that grows and is used again, as <see cref="BinaryWriter"/> would in UTF-8. Not safe
-/// for concurrent calls.
+/// Writes values to a growable, reusable buffer, in the format of a UTF-8 <see cref="BinaryWriter"/>. Not thread-safe.
 /// </summary>
 internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
 {
     private const int AtFirst = 1 << 10;
     private const int LongestNumber = 10;
 
-    /// <summary>A buffer that one large value made larger is given up with it.</summary>
+    /// <summary>The maximum buffer size kept for reuse, so that one large value does not retain memory.</summary>
     private const int KeptBytes = 1 << 20;
 
     private byte[] _buffer = new byte[Math.Max(capacity, AtFirst)];
@@ -35,7 +34,7 @@ internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
 
     public void Write(long value) => BinaryPrimitives.WriteInt64LittleEndian(Take(sizeof(long)), value);
 
-    /// <summary>Seven bits a byte: small values that are not negative take little room.</summary>
+    /// <summary>Writes a 7-bit encoded integer, which is short for small nonnegative values.</summary>
     public void WriteCompact(long value)
     {
         var room = Room(LongestNumber);
@@ -56,14 +55,14 @@ internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
         Encoding.UTF8.GetBytes(value, Take(bytes));
     }
 
-    /// <summary>Bytes with their number before them; none has the number -1.</summary>
+    /// <summary>Writes a length-prefixed byte array. Null has the length -1.</summary>
     public void Write(byte[]? value)
     {
         WriteCompact(value?.Length ?? -1);
         WriteBytes(value);
     }
 
-    /// <summary>Bytes as they are.</summary>
+    /// <summary>Writes bytes without a length prefix.</summary>
     public void WriteBytes(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Registers.Layout;
 /// </summary>
 internal readonly struct PackedState
 {
-    /// <summary>Each read of a packed state copies its value.</summary>
+    /// <summary>Larger values stay unpacked, because each read of a packed state copies its value.</summary>
     private const int LargestPackedValue = 2048;
 
     [ThreadStatic]
@@ -51,7 +51,7 @@ internal readonly struct PackedState
 
     public RegisterState Unpack() => _held as RegisterState ?? Unpack((byte[])_held);
 
-    /// <summary>The state as an array, where that pays.</summary>
+    /// <summary>Packs the state into an array, unless it has an accepted proposal or a large value.</summary>
     public PackedState Pack() => _held is RegisterState { Accepted: null, Current.Value: null or { Length: <= LargestPackedValue } }
         ? new PackedState(Bytes(_writer ??= new ByteWriter()).ToArray())
         : this;

@@ -2,7 +2,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Layout;
 
-/// <summary>The bytes of what the protocol speaks of. They are part of the files on disk: layouts never change.</summary>
+/// <summary>Encodes the protocol's types. These layouts are part of the on-disk format and must never change.</summary>
 internal static class ProtocolLayout
 {
     public static void Write(this ByteWriter writer, Carstamp version)

@@ -8,24 +8,24 @@ using Orleans.Services;
 namespace Cluster.Silo.Registers.Messages;
 
 /// <summary>
-/// A silo's replicas of registers, and its proposers, as other silos reach them: one for each silo, addressed by the silo's address, so a
-/// call goes to that incarnation or fails. Many operations go in one message.
+/// The remote interface to a silo's replicas and proposers. It is addressed by silo address, so a call either reaches that incarnation or
+/// fails. One message carries many operations.
 /// </summary>
 [Alias("Cluster.Registers.IReplicaHost")]
 internal interface IReplicaHost : IGrainService
 {
     /// <summary>
-    /// Hands requests to replicas. Answers come in their order, when all that they tell of is durable; none for what failed and for
-    /// commits. <see cref="ReplicaMessages"/> says what the bytes are.
+    /// Passes requests to the replicas. Returns the responses in order, once their state is durable. Commits and failed requests have no
+    /// response. <see cref="ReplicaMessages"/> defines the encoding.
     /// </summary>
     [Alias("HandleMany"), ResponseTimeout("00:00:02")]
     Task<byte[]> HandleAsync(byte[] requests);
 
-    /// <summary>Carries out operations here, see <see cref="IRegisterGateway.ExecuteAsync"/>.</summary>
+    /// <summary>Executes operations on this silo. See <see cref="IRegisterGateway.ExecuteAsync"/>.</summary>
     [Alias("Execute"), ResponseTimeout("00:01:00")]
     Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops);
 
-    /// <summary>Tells what became of operations here, see <see cref="IRegisterGateway.CollectAsync"/>.</summary>
+    /// <summary>Returns the outcomes of operations on this silo. See <see cref="IRegisterGateway.CollectAsync"/>.</summary>
     [Alias("Collect"), ResponseTimeout("00:00:10")]
     Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops);
 
@@ -35,7 +35,7 @@ internal interface IReplicaHost : IGrainService
     [Alias("Trace"), ResponseTimeout("00:00:02")]
     Task<bool?> TraceAsync(int shard, string register, ProposedChange change);
 
-    /// <summary>Hands messages to replicas of convergent registers. What gets lost is found again by comparison.</summary>
+    /// <summary>Delivers messages to the convergent replicas. Anti-entropy makes up for lost messages.</summary>
     [Alias("Converge"), ResponseTimeout("00:00:02")]
     Task ConvergeAsync(string from, ConvergentItem[] items);
 
@@ -43,27 +43,27 @@ internal interface IReplicaHost : IGrainService
     [Alias("ReadState"), ResponseTimeout("00:00:01")]
     Task<byte[]> ReadStateAsync(int shard, string key);
 
-    /// <summary>Merges a state into a convergent register here; ends when that is durable.</summary>
+    /// <summary>Merges a state into a convergent register on this silo. Completes when the merge is durable.</summary>
     [Alias("MergeState"), ResponseTimeout("00:00:02")]
     Task MergeStateAsync(int shard, string key, byte[] state);
 
-    /// <summary>Gives a page of a shard to a replica that joins a later configuration.</summary>
+    /// <summary>Returns a page of a shard for a replica that joins a later configuration.</summary>
     [Alias("Fetch"), ResponseTimeout("00:00:05")]
     Task<FetchResponse> FetchAsync(int shard, FetchRequest request);
 
-    /// <summary>Begins to catch up with configurations, where that is not under way or done.</summary>
+    /// <summary>Starts catching up with each configuration, unless that has already started or finished.</summary>
     [Alias("Join"), ResponseTimeout("00:00:02")]
     Task JoinAsync(ShardConfiguration[] configurations);
 
-    /// <summary>Where the silo takes links; null when it takes none.</summary>
+    /// <summary>Returns the endpoint at which the silo accepts links; null if it accepts none.</summary>
     [Alias("OfferLink"), ResponseTimeout("00:00:02")]
     Task<LinkOffer?> OfferLinkAsync();
 
-    /// <summary>Tells where the silo stands.</summary>
+    /// <summary>Returns the silo's status.</summary>
     [Alias("Describe"), ResponseTimeout("00:00:01")]
     Task<ReplicaHostStatus> DescribeAsync();
 
-    /// <summary>Gives the newest record of all configurations, once it is stored.</summary>
+    /// <summary>Notifies the silo of a newly stored register map.</summary>
     [Alias("Announce"), ResponseTimeout("00:00:02")]
     Task AnnounceAsync(string record);
 
@@ -71,33 +71,33 @@ internal interface IReplicaHost : IGrainService
     [Alias("KeptMap"), ResponseTimeout("00:00:02")]
     Task<string?> ReadKeptMapAsync();
 
-    /// <summary>Tells why registers can't be served yet, see <see cref="RegisterProblem"/>.</summary>
+    /// <summary>Notifies the silo why registers cannot be served yet. See <see cref="RegisterProblem"/>.</summary>
     [Alias("Hold"), ResponseTimeout("00:00:01")]
     Task HoldAsync(string reason, bool isLasting);
 
-    /// <summary>Asks to look after the configurations now.</summary>
+    /// <summary>Asks the silo to check the configurations now.</summary>
     [Alias("Wake"), ResponseTimeout("00:00:01")]
     Task WakeAsync();
 
-    /// <summary>The first keys, in order, of registers that exist here and whose names begin so.</summary>
+    /// <summary>Returns the first keys, in order, of this silo's existing registers whose names start with the prefix.</summary>
     [Alias("Names"), ResponseTimeout("00:00:05")]
     Task<string[]> NamesAsync(string prefix, int limit);
 
-    /// <summary>What the replicas here hold of some registers.</summary>
+    /// <summary>Returns this silo's view of the given registers.</summary>
     [Alias("Look"), ResponseTimeout("00:00:02")]
     Task<ReplicaViews> LookAsync(string[] keys);
 
-    /// <summary>What this silo has measured.</summary>
+    /// <summary>Returns this silo's statistics.</summary>
     [Alias("Count"), ResponseTimeout("00:00:02")]
     Task<RegisterStatistics> CountAsync();
 
-    /// <summary>Carries out operations as if a client that is connected to this silo had asked for them.</summary>
+    /// <summary>Executes operations as if they came from a client connected to this silo.</summary>
     [Alias("Enter"), ResponseTimeout("00:00:01")]
     Task<RegisterBatchReply> EnterAsync(RegisterOp[] ops);
 
     /// <summary>
-    /// Drops messages about registers to these silos from now on, for a time at most; to none when there are no names. False: drills are
-    /// not allowed here.
+    /// Drops register messages to the given silos for at most the given time. An empty list ends the cut. Returns false if this silo does
+    /// not allow drills.
     /// </summary>
     [Alias("Cut"), ResponseTimeout("00:00:02")]
     Task<bool> CutAsync(string[] silos, TimeSpan cutFor);

@@ -4,19 +4,19 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Messages;
 
-/// <summary>What a silo says of itself to whoever places replicas.</summary>
+/// <summary>The status that a silo reports to the master.</summary>
 /// <param name="Name">Its stable name.</param>
 /// <param name="Incarnation">The identity of its disk.</param>
 /// <param name="Memory">The identity of its process, for shards that are kept in memory.</param>
-/// <param name="Zone">What fails as one with it, if that is known.</param>
+/// <param name="Zone">Its failure domain, if known.</param>
 /// <param name="IsLeaving">Whether it wants its replicas taken over.</param>
 /// <param name="Epochs">For each shard the epoch that its replica knows; 0 for none.</param>
 /// <param name="Complete">For each shard the epoch that its replica has caught up with.</param>
-/// <param name="IsVacant">Whether it surely holds no register of any kind. Silos of 0.1.0 never say so.</param>
+/// <param name="IsVacant">Whether it definitely holds no register of any kind. Always false from silos of 0.1.0.</param>
 /// <param name="Map">The identity of the map that it has kept; null when that has none, or there is none.</param>
 /// <param name="Revision">The revision of that map; 0 when there is none.</param>
-/// <param name="Neighbours">Other silos that have written to logs beside its own; told as long as it has no map.</param>
-/// <param name="Outdated">For each shard the last epoch in which its replica cannot go on; null from earlier releases.</param>
+/// <param name="Neighbours">Other silos that have written logs next to its own. Reported only while it has no map.</param>
+/// <param name="Outdated">For each shard the last epoch in which its replica may not vote; null from earlier releases.</param>
 /// <param name="Untidy">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
 /// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0; null from 0.3.0 and earlier.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
@@ -38,7 +38,7 @@ internal sealed record ReplicaHostStatus(
 {
     public MapIdentity? Identity => Map is null ? null : MapIdentity.Parse(Map);
 
-    /// <summary>The identity of what its replica of a shard is kept in.</summary>
+    /// <summary>The identity of the storage that holds its replica of a shard.</summary>
     public ulong IncarnationOf(int shard) => RegisterShards.IsInMemory(shard) ? Memory : Incarnation;
 
     /// <summary>Its replica of a shard as a member of a configuration.</summary>

@@ -5,8 +5,8 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Messages;
 
 /// <summary>
-/// The bytes of messages between proposers and replicas, many requests or answers in each: they are small, there are many, and most of what
-/// they cost would be their envelopes.
+/// Encodes batches of requests and responses between proposers and replicas. These are small and frequent, so without batching the
+/// per-message overhead would dominate.
 /// </summary>
 internal static class ReplicaMessages
 {
@@ -44,7 +44,7 @@ internal static class ReplicaMessages
         return writer.Written.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are none that this version knows.</exception>
+    /// <exception cref="FormatException">The message is malformed or has an unknown format.</exception>
     public static ReplicaShardRequest[] DecodeRequests(byte[] message)
     {
         var reader = Begin(message, out var count);
@@ -54,8 +54,8 @@ internal static class ReplicaMessages
         return requests;
     }
 
-    /// <param name="requests">What was asked.</param>
-    /// <param name="responses">The answers, in the order of the requests; null where there is none.</param>
+    /// <param name="requests">The requests.</param>
+    /// <param name="responses">The responses in request order; null for a request without one.</param>
     public static byte[] Encode(IReadOnlyList<ReplicaShardRequest> requests, ReplicaResponse?[] responses)
     {
         var writer = Begin(responses.Length);
@@ -64,7 +64,7 @@ internal static class ReplicaMessages
         return writer.Written.ToArray();
     }
 
-    /// <exception cref="FormatException">The bytes are none that this version knows.</exception>
+    /// <exception cref="FormatException">The message is malformed or has an unknown format.</exception>
     public static ReplicaResponse?[] DecodeResponses(byte[] message)
     {
         var reader = Begin(message, out var count);

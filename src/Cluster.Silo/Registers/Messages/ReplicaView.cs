@@ -2,13 +2,13 @@ using Cluster.Registers;
 
 namespace Cluster.Silo.Registers.Messages;
 
-/// <summary>What a silo's replica holds of a register. Times are as old as they are when the message is made.</summary>
-/// <param name="Version">What weaker reads find.</param>
+/// <summary>One replica's view of a register. Ages are measured when the message is created.</summary>
+/// <param name="Version">The version that weaker reads return.</param>
 /// <param name="StrongVersion">The newest decided strong version.</param>
 /// <param name="Exists">Whether there is a value.</param>
 /// <param name="Bytes">The size of the value.</param>
 /// <param name="Digest">The same for replicas that agree.</param>
-/// <param name="Since">How long it has been so; null when since before the silo started.</param>
+/// <param name="Since">The time since the last change; null if that was before the silo started.</param>
 /// <param name="Staleness">See <see cref="RegisterReplicaStatus.Staleness"/>.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaView")]
 internal readonly record struct ReplicaView(

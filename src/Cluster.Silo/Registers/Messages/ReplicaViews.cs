@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Messages;
 
-/// <summary>What a silo's replicas hold of some registers.</summary>
+/// <summary>One silo's view of several registers.</summary>
 /// <param name="Silo">The silo's name.</param>
-/// <param name="Registers">In the order of the keys that were asked for; null for what never came here.</param>
+/// <param name="Registers">The views in the order of the requested keys; null for a register that the silo lacks.</param>
 /// <param name="Votes">For each shard, whether this silo's replica votes.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaViews")]
 internal sealed record ReplicaViews(

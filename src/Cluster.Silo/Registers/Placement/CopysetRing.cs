@@ -26,7 +26,7 @@ internal sealed class CopysetRing
     /// <summary>The silos in the order of the ring.</summary>
     public string[] Names { get; }
 
-    /// <summary>The position of a shard's home on a ring of so many silos.</summary>
+    /// <summary>The position of a shard's home on a ring of the given size.</summary>
     public static int HomeIndex(int shard, int silos) => shard % RegisterShards.Durable * silos / RegisterShards.Durable;
 
     /// <summary>The home of a shard and its successors: no two of one zone while there are zones left.</summary>

@@ -1,15 +1,15 @@
 namespace Cluster.Silo.Registers.Repair;
 
-/// <summary>What replicas of convergent registers tell each other. All of it may be lost, doubled or late.</summary>
+/// <summary>A message between convergent replicas. It may be lost, duplicated or delayed.</summary>
 internal abstract record ConvergentMessage;
 
 /// <summary>A change, or the whole state of a register.</summary>
-/// <param name="Change">What the receiver is to name in its <see cref="ReceivedMessage"/>.</param>
+/// <param name="Change">The ID that the receiver echoes in its <see cref="ReceivedMessage"/>.</param>
 /// <param name="Register">The register's name.</param>
 /// <param name="State">A delta or a state: both are merged.</param>
 internal sealed record DeltaMessage<T>(long Change, string Register, T State) : ConvergentMessage;
 
-/// <summary>The receiver of a <see cref="DeltaMessage{T}"/> has it.</summary>
+/// <summary>Acknowledges a <see cref="DeltaMessage{T}"/>.</summary>
 internal sealed record ReceivedMessage(long Change) : ConvergentMessage;
 
 /// <summary>Nodes of the sender's tree.</summary>

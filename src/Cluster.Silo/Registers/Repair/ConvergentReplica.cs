@@ -3,17 +3,16 @@ using Cluster.Silo.Registers.Convergent;
 namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>
-/// One replica of the registers of one convergent type. Changes go to all other replicas, those that are made within a while together; who
-/// does not confirm is owed a hint; whatever is still missed is found by comparing trees. Takes messages and ticks in and gives messages
-/// out; not safe for concurrent calls.
+/// One replica of the registers of one convergent type. It sends changes to all other replicas in batches, and stores a hint for any
+/// replica that does not acknowledge them. Anti-entropy repairs the rest. A state machine that turns messages and ticks into outgoing
+/// messages. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// What is given out may leave only after every merge up to then is durable: an actor that forgot a change that others have seen would make
-/// another one of the same name.
+/// Send messages only after all earlier merges are durable. An actor that lost a change that others have seen would reuse its ID.
 /// </remarks>
 /// <param name="name">This silo's name.</param>
 /// <param name="store">Its registers.</param>
-/// <param name="hintLimit">How many registers may be owed to one replica before anti-entropy alone has to find them.</param>
+/// <param name="hintLimit">The maximum number of hints per replica. Further registers are left to anti-entropy.</param>
 internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store, int hintLimit)
     where T : class, IConvergent<T>
 {
@@ -36,19 +35,19 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
 
     public ConvergentStore<T> Store => store;
 
-    /// <summary>How many registers are owed to replicas that could not be reached.</summary>
+    /// <summary>The number of pending hints for all other replicas.</summary>
     public int Owed => _others.Sum(_hints.Count);
 
-    /// <summary>How many registers have changes that the other replicas were not told of.</summary>
+    /// <summary>The number of registers with changes not yet sent to the other replicas.</summary>
     public int Untold => _news.Count;
 
     /// <summary>Whether a change or a hint was sent and is not confirmed yet.</summary>
     public bool AwaitsConfirmation => _unconfirmed.Count > 0;
 
-    /// <summary>Whether <see cref="Take"/> would give anything.</summary>
+    /// <summary>Whether <see cref="Take"/> has anything to return.</summary>
     public bool HasSomethingToTake => _merged.Count > 0 || _news.Count > 0 || _out.Count > 0;
 
-    /// <summary>Names the replicas; what is owed to others than these is forgotten.</summary>
+    /// <summary>Sets the members, and drops the hints for former members.</summary>
     public void Configure(IEnumerable<string> members)
     {
         string[] others = [.. members.Where(member => member != name)];
@@ -58,8 +57,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     }
 
     /// <summary>
-    /// Merges a change made here, which goes to the other replicas with the next <see cref="Take"/> of news; changes of one register go as
-    /// one.
+    /// Merges a local change, and queues it for the next <see cref="Take"/> that includes local changes. Changes to the same register are
+    /// combined.
     /// </summary>
     public void Write(string register, T delta)
     {
@@ -67,7 +66,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         Join(_news, register, delta);
     }
 
-    /// <summary>Merges what a log gave back, without telling anybody; false if it brought nothing new.</summary>
+    /// <summary>Merges a state without logging or sending it. Returns false if it added nothing.</summary>
     public bool Replay(string register, T state) => Store.Merge(register, state);
 
     public void Receive(string from, ConvergentMessage message)
@@ -100,8 +99,8 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         }
     }
 
-    /// <summary>To be called at a steady pace, slower than a message takes there and back.</summary>
-    /// <param name="partner">Whom to compare trees with this time; to be drawn at random.</param>
+    /// <summary>Sends hints and starts anti-entropy. Call it at a fixed interval that is longer than a round trip.</summary>
+    /// <param name="partner">The randomly chosen replica to compare trees with.</param>
     /// <param name="wantsComparisons">Keeps the partner's gossip fast: readers here learn their staleness from it.</param>
     public void Tick(string? partner, bool wantsComparisons = false)
     {
@@ -121,9 +120,9 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         }
     }
 
-    /// <summary>The messages to send, each once, and the merges to write to the log before they leave.</summary>
+    /// <summary>Drains the outgoing messages, and the merges that must be logged before they are sent.</summary>
     /// <param name="withNews">
-    /// Whether changes made here leave, too. If not, they go on waiting for others to go with, while what answers other replicas leaves.
+    /// Whether to include local changes. If false, they wait for a later batch, while other messages are still returned.
     /// </param>
     public (IReadOnlyList<(string Register, T State)> Merged, IReadOnlyList<(string To, ConvergentMessage Message)> Messages) Take(
         bool withNews)
@@ -152,7 +151,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
             Join(_merged, register, state);
     }
 
-    /// <summary>Several deltas of one register are one: the join of them (Almeida et al., section 4).</summary>
+    /// <summary>Combines the deltas of one register into their join (Almeida et al., section 4).</summary>
     private static void Join(Dictionary<string, T> deltas, string register, T delta) =>
         deltas[register] = deltas.TryGetValue(register, out var earlier) ? earlier.Merge(delta) : delta;
 
@@ -163,7 +162,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         _out.Add((to, new DeltaMessage<T>(change, register, state)));
     }
 
-    /// <summary>What was sent two ticks ago and is not confirmed has been missed.</summary>
+    /// <summary>Turns changes that are still unacknowledged after two ticks into hints.</summary>
     private void TurnIntoHints()
     {
         foreach (var late in _waitedLong)
@@ -179,7 +178,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     {
         if (theirs.Level == MerkleTree.LeafLevel)
         {
-            // A replica that has nothing yet differs in every leaf: it gets them a part at a time, in messages of a bearable size.
+            // An empty replica differs in every leaf. Limit the leaves per exchange to bound the message size.
             var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesAtOnce)
                 .ToDictionary();
             var registers = AntiEntropy.DifferingLeaves(Store, theirs with { Nodes = differing });

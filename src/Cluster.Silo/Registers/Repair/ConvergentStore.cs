@@ -2,8 +2,8 @@ using Cluster.Silo.Registers.Convergent;
 
 namespace Cluster.Silo.Registers.Repair;
 
-/// <summary>One replica's registers of one convergent type, and the tree that tells how they differ from another replica's.</summary>
-/// <param name="empty">The state of a register that nobody has changed.</param>
+/// <summary>One replica's registers of one convergent type, with a Merkle tree for comparing them with another replica's.</summary>
+/// <param name="empty">The initial state of a register.</param>
 internal abstract class ConvergentStore<T>(T empty)
     where T : class, IConvergent<T>
 {
@@ -19,9 +19,7 @@ internal abstract class ConvergentStore<T>(T empty)
 
     public T this[string register] => Table.Find(register)?.Value ?? Underlying(register) ?? empty;
 
-    /// <summary>
-    /// Merges a delta or a whole state; false if it brought nothing new, and then there is nothing to write to the log either.
-    /// </summary>
+    /// <summary>Merges a delta or a full state. Returns false if it added nothing and so need not be logged.</summary>
     public bool Merge(string register, T state)
     {
         var cell = Table.Find(register);
@@ -38,9 +36,7 @@ internal abstract class ConvergentStore<T>(T empty)
     public IEnumerable<KeyValuePair<string, ulong>> Leaf(int leaf) =>
         NamesIn(leaf).Select(register => KeyValuePair.Create(register, this[register].Digest));
 
-    /// <summary>
-    /// The states that a replica with these digests lacks in part; those it has beyond ours come back by its own comparison.
-    /// </summary>
+    /// <summary>Returns our states whose digests differ from the other replica's. Its own states are requested separately.</summary>
     public IReadOnlyDictionary<string, T> Missing(IReadOnlyDictionary<string, ulong> theirs, IReadOnlyDictionary<string, ulong> ours) =>
         ours.Where(register => theirs.GetValueOrDefault(register.Key) != register.Value)
             .ToDictionary(register => register.Key, register => this[register.Key], StringComparer.Ordinal);

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Registers.Repair;
 
 /// <summary>
-/// Remembers which registers a replica missed while it could not be reached, to hand them over when it is back. It holds names, not states:
-/// what is handed over is the state of that moment, so many missed writes to one register are one hint.
+/// Tracks the registers that an unreachable replica missed, for hinted handoff. It stores only names. The handoff sends the current state,
+/// so many missed writes to one register need one hint.
 /// </summary>
 /// <param name="limit">
 /// How many hints are kept for one replica. More are dropped and left to anti-entropy, see <see cref="Dropped"/>.
@@ -12,7 +12,7 @@ internal sealed class HintStore(int limit)
     private readonly Dictionary<string, Dictionary<string, long>> _hints = new(StringComparer.Ordinal);
     private long _changes;
 
-    /// <summary>How many hints were dropped for want of room.</summary>
+    /// <summary>The number of hints dropped because the limit was reached.</summary>
     public long Dropped { get; private set; }
 
     public int Count(string replica) => _hints.TryGetValue(replica, out var registers) ? registers.Count : 0;
@@ -27,11 +27,11 @@ internal sealed class HintStore(int limit)
             Dropped++;
     }
 
-    /// <summary>What to hand over next. It stays until <see cref="Confirm"/>, for the hand-over may fail.</summary>
+    /// <summary>Returns the next hints to send. They remain until <see cref="Confirm"/>, because delivery may fail.</summary>
     public IReadOnlyList<Hint> Peek(string replica, int count) =>
         _hints.TryGetValue(replica, out var registers) ? [.. registers.Take(count).Select(hint => new Hint(hint.Key, hint.Value))] : [];
 
-    /// <summary>The replica has the state that was handed over for the hint. A change that it missed meanwhile is still owed.</summary>
+    /// <summary>Removes an acknowledged hint, unless the replica has since missed another change to the register.</summary>
     public void Confirm(string replica, Hint hint)
     {
         if (!_hints.TryGetValue(replica, out var registers) || registers.GetValueOrDefault(hint.Register) != hint.Change)
@@ -41,6 +41,6 @@ internal sealed class HintStore(int limit)
             _hints.Remove(replica);
     }
 
-    /// <summary>The replica is no longer a member: nothing is owed to it.</summary>
+    /// <summary>Drops the hints for a former member.</summary>
     public void Forget(string replica) => _hints.Remove(replica);
 }

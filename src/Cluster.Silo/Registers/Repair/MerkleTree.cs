@@ -23,10 +23,10 @@ internal sealed class MerkleTree
     /// <param name="name">The <see cref="Fingerprint"/> of a register's name.</param>
     public static int LeafOf(ulong name) => (int)(name % Leaves);
 
-    /// <summary>Notes that the digest of a register's state has changed; null stands for no state.</summary>
+    /// <summary>Records a change to a register's digest. Null means no state.</summary>
     /// <param name="name">The <see cref="Fingerprint"/> of the register's name.</param>
-    /// <param name="before">The digest that was noted last.</param>
-    /// <param name="after">The digest from now on.</param>
+    /// <param name="before">The previous digest.</param>
+    /// <param name="after">The new digest.</param>
     public void Change(ulong name, ulong? before, ulong? after)
     {
         // A sum of hashes of (name, digest): the same for the same registers whatever the order of the changes.

@@ -2,7 +2,7 @@ using Cluster.Silo.Registers.Convergent;
 
 namespace Cluster.Silo.Registers.Repair;
 
-/// <summary>Merges what several replicas answered, and says who has to be told the result.</summary>
+/// <summary>Merges the responses of several replicas, and identifies the replicas that need the result.</summary>
 internal sealed class ReadRepair<T>(T empty)
     where T : class, IConvergent<T>
 {
@@ -12,7 +12,7 @@ internal sealed class ReadRepair<T>(T empty)
 
     public int Answers => _answers.Count;
 
-    /// <summary>The replicas whose answer lacked something of <see cref="Merged"/>.</summary>
+    /// <summary>The replicas whose response differs from <see cref="Merged"/>.</summary>
     public IEnumerable<string> Lagging => _answers.Where(answer => answer.Value != Merged.Digest).Select(answer => answer.Key);
 
     public void Add(string replica, T state)

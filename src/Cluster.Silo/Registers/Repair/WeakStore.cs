@@ -10,13 +10,13 @@ namespace Cluster.Silo.Registers.Repair;
 /// <param name="strong">The strong replica's registers.</param>
 internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<ConvergentState>(ConvergentState.Empty)
 {
-    /// <summary>The letter of last-writer-wins values, strong ones among them.</summary>
+    /// <summary>The key prefix of last-writer-wins values, including strong ones.</summary>
     public const char ValuePrefix = 'v';
 
-    /// <summary>The same for those of shards in memory.</summary>
+    /// <summary>The key prefix of values in in-memory shards.</summary>
     public const char InMemoryPrefix = 'r';
 
-    /// <summary>What the objects of a state take, and those of each entry of a map.</summary>
+    /// <summary>The estimated object overhead of a state or a map entry, in bytes.</summary>
     private const int Overhead = 280;
 
     private long _origin;
@@ -51,11 +51,11 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
         return isRemoved ? ConvergentState.Of(new LastWriterWins(Floor, null)) : state;
     }
 
-    /// <summary>Whether a session that has seen a version of a value may be answered.</summary>
-    /// <remarks>The floor speaks only for values that are not here: a write that was under way during a sweep can end below it.</remarks>
+    /// <summary>Whether this replica is recent enough to serve a session that has seen the given version.</summary>
+    /// <remarks>The floor applies only to missing values, because a write in flight during a sweep can end up below it.</remarks>
     public bool HasReached(string key, WeakVersion seen) => (this[key].Value?.Version ?? Floor) >= seen;
 
-    /// <summary>The strong version that a weaker write is made over: above what is here, and above what the session has seen.</summary>
+    /// <summary>The strong version to base a weaker write on: the highest of the local one, the session's and the origin.</summary>
     public Carstamp Over(ConvergentState state, Carstamp seen)
     {
         var known = state.Value?.Version.Over ?? default;
@@ -86,7 +86,7 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
     /// <summary>Whether the strong replica has a decided value or deletion for a key.</summary>
     public bool HasStrong(string key) => key[0] == strong.Prefix && strong.HasDecided(key.AsSpan(1));
 
-    /// <summary>Notes that the strong replica's decided version has changed; null stands for none.</summary>
+    /// <summary>Records that the strong replica's decided version has changed. Null means none.</summary>
     public void StrongChanged(string register, Carstamp? before, Carstamp? after)
     {
         var cell = Table.Count == 0 ? null : Table.Find(KeyOf(register));
@@ -138,7 +138,7 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
         Count(cell, -1);
         Table.Remove(cell);
 
-        // Written to the log later, it would stand behind the entry that has ended it.
+        // If logged later, the delta would follow the entry that removed or superseded it.
         Unwritten.Remove(cell.Name);
     }
 

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>The first of many keys by their names, of which there may be far more than are wanted.</summary>
+/// <summary>Keeps the first keys in name order, up to a limit, from an input of any size.</summary>
 internal sealed class FirstNames(int limit)
 {
     private static readonly IComparer<string> LastFirst = Comparer<string>.Create((one, other) => RegisterKeys.Compare(other, one));

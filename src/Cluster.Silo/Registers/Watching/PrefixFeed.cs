@@ -7,13 +7,13 @@ using Cluster.Silo.Registers.Protocol;
 namespace Cluster.Silo.Registers.Watching;
 
 /// <summary>
-/// The silo's side of all watches of one prefix: the names that its replicas changed lately, each once. A watcher that asks for more
-/// than is remembered gets a listing. It knows no network and no clock. Safe for use by many threads at once.
+/// The silo's state for all watches of one prefix: the distinct names that its replicas changed recently. A watcher whose cursor is older
+/// than this history gets a full listing. Uses no network or clock. Thread-safe.
 /// </summary>
 /// <param name="id">Never used for another feed.</param>
-/// <param name="names">Gives the names under the prefix in one of the 64 shards.</param>
-/// <param name="peek">Gives the replica's state of a register.</param>
-/// <param name="capacity">How many names are remembered, and about how many one answer lists.</param>
+/// <param name="names">Returns the names under the prefix in one of the 64 shards.</param>
+/// <param name="peek">Returns the replica's state of a register.</param>
+/// <param name="capacity">The maximum number of names in the history, and the approximate maximum per response.</param>
 internal sealed class PrefixFeed(Guid id, Func<int, IEnumerable<string>> names, Func<string, RegisterState> peek, int capacity = 16_384)
 {
     private readonly Lock _gate = new();
@@ -40,8 +40,8 @@ internal sealed class PrefixFeed(Guid id, Func<int, IEnumerable<string>> names, 
         }
     }
 
-    /// <summary>Ends when the cursor is behind, in changes or in listings.</summary>
-    /// <param name="cursor">The watcher's.</param>
+    /// <summary>Completes when there are changes or listings that the cursor has not seen.</summary>
+    /// <param name="cursor">The watcher's cursor.</param>
     /// <param name="epochs">For each shard, the epoch in which the replica votes; else 0.</param>
     public Task WhenNews(PrefixCursor? cursor, long[] epochs)
     {
@@ -55,13 +55,13 @@ internal sealed class PrefixFeed(Guid id, Func<int, IEnumerable<string>> names, 
     }
 
     /// <summary>Answers a watcher.</summary>
-    /// <param name="question">What it asks.</param>
+    /// <param name="question">The watcher's request.</param>
     /// <param name="epochs">For each shard, the epoch in which the replica votes; else 0. Read before this call.</param>
     /// <param name="quorums">For each shard, the size of a quorum.</param>
     /// <param name="now">The wall clock, by which values expire.</param>
     public PrefixNews Answer(PrefixQuestion question, long[] epochs, int[] quorums, DateTimeOffset now)
     {
-        // The position is taken before any state: what changes meanwhile is in the next answer.
+        // Read the position before any state, so that concurrent changes appear in the next response.
         var (position, changed) = Since(question.Cursor);
         var followed = epochs.Select((epoch, shard) => changed is not null && question.Cursor!.Epochs[shard] == epoch ? epoch : 0)
             .ToArray();
@@ -125,7 +125,7 @@ internal sealed class PrefixFeed(Guid id, Func<int, IEnumerable<string>> names, 
         var newest = state.Open?.Result ?? state.Current;
         var content = RegisterContent.Of(newest);
 
-        // A transaction's promise is open, too: it may be decided, and only a read finds that out.
+        // A transaction's promise also counts as open: it may already be decided, which only a read can determine.
         return content.Pending is not null
             ? new PrefixHint(name, newest.Version.ToVersion(), HasValue: false, IsOpen: true, Lasts: null)
             : new PrefixHint(name, content.Version.ToVersion(), content.Stored is not null, state.Open is not null,

@@ -6,16 +6,16 @@ using Cluster.Silo.Registers.Hosting;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>The prefixes that are watched on this silo. Safe for use by many threads at once.</summary>
+/// <summary>The prefixes that are watched on this silo. Thread-safe.</summary>
 internal sealed class PrefixFeeds : IDisposable
 {
-    /// <summary>How many different prefixes of each durability can be watched at once.</summary>
+    /// <summary>The maximum number of watched prefixes per durability.</summary>
     public const int MostPrefixes = 10_000;
 
-    /// <summary>How long a question waits for news. A watcher takes a longer silence for a lost silo.</summary>
+    /// <summary>The long-poll timeout. A watcher treats a longer silence as a lost silo.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
 
-    /// <summary>Changes, and feeds that nobody asks for, are kept for one to two of these periods.</summary>
+    /// <summary>Changes and unused feeds are kept for one to two of these periods.</summary>
     private static readonly TimeSpan AgeEvery = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
@@ -35,7 +35,7 @@ internal sealed class PrefixFeeds : IDisposable
         _ageing = time.CreateTimer(_ => Age(), null, AgeEvery, AgeEvery);
     }
 
-    /// <summary>Answers as soon as there is news, or after a second.</summary>
+    /// <summary>Responds as soon as there are changes, or after one second.</summary>
     /// <exception cref="ClusterException">Too many prefixes are watched.</exception>
     public async Task<PrefixNews> AnswerAsync(PrefixQuestion question)
     {

@@ -7,7 +7,7 @@ using Orleans.Services;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>A silo's <see cref="PrefixFeeds"/>, as other silos reach them.</summary>
+/// <summary>The remote interface to a silo's <see cref="PrefixFeeds"/>.</summary>
 [Alias("Cluster.Registers.IPrefixHost")]
 internal interface IPrefixHost : IGrainService
 {
@@ -16,7 +16,7 @@ internal interface IPrefixHost : IGrainService
     Task<PrefixNews> AnswerAsync(PrefixQuestion question);
 }
 
-/// <summary>Leaves its scheduler at once: a listing looks at many names.</summary>
+/// <summary>Runs requests off the grain scheduler, because a listing scans many names.</summary>
 [Reentrant]
 internal sealed class PrefixHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, PrefixFeeds feeds)
     : GrainService(id, silo, loggers), IPrefixHost
@@ -24,7 +24,7 @@ internal sealed class PrefixHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
     public Task<PrefixNews> AnswerAsync(PrefixQuestion question) => Task.Run(() => feeds.AnswerAsync(question));
 }
 
-/// <summary>Passes watchers' questions on to silos by their names.</summary>
+/// <summary>Forwards a watcher's request to the named silo.</summary>
 internal sealed class PrefixHosts(IServiceProvider services, SiloWatch silos) : GrainServiceClient<IPrefixHost>(services)
 {
     public async Task<PrefixReply> AskAsync(string silo, PrefixQuestion question)

@@ -8,10 +8,10 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>Tells what this silo's replicas hold. Safe for use by many threads at once.</summary>
+/// <summary>Reports the contents of this silo's replicas. Thread-safe.</summary>
 internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage, ConvergentReplicas convergent, TimeProvider time)
 {
-    /// <summary>The first keys, in order, of registers that exist here and whose names begin so.</summary>
+    /// <summary>Returns the first keys, in order, of this silo's existing registers whose names start with the prefix.</summary>
     public string[] Names(string prefix, int limit)
     {
         var (names, now) = (new FirstNames(limit), time.GetUtcNow());
@@ -42,7 +42,7 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
         ? Stored(value) is { } stored && !StoredValue.HasEnded(stored, now)
         : state.Counter is not null || state.Map is not null;
 
-    /// <summary>The value, without a promise that may stand beside it.</summary>
+    /// <summary>The stored value, without any pending promise.</summary>
     private static byte[]? Stored(LastWriterWins value) =>
         value.Version.At == default ? RegisterContent.Of(new Versioned(value.Version.Over, default, value.Value)).Stored : value.Value;
 

@@ -9,21 +9,21 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>Asks all silos what their replicas hold. A cut that somebody makes with a drill does not keep it from asking.</summary>
+/// <summary>Queries the replicas on all silos. Its queries bypass the cuts of a partition drill.</summary>
 [StatelessWorker(1), Reentrant]
 [GrainType("registerinspector")]
 internal sealed class RegisterInspector(
     ReplicaHosts hosts, PrefixHosts prefixes, RegisterDispatcher dispatcher, RegisterConfigurations configurations, RegisterHomes homes,
     TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
 {
-    /// <summary>How long a silo that has just started may take to learn which silos hold what.</summary>
+    /// <summary>How long to wait for a new silo to learn the map, or for a replica of every shard to respond.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     public async Task<RegisterStatus[]> ListAsync(string prefix, int limit)
     {
         await WaitUntilServedAsync();
 
-        // A replica that lags names registers that are deleted. They must not take the place of those that exist.
+        // A lagging replica lists deleted registers. They must not crowd out existing ones.
         for (var asked = limit; ; asked = (int)Math.Min(2L * asked, int.MaxValue))
         {
             var keys = await NamesAsync(prefix, asked);
@@ -53,7 +53,7 @@ internal sealed class RegisterInspector(
     public async Task<RegisterStatistics> StatisticsAsync() =>
         RegisterStatistics.Sum((await AskAllAsync(host => host.CountAsync())).Select(silo => silo.Answer));
 
-    /// <summary>As long as nobody knows which silos hold what, all registers would seem absent.</summary>
+    /// <summary>Waits for the register map, without which all registers would appear absent.</summary>
     private async Task WaitUntilServedAsync()
     {
         if (!configurations.Serving.IsCompleted)
@@ -71,7 +71,7 @@ internal sealed class RegisterInspector(
         var (names, answers) = (new FirstNames(limit), await AskEveryShardAsync(host => host.NamesAsync(prefix, limit)));
         foreach (var key in answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
         {
-            // Silos of an earlier version name some of the platform's own, too.
+            // Earlier releases also list some reserved names.
             if (!ReservedNames.Has(RegisterKeys.NameOf(key)))
                 names.Add(key);
         }
@@ -79,7 +79,7 @@ internal sealed class RegisterInspector(
         return names.Take();
     }
 
-    /// <summary>A deletion is acknowledged before any replica learns that it is decided: only a strong read tells.</summary>
+    /// <summary>Checks deletions with strong reads, since a deletion is acknowledged before any replica learns it is decided.</summary>
     private async Task<HashSet<RegisterStatus>> FindDeletedAsync(List<RegisterStatus> deleting)
     {
         var reads = await Task.WhenAll(deleting.Select(status => Task.Run(() => dispatcher.ExecuteHereAsync(new RegisterOp

@@ -4,7 +4,7 @@ using Cluster.Silo.Registers.Hosting;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>The names that convergent replicas keep registers by: a letter for the type, then the register's name.</summary>
+/// <summary>The keys of registers in convergent replicas: a letter for the type, then the register's name.</summary>
 internal static class RegisterKeys
 {
     private static readonly (char Letter, RegisterType Type)[] Types =
@@ -18,7 +18,7 @@ internal static class RegisterKeys
         ((char)ConvergentType.MultiValue, RegisterType.MultiValue),
     ];
 
-    /// <summary>By name, and of one name by type.</summary>
+    /// <summary>Orders by name, then by type.</summary>
     public static IComparer<string> Order { get; } = Comparer<string>.Create(Compare);
 
     public static string[] Of(string register) => [.. Types.Select(type => type.Letter + register)];

@@ -4,11 +4,11 @@ using Cluster.Silo.Registers.Messages;
 
 namespace Cluster.Silo.Registers.Watching;
 
-/// <summary>Says of replicas which of them are behind the others.</summary>
+/// <summary>Determines which replicas of a register lag behind the others.</summary>
 internal static class ReplicaComparison
 {
     /// <param name="replicas">
-    /// For each silo what it told, null when nothing ever came there, and whether its replica votes, null when it was not reached.
+    /// Each silo's view (null if it lacks the register), and whether its replica votes (null if the silo did not respond).
     /// </param>
     public static RegisterReplicaStatus[] Compare(IReadOnlyList<(string Silo, ReplicaView? View, bool? Votes)> replicas)
     {
@@ -27,8 +27,8 @@ internal static class ReplicaComparison
 
         RegisterReplicaStatus Reached(string silo, ReplicaView view, bool votes)
         {
-            // States that merge have no order: when they differ, none of them is known to have all.
-            // Weaker readers may see a strong write here that the replica which votes has missed.
+            // Mergeable states have no total order, so if they differ, none is known to be complete.
+            // A silo's weaker readers may see a strong write that its voting replica has missed.
             var isBehind = hasVersions ? view.Version < newest || view.StrongVersion < newestStrong : !agree;
             return new RegisterReplicaStatus
             {
