@@ -68,7 +68,7 @@ public sealed class ClusterSqlOptions
     public long? SplitBytes { get; set; }
 
     /// <summary>
-    /// How much one silo merges alone of what the parts of a query gave, in bytes. More is shared out once again. Tests make it small.
+    /// The maximum bytes of partial results that one silo merges alone. Larger results are shuffled again. Tests make it small.
     /// </summary>
     internal long MergeBytes { get; set; } = 16 << 20;
 

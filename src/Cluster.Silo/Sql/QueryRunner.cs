@@ -15,7 +15,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Sql;
 
-/// <summary>Answers queries: by this silo alone, or by all of them when a query reads much and can be split.</summary>
+/// <summary>Runs a query on this silo, or on several if its input is large and it can be split.</summary>
 internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
     TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser)
@@ -111,7 +111,7 @@ internal sealed class QueryRunner(
                 return answer with { Warnings = frame.Warnings?.ToArray() };
             }
 
-            // Run as it was written, the query gives its own error, or its answer after all.
+            // Fall back to the original query, which either succeeds or reports its own error.
             var error = obstacle!.Split('\n')[0];
             obstacle = $"its parts gave no answer ({(error.Length > MostShown ? $"{error[..MostShown]}..." : error)})";
         }
@@ -160,7 +160,7 @@ internal sealed class QueryRunner(
         }
     }
 
-    /// <summary>Runs a split query, and again without the silos that are lost with rows of it.</summary>
+    /// <summary>Runs a split query. If a silo that holds its rows is lost, retries without that silo.</summary>
     private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
         SplitQuery split, SqlQuestion question, SharedWrite? write, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
@@ -180,7 +180,7 @@ internal sealed class QueryRunner(
         }
     }
 
-    /// <summary>The size from which on a table is divided, and why smaller ones are not.</summary>
+    /// <summary>The minimum size at which a table is split, and the reason to report for smaller ones.</summary>
     private (long Bytes, string Reason) DivideFrom(IReadOnlyList<ClusterMember> silos, SqlQuestion question)
     {
         if (silos.Count < 2)

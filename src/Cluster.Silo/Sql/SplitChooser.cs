@@ -20,14 +20,14 @@ internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOpti
     /// <summary>With input for fewer parts, planning and merging would use up the gain.</summary>
     private const int MinParts = 4;
 
-    /// <summary>Writing rows takes about so many times as long as reading them.</summary>
+    /// <summary>The approximate cost of writing rows, relative to reading them.</summary>
     private const int WritingCost = 4;
 
     private const int MaxKnown = 64;
 
     private readonly ConcurrentDictionary<TableSample, bool> _verdicts = [];
 
-    /// <summary>Returns how a query that reads so many bytes is shared; null if one silo is faster.</summary>
+    /// <summary>Returns how to distribute a query with the given input size; null if one silo is faster.</summary>
     public static Sharing? SharingFor(double bytes, int silos, int maxRows, ClusterSqlOptions options)
     {
         var partBytes = (options.SplitBytes / MinParts) ?? Math.Max(WorthDividing / MinParts, PartBytesPerThread * options.Threads);
@@ -78,7 +78,7 @@ internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOpti
         return frame.Kind == WorkerFrameKind.Table && (_verdicts[sample] = SqlTable.Read(frame.Content).Rows[0][0] is true);
     }
 
-    /// <summary>Splits a query within this one that reads most; null when there is none that can be split.</summary>
+    /// <summary>Splits a nested query that reads most of the input; null if none can be split.</summary>
     private async Task<SplitQuery?> SplitNestedAsync(
         SqlQuestion question, QueryAnalysis query, Sharing sharing, long from, CancellationToken cancellationToken)
     {

@@ -4,14 +4,14 @@ using Cluster.Sql;
 
 namespace Cluster.Silo.Sql;
 
-/// <summary>Runs a client's queries on this silo, each for as long as the client asks for its answer.</summary>
+/// <summary>Runs a client's queries on this silo, each for as long as the client polls for its result.</summary>
 [GrainType("sqlquery")]
 internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
 {
     /// <summary>For how long a further or repeated call still finds the answer instead of starting the query again.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
 
-    /// <summary>As much of a result as travels in one message.</summary>
+    /// <summary>The maximum bytes of a result per message.</summary>
     private const int PieceBytes = 16 << 20;
 
     private AttendedWork<SqlAnswer>? _query;
@@ -41,7 +41,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
 
         if (query.Result.IsCanceled)
         {
-            // This silo is stopping, or nobody had asked for a while. The next call begins anew, on a silo that stays.
+            // This silo is stopping, or the client stopped polling. The next call restarts the query on a running silo.
             DeactivateOnIdle();
             return null;
         }
@@ -71,7 +71,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
         return Task.CompletedTask;
     }
 
-    /// <summary>The grain is gone, and with it the query.</summary>
+    /// <summary>Cancels the query when the grain is deactivated.</summary>
     public void Dispose() => _query?.Dispose();
 
     private void Forget()

@@ -4,7 +4,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Inputs;
 
-/// <summary>Tells from partition values and statistics which files of a table may have a row that meets a filter.</summary>
+/// <summary>Uses partition values and statistics to find the files of a table that may have rows matching a filter.</summary>
 internal static class FileSkipping
 {
     /// <summary>Returns the files that at least one of the filters does not rule out.</summary>

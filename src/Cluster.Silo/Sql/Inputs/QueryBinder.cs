@@ -224,6 +224,6 @@ internal sealed class QueryBinder
         $"A query over stores, tables or views cannot call {_opaque}. Name each table in FROM, and give each path as a string literal "
         + "or a named parameter.");
 
-    /// <summary>Where a text is: within which views, below which names of WITH, and whether in a DESCRIBE.</summary>
+    /// <summary>The context of a query: its enclosing views, the visible WITH names, and whether it is inside a DESCRIBE.</summary>
     private sealed record Scope(string[] Views, string[] Defined, bool IsDescribed);
 }

@@ -50,7 +50,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
         {
             var keys = listed.Select(file => file[(path.Length - key.Length)..]);
 
-            // Without a log below the listed folder, one file stands for all. That saves a request for each partition.
+            // Without a log below the listed folder, checking one file is enough. That saves a request for each partition.
             keys = _hasSeenLog ? keys : keys.Where(file => DeltaFolders.Candidates([file]).Any()).Take(1);
             await StoredDeltaFolders.RefuseAsync(store, key, keys, cancellationToken).ConfigureAwait(false);
         }

@@ -3,12 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>
-/// Files of rows that this silo keeps. They have no names any more, so the system removes them when the silo ends, however it does.
-/// </summary>
+/// <summary>Row files kept by this silo. They are unlinked, so the OS frees them when the silo exits, even in a crash.</summary>
 internal sealed class HeldRows : IDisposable
 {
-    /// <summary>As much of a file as travels in one message.</summary>
+    /// <summary>The maximum bytes of a file per message.</summary>
     private const int PieceBytes = 4 << 20;
 
     private readonly SafeFileHandle[] _files;
@@ -18,7 +16,7 @@ internal sealed class HeldRows : IDisposable
     /// <summary>The length of each file.</summary>
     public IReadOnlyList<long> Bytes { get; }
 
-    /// <summary>Takes over what a worker has stored.</summary>
+    /// <summary>Takes ownership of the files that a worker has stored.</summary>
     /// <param name="answer">Its answer, see <see cref="Cluster.Sql.Protocol.WorkerFrameKind.Stored"/>.</param>
     public static HeldRows Take(byte[] answer)
     {
@@ -31,7 +29,7 @@ internal sealed class HeldRows : IDisposable
         return rows;
     }
 
-    /// <summary>Some bytes from a place on; none at the end of the file.</summary>
+    /// <summary>Reads a chunk at an offset. Returns an empty array at the end of the file.</summary>
     public async Task<byte[]> ReadAsync(int file, long from)
     {
         var piece = new byte[Math.Clamp(Bytes[file] - from, 0, PieceBytes)];

@@ -13,17 +13,17 @@ namespace Cluster.Silo.Sql.Parts;
 internal interface ISqlPartHost : IGrainService
 {
     /// <summary>
-    /// Starts a part unless it runs, and says how it ended; null when it still runs after <paramref name="wait"/>. A part that nobody asks
-    /// for any more is stopped.
+    /// Starts a part unless it is running, and returns its outcome; null if it is still running after <paramref name="wait"/>. A part that
+    /// is no longer polled is canceled.
     /// </summary>
     [Alias("Run"), ResponseTimeout("00:00:10")]
     Task<SqlPartAnswer?> RunAsync([Immutable] SqlPart part, TimeSpan wait);
 
-    /// <summary>Gives more of a file of rows that a part has stored; nothing when the part is not known any more.</summary>
+    /// <summary>Returns a chunk of a part's row file; empty if the part is no longer known.</summary>
     [Alias("Read"), ResponseTimeout("00:00:10")]
     Task<byte[]> ReadAsync(Guid id, int file, long from);
 
-    /// <summary>Keeps the rows of parts for some more seconds.</summary>
+    /// <summary>Extends the retention of the parts' rows.</summary>
     [Alias("Keep"), ResponseTimeout("00:00:05")]
     Task KeepAsync([Immutable] IReadOnlyList<Guid> ids);
 
@@ -32,16 +32,16 @@ internal interface ISqlPartHost : IGrainService
     Task DropAsync([Immutable] IReadOnlyList<Guid> ids);
 }
 
-/// <summary>A part of a query on its way to a silo.</summary>
-/// <param name="Id">Made for this part.</param>
-/// <param name="Question">The query's own, with the part's tree as its text.</param>
+/// <summary>A request to run one part of a query.</summary>
+/// <param name="Id">The part's unique ID.</param>
+/// <param name="Question">The original request, with the part's tree as its text.</param>
 /// <param name="Columns">The names under which the rows are stored.</param>
 /// <param name="Slice">See <see cref="Cluster.Sql.Protocol.WorkerRequest.Slice"/>.</param>
 /// <param name="Neighbours">How many silos of this machine work on the query, this one included: they share its processors.</param>
 /// <param name="Buckets">See <see cref="Cluster.Sql.Protocol.WorkerRequest.Buckets"/>.</param>
 /// <param name="OnlyBucket">See <see cref="Cluster.Sql.Protocol.WorkerRequest.OnlyBucket"/>.</param>
 /// <param name="Reads">The rows of earlier parts that this one reads.</param>
-/// <param name="GivesResult">Whether the rows are some of the result, so that they may not be more than that.</param>
+/// <param name="GivesResult">Whether the rows belong to the result, and so are subject to its size limit.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPart")]
 internal sealed record SqlPart(
     [property: Id(0)] Guid Id, [property: Id(1)] SqlQuestion Question, [property: Id(2)] IReadOnlyList<string> Columns,
@@ -90,8 +90,8 @@ internal sealed record SqlPartAnswer(
 
 /// <summary>Rows that a silo keeps for the query's next step.</summary>
 /// <param name="Silo">The silo.</param>
-/// <param name="Part">The part that gave them.</param>
-/// <param name="Table">As which table they are read.</param>
+/// <param name="Part">The part that produced them.</param>
+/// <param name="Table">The table name under which they are read.</param>
 /// <param name="Bytes">The length of each of their files: one with all rows, or one for each bucket.</param>
 /// <param name="Rows">The rows themselves, if they are few.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPartRows")]

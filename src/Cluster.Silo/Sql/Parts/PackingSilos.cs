@@ -2,7 +2,7 @@ using Orleans.Metadata;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Says in the silo's manifest that its workers read and write packed rows. Releases before 0.4 say nothing.</summary>
+/// <summary>Advertises in the silo's manifest that its workers support packed rows. Releases before 0.4 lack the property.</summary>
 internal sealed class PackingSilos : IGrainPropertiesProvider
 {
     private const string Property = "cluster-packed-rows-1";

@@ -6,12 +6,12 @@ using Cluster.Sql;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>
-/// Runs the parts of one step of a query on several silos. Each silo takes the next part when it has ended one, so that a slow silo does
-/// less. The part of a silo that is lost goes to another one.
+/// Runs the parts of one query step on several silos. Each silo takes the next part when it finishes one, so a slow silo does less work. A
+/// lost silo's part is reassigned.
 /// </summary>
 /// <param name="step">The step.</param>
 /// <param name="reads">The rows of the step before.</param>
-/// <param name="question">The query's own.</param>
+/// <param name="question">The original request.</param>
 /// <param name="localInputs">See <see cref="SqlPart.LocalInputs"/>.</param>
 /// <param name="hosts">The silos.</param>
 internal sealed class PartRun(
@@ -19,10 +19,10 @@ internal sealed class PartRun(
 {
     private static readonly TimeSpan Wait = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a silo may be silent before it begins a part: silos of older versions never do.</summary>
+    /// <summary>The retry window for starting a part. It is short because silos of older versions never respond.</summary>
     private static readonly CallRetries FirstRetries = new() { Within = TimeSpan.FromSeconds(3) };
 
-    /// <summary>How long a silo that runs a part, or keeps its rows, may be silent.</summary>
+    /// <summary>The retry window for a silo that runs a part or keeps its rows.</summary>
     internal static readonly CallRetries Retries = new() { Within = TimeSpan.FromSeconds(15) };
 
     private readonly Channel<int> _open = Channel.CreateUnbounded<int>();
@@ -31,13 +31,13 @@ internal sealed class PartRun(
     private readonly SqlPlanPart[] _plan = new SqlPlanPart[step.Parts.Count];
     private int _left = step.Parts.Count;
 
-    /// <summary>Where the rows of the parts are that have ended.</summary>
+    /// <summary>The locations of the finished parts' rows.</summary>
     public IReadOnlyList<SqlPartRows> Rows => [.. _rows.Where(rows => rows is not null)];
 
     /// <summary>Which silo ran which part.</summary>
     public IReadOnlyList<SqlPlanPart> Plan => _plan;
 
-    /// <summary>A silo that is gone with rows of the step before.</summary>
+    /// <summary>A silo that was lost while holding rows of the previous step.</summary>
     public SiloAddress? Lost => _answers.FirstOrDefault(answer => answer?.Lost is not null)?.Lost;
 
     /// <summary>Runs all parts. Returns why one failed; null when all have their rows.</summary>
@@ -48,7 +48,7 @@ internal sealed class PartRun(
             _open.Writer.TryWrite(part);
         }
 
-        // The first failure ends the other parts.
+        // The first failure cancels the other parts.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var running = silos.Select(silo =>
             ServeAsync(silo, silos.Count(other => other.SiloAddress.Endpoint.Address.Equals(silo.SiloAddress.Endpoint.Address)), ending))
@@ -93,7 +93,7 @@ internal sealed class PartRun(
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The caller has left, or another part has failed.
+            // The caller canceled, or another part failed.
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class PartRun(
         {
             if (answer is null)
             {
-                // Stops the part if it runs. A silo that does not hear this does so by itself.
+                // Cancel the part if it is running. If this message is lost, the silo cancels it after a timeout.
                 hosts.At(silo).DropAsync([part.Id]).Ignore();
             }
         }

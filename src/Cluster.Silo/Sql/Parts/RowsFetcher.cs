@@ -4,7 +4,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Brings stored rows from the silos that keep them to a query worker of this one.</summary>
+/// <summary>Fetches stored rows from the silos that hold them, for a local query worker.</summary>
 internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
 {
     private const int AtOnce = 4;
@@ -12,20 +12,20 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
     private int _files;
     private long _bytes;
 
-    /// <summary>The length of all rows that it was asked for.</summary>
+    /// <summary>The total bytes requested.</summary>
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>How many files it has brought or begun to bring.</summary>
+    /// <summary>The number of file fetches started.</summary>
     public int Files => Volatile.Read(ref _files);
 
     /// <summary>Writes rows into files. The query worker deletes these.</summary>
     /// <param name="rows">Where the rows are.</param>
     /// <param name="bucket">
-    /// Which of them are wanted, see <see cref="WorkerRequest.OnlyBucket"/>. A file that is not divided comes whole.
+    /// The bucket to fetch; see <see cref="WorkerRequest.OnlyBucket"/>. A file without buckets is fetched whole.
     /// </param>
     /// <param name="workerFolder">The worker's folder.</param>
-    /// <param name="cancellationToken">Stops it.</param>
-    /// <exception cref="RowsLostException">A silo that kept some is gone.</exception>
+    /// <param name="cancellationToken">Cancels the fetch.</param>
+    /// <exception cref="RowsLostException">A silo that held some of the rows is lost.</exception>
     public async Task<IReadOnlyList<RowsFile>> FetchAsync(
         IReadOnlyList<SqlPartRows> rows, int bucket, string workerFolder, CancellationToken cancellationToken)
     {
@@ -44,7 +44,7 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
             .ToList();
         Interlocked.Add(ref _bytes, files.Sum(file => file.Part.Bytes[file.File]));
 
-        // In the same order, all silos would ask the same few at once.
+        // Shuffle, so that the silos do not all fetch from the same few sources concurrently.
         await Parallel.ForEachAsync(
             files.Shuffle(),
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },

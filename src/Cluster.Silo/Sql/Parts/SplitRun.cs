@@ -19,7 +19,7 @@ internal sealed class SplitRun(
     private readonly List<SqlPlanPart> _plan = [];
     private readonly List<PartRun> _runs = [];
 
-    /// <summary>A silo that was lost with rows of the query. Without it the query can run again.</summary>
+    /// <summary>A silo that was lost while holding rows of the query. The query can be retried without it.</summary>
     public SiloAddress? Lost { get; private set; }
 
     /// <summary>Runs the query. Returns its answer, or why there is none.</summary>
@@ -109,7 +109,7 @@ internal sealed class SplitRun(
     private async Task<(IReadOnlyList<SqlPartRows> Rows, string? Obstacle)> RunAsync(
         SplitStep step, IReadOnlyList<SqlPartRows> reads, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
-        // Few rows are with those who keep them, too: they need not travel to each silo with its part.
+        // The producing silos also keep inline rows, so these need not be sent with every part.
         var run = new PartRun(step, [.. reads.Select(rows => rows with { Rows = null })], question, split.LocalInputs, hosts);
         lock (_runs)
         {
@@ -134,7 +134,7 @@ internal sealed class SplitRun(
     private bool AreMany(IReadOnlyList<SqlPartRows> rows) =>
         rows.Sum(part => part.Bytes.Sum() * (part.Bytes.Count > 1 ? 8 : 1)) > options.MergeBytes;
 
-    /// <summary>Tells the silos that the rows which they keep are still needed.</summary>
+    /// <summary>Periodically notifies the silos that their rows are still needed.</summary>
     private async Task KeepAsync(CancellationToken cancellationToken)
     {
         while (true)

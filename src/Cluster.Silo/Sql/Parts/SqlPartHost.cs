@@ -18,10 +18,10 @@ internal sealed class SqlPartHost(
     TimeProvider time)
     : GrainService(id, silo, loggers), ISqlPartHost
 {
-    /// <summary>Rows of this size travel with the answer.</summary>
+    /// <summary>Rows up to this size are sent inline with the response.</summary>
     private const int FewBytes = 1 << 20;
 
-    /// <summary>For how long rows are kept that nobody asks for.</summary>
+    /// <summary>How long rows are kept after the last request for them.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(15);
 
     private readonly Dictionary<Guid, Part> _parts = [];

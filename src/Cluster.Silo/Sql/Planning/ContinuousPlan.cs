@@ -28,13 +28,13 @@ internal sealed record ContinuousPlan
     /// <summary>The columns that <see cref="Partial"/> and <see cref="Combine"/> give.</summary>
     public required IReadOnlyList<ResultColumn> PartialColumns { get; init; }
 
-    /// <summary>Makes partial rows of <see cref="SourceTable"/>. Without a final step, these are new rows of the result.</summary>
+    /// <summary>Computes partial rows from <see cref="SourceTable"/>. Without a final step, these are new result rows.</summary>
     public required string Partial { get; init; }
 
-    /// <summary>Makes fewer partial rows of <see cref="PartsTable"/>. It may be skipped or repeated.</summary>
+    /// <summary>Compacts the partial rows in <see cref="PartsTable"/>. It may be skipped or repeated.</summary>
     public string? Combine { get; init; }
 
-    /// <summary>Makes the result of <see cref="PartsTable"/>. Two runs may round differently, or break a tie differently.</summary>
+    /// <summary>Computes the result from <see cref="PartsTable"/>. Two runs may round or break ties differently.</summary>
     public string? Final { get; init; }
 
     /// <summary>The result columns that identify a row. Empty if there is at most one row; null if none are known.</summary>

@@ -21,7 +21,7 @@ internal sealed partial class PlanningSession(
 
     public List<string> Warnings { get; } = [];
 
-    /// <summary>Lets later questions name a table, and returns a node that names it.</summary>
+    /// <summary>Declares a table for later planning queries, and returns a node that refers to it.</summary>
     public JsonObject Declare(string name, IReadOnlyList<ResultColumn> columns)
     {
         _tables[name] = columns;

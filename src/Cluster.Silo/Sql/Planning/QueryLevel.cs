@@ -5,8 +5,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Planning;
 
 /// <summary>
-/// A SELECT on the source's route, and what it does with the columns that come from below. Columns go by their positions, and null
-/// means "not for certain".
+/// A SELECT on the source's route, and how it maps its input columns. Columns are identified by position; null means unknown.
 /// </summary>
 internal sealed class QueryLevel
 {
@@ -61,7 +60,7 @@ internal sealed class QueryLevel
             names.Select((name, i) => aliases is JsonArray given && i < given.Count ? (string)given[i]! : name);
     }
 
-    /// <summary>The column from below that an expression is.</summary>
+    /// <summary>Returns the input column that an expression refers to.</summary>
     public int? InputOf(JsonObject? value) => (value?["column_names"] as JsonArray)?.Select(name => (string)name!).ToArray() switch
     {
         [var name] => PlaceOf(name, _inputs),
@@ -69,7 +68,7 @@ internal sealed class QueryLevel
         _ => null,
     };
 
-    /// <summary>The result column that has a column from below unchanged.</summary>
+    /// <summary>Returns the result column that passes an input column through unchanged.</summary>
     public int? OutputOf(int input) =>
         _names.Items.FirstOrDefault(item => item.Class() == "STAR" ? Passes(item, _inputs[input]) : InputOf(item) == input) is { } found
             ? OutputNamed(found.Text("alias") is { Length: > 0 } alias ? alias : _inputs[input])
@@ -89,8 +88,8 @@ internal sealed class QueryLevel
         return count;
     }
 
-    /// <summary>What mixes the rows of several windows, as "it ..." goes on; null if nothing does.</summary>
-    /// <param name="bounds">The columns from below that each identify the window.</param>
+    /// <summary>Why the SELECT mixes rows of several windows, phrased to follow "it"; null if it does not.</summary>
+    /// <param name="bounds">The input columns that each identify the window.</param>
     public string? MixesWindows(IReadOnlyCollection<int> bounds)
     {
         return Select.Modifier("LIMIT_MODIFIER") is not null ? "has LIMIT"
@@ -150,7 +149,7 @@ internal sealed class QueryLevel
         : _names.PlaceOf(expression, Query.Columns.Count)
             ?? OutputNamed(_names.Items.FirstOrDefault(item => _names.Key(item) == _names.Key(expression)).Text("alias") ?? "");
 
-    /// <summary>The expression that an alias stands for, or the expression itself; null for a name with two meanings.</summary>
+    /// <summary>Resolves an alias to its expression, and returns other expressions unchanged. Null if the name is ambiguous.</summary>
     private JsonObject? Resolve(JsonObject expression) => (expression.PlainColumn() is { } name ? _names.Named(name) : []) switch
     {
         [] => expression,

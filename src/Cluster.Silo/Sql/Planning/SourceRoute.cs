@@ -11,7 +11,7 @@ internal sealed class SourceRoute
     /// <summary>Each SELECT, and the table of its FROM that has the rows of the one before.</summary>
     public List<(JsonObject Select, JsonObject Table)> Stops { get; } = [];
 
-    /// <summary>Why the route ends early, as "the stream ..." goes on; null if it reaches the outermost query.</summary>
+    /// <summary>Why the route ends early, phrased to follow "the stream"; null if it reaches the outermost query.</summary>
     public string? Obstacle { get; }
 
     private string? Follow(JsonObject root, JsonObject table)

@@ -5,10 +5,10 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Planning;
 
-/// <summary>What takes the place of a stream's final step when each silo has some of the keys.</summary>
+/// <summary>The steps that replace a stream's final step when its keys are spread across silos.</summary>
 /// <param name="Keys">The partial columns by any of which the state may be divided. None if it must stay on one silo.</param>
 /// <param name="Share">Reduces a silo's partial rows. Null if the final step itself gives the silo's rows of the result.</param>
-/// <param name="Finish">Makes the result of what <paramref name="Share"/> gave on all silos, which it reads as its partial rows.</param>
+/// <param name="Finish">Computes the result from all silos' <paramref name="Share"/> output, read as partial rows.</param>
 internal sealed record SpreadSteps(IReadOnlyList<string> Keys, string? Share = null, string? Finish = null)
 {
     /// <summary>Plans the steps for the queries that are known to allow them. Null for all others.</summary>
@@ -17,7 +17,7 @@ internal sealed record SpreadSteps(IReadOnlyList<string> Keys, string? Share = n
     /// <param name="steps">The steps of the first of these.</param>
     /// <param name="final">The final step.</param>
     /// <param name="partial">The names of the partial columns.</param>
-    /// <param name="session">Has the partial rows declared. It is of no use afterwards.</param>
+    /// <param name="session">A session with the partial rows declared. It cannot be reused afterward.</param>
     public static async Task<SpreadSteps?> PlanAsync(
         QueryAnalysis whole, List<QueryLevel> levels, StateSteps steps, JsonObject final, IReadOnlyList<string> partial,
         PlanningSession session)

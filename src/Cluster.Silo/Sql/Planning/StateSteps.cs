@@ -155,7 +155,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
         return (steps, combine);
     }
 
-    /// <summary>How many input rows a combined row stands for. The first row of a partition also counts for those that drop out.</summary>
+    /// <summary>The number of input rows that a combined row represents. A partition's first row also counts the dropped rows.</summary>
     private static JsonObject CountOf(JsonObject combine, Steps steps)
     {
         if (combine["qualify"]?["left"] is not { } rank)

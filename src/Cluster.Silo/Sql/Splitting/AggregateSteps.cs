@@ -5,9 +5,9 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Splits a query that groups or aggregates: each part gives a row for each of its groups, with sums, counts and the like of its own rows.
-/// The last step merges these by group, and computes what the query selects, filters and sorts by. For count(DISTINCT x) the parts also
-/// group by x. Where an aggregate cannot be merged, such as a median, the parts can give the values that it takes, row by row.
+/// Splits a query that groups or aggregates. Each part returns partial aggregates for its groups. The last step merges them by group, then
+/// selects, filters and sorts. For count(DISTINCT x), the parts also group by x. For an aggregate that cannot be merged, such as a median,
+/// the parts can return its input values row by row.
 /// </summary>
 internal sealed class AggregateSteps
 {
@@ -91,7 +91,7 @@ internal sealed class AggregateSteps
         return null;
     }
 
-    /// <summary>What the query groups by; null when that is not certain, or a row is in several groups.</summary>
+    /// <summary>The grouping expressions; null if they are uncertain, or if a row can be in several groups.</summary>
     public IReadOnlyList<JsonObject>? PlainGroups()
     {
         if (_names.Items.Count != _query.Columns.Count || _names.Items.Any(item => item.Class() == "STAR"))
@@ -141,7 +141,7 @@ internal sealed class AggregateSteps
         }
     }
 
-    /// <summary>What GROUP BY 1 or GROUP BY alias means. A column of a table comes before an alias.</summary>
+    /// <summary>Resolves GROUP BY 1 or GROUP BY alias. A table column takes precedence over an alias.</summary>
     private JsonObject Resolve(JsonObject group)
     {
         if (group.WholeNumber() is { } position)
@@ -230,10 +230,10 @@ internal sealed class AggregateSteps
         return _names.PlaceOf(by, _query.Columns.Count) is { } place ? Tree.Position(place) : Rewrite(by, isSelected: false);
     }
 
-    /// <summary>The same expression over the columns that the parts give.</summary>
-    /// <param name="expression">One of the query.</param>
+    /// <summary>Rewrites an expression to use the parts' output columns.</summary>
+    /// <param name="expression">An expression of the query.</param>
     /// <param name="isSelected">
-    /// Whether it stands in the select list, where columns come before aliases. In HAVING aliases come first.
+    /// Whether it is in the select list, where columns take precedence over aliases. In HAVING, aliases take precedence.
     /// </param>
     private JsonObject Rewrite(JsonObject expression, bool isSelected)
     {
@@ -275,7 +275,7 @@ internal sealed class AggregateSteps
         }
     }
 
-    /// <summary>An aggregate of all rows, made of the same or other aggregates of each part.</summary>
+    /// <summary>Builds the expression that computes an aggregate from the parts' output.</summary>
     private JsonObject Merged(JsonObject call)
     {
         var name = call.Text("function_name")!;
@@ -303,7 +303,7 @@ internal sealed class AggregateSteps
 
         return (name, call.Items("children").Count()) switch
         {
-            // Without any row there is no part to add up. A sum of numbers of rows is wider than the number itself.
+            // A sum over no rows is NULL, and a sum of counts has a wider type than a count.
             ("count" or "count_star", <= 1) => Tree.Cast(Tree.OrZero(Tree.Call("sum", Add(call))), "BIGINT"),
             ("sum" or "count_if" or "countif", 1) => Tree.Call("sum", Add(call)),
             ("min" or "max" or "bool_and" or "bool_or" or "bit_and" or "bit_or" or "bit_xor", 1) => Tree.Call(name, Add(call)),
@@ -361,7 +361,7 @@ internal sealed class AggregateSteps
         JsonObject Field(string field) => Tree.Call("struct_extract", Add(best), Tree.Constant(field));
     }
 
-    /// <summary>What an aggregate takes of a row: a column of the parts, or what is the same for all rows.</summary>
+    /// <summary>Maps an aggregate's argument to a column of the parts, unless it is constant.</summary>
     private JsonObject Value(JsonObject expression) =>
         expression.Nodes().Any(node => node.Class() is "COLUMN_REF" or "SUBQUERY") ? Add(expression) : expression.DeepClone().AsObject();
 

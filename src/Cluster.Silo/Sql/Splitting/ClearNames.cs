@@ -8,10 +8,10 @@ internal static class ClearNames
 {
     private static readonly StringComparer AnyCase = StringComparer.OrdinalIgnoreCase;
 
-    /// <summary>What is unclear, as "it ..." goes on; null when nothing is.</summary>
+    /// <summary>Describes an ambiguous name, phrased to follow "it"; null if there is none.</summary>
     public static string? Obstacle(QueryAnalysis query) => OfTables(query) ?? OfColumns(query);
 
-    /// <summary>The same for the names of tables alone.</summary>
+    /// <summary>Describes an ambiguous table name; null if there is none.</summary>
     public static string? OfTables(QueryAnalysis query)
     {
         var nodes = query.Query.Nodes().ToList();
@@ -30,7 +30,7 @@ internal static class ClearNames
             : null;
     }
 
-    /// <summary>Whether a table is a query of a WITH that can be named where the table stands.</summary>
+    /// <summary>Whether a table refers to a WITH query that is in scope.</summary>
     public static bool IsNamedQuery(JsonObject table) =>
         table.VisibleQueries().Exists(query => AnyCase.Equals(query.Text("key"), table.Text("table_name")));
 
@@ -40,7 +40,7 @@ internal static class ClearNames
             .Concat((node["column_name_alias"] ?? node["aliases"])?.AsArray().Select(name => (string)name!) ?? [])
             .Append(node.Text("alias") ?? "")));
 
-    /// <summary>What is unclear about the names of columns; null when nothing is.</summary>
+    /// <summary>Describes an ambiguous column name; null if there is none.</summary>
     public static string? OfColumns(QueryAnalysis query)
     {
         var root = query.Query;

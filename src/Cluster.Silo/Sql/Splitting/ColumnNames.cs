@@ -3,7 +3,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Says what a name means in a query, as DuckDB does, and which expressions are the same.</summary>
+/// <summary>Resolves a query's names as DuckDB does, and compares expressions.</summary>
 internal sealed class ColumnNames
 {
     private readonly ILookup<string, string> _inputs;
@@ -18,10 +18,10 @@ internal sealed class ColumnNames
             .Any(table => table.Type() == "JOIN" && (table.Text("ref_type") == "NATURAL" || table.Items("using_columns").Any()));
     }
 
-    /// <summary>Whether a column of one table can stand for that of another one.</summary>
+    /// <summary>Whether a USING or NATURAL join merges columns of different tables.</summary>
     public bool SharesColumns { get; }
 
-    /// <summary>What the query selects.</summary>
+    /// <summary>The select list.</summary>
     public IReadOnlyList<JsonObject> Items { get; }
 
     /// <summary>Whether a table of the query has a column of this name.</summary>
@@ -31,9 +31,7 @@ internal sealed class ColumnNames
     public IReadOnlyList<int> Named(string alias) =>
         [.. Enumerable.Range(0, Items.Count).Where(i => string.Equals(Items[i].Text("alias"), alias, StringComparison.OrdinalIgnoreCase))];
 
-    /// <summary>
-    /// The place in the result of an expression that the query selects as such; null when there is none, or when the places are not known.
-    /// </summary>
+    /// <summary>The result position of a selected expression; null if it is not selected or the positions are unknown.</summary>
     public int? PlaceOf(JsonObject expression, int columns)
     {
         if (Items.Count != columns || Items.Any(item => item.Class() == "STAR"))
@@ -46,7 +44,7 @@ internal sealed class ColumnNames
         return place < 0 ? null : place;
     }
 
-    /// <summary>A text that two expressions share if they are the same.</summary>
+    /// <summary>Returns a string that is equal for equivalent expressions.</summary>
     public string Key(JsonObject expression)
     {
         var copy = expression.DeepClone().AsObject();

@@ -7,10 +7,10 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <param name="Files">The files that have them; none for all.</param>
 internal sealed record InputPart(IReadOnlyList<string> Files)
 {
-    /// <summary>What a part reads at most, about: when a silo is lost or slow, others have not much to do again.</summary>
+    /// <summary>The approximate maximum input of a part. It limits the work to redo when a silo is lost or slow.</summary>
     private const long MostBytes = 1L << 30;
 
-    /// <summary>So many results are merged at most.</summary>
+    /// <summary>The maximum number of partial results to merge.</summary>
     private const int MostParts = 256;
 
     /// <summary>Whether the rows are those of all files but <see cref="Files"/>.</summary>
@@ -47,7 +47,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
 
         if (groups is [var only] && FileSlice.CanCut(only))
         {
-            // Where quotes are, each part has to look through all that comes before it, so there are as few as can be.
+            // With quotes, a part may have to scan all the text before it, so use as few parts as possible.
             var count = only.Csv is { HasQuotes: true } ? silos : Count(table.Bytes, silos);
             return [.. Enumerable.Range(0, count).Select(piece => new InputPart(only.Files)
             {
@@ -121,7 +121,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
         return parts;
     }
 
-    /// <summary>What is read, for people.</summary>
+    /// <summary>Describes the part's input for display.</summary>
     public string Describe(TableFiles table)
     {
         if (Slice is { From: not null } slice)

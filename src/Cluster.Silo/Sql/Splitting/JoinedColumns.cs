@@ -3,7 +3,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Says to which of the joined tables the columns of a query belong.</summary>
+/// <summary>Resolves a query's columns to its joined tables.</summary>
 internal sealed class JoinedColumns
 {
     private readonly QueryAnalysis _query;
@@ -66,11 +66,11 @@ internal sealed class JoinedColumns
         }
     }
 
-    /// <summary>What is needed of a table that is divided by a column.</summary>
+    /// <summary>Builds the join side for a table that is partitioned by a column.</summary>
     /// <param name="table">The table.</param>
     /// <param name="key">The column.</param>
     /// <param name="type">The type in which it is compared.</param>
-    /// <param name="counts">Whether rows that do not fulfil WHERE can be left out in advance.</param>
+    /// <param name="counts">Whether rows that fail WHERE can be dropped before the join.</param>
     public JoinSide Side(PartitionedTable table, ResultColumn key, string type, bool counts)
     {
         var own = counts ? _conditions.Where(condition => IsOnly(table, condition)).ToList() : [];
@@ -91,7 +91,7 @@ internal sealed class JoinedColumns
     public bool FiltersOnly(IEnumerable<JoinSide> sides) => _areAllKnown && _conditions.Except(sides.SelectMany(side => side.Conditions))
         .All(condition => condition["left"]?.Class() == "COLUMN_REF" && condition["right"]?.Class() == "COLUMN_REF");
 
-    /// <summary>What ON asks of a table alone, if the join drops the table's rows that have no match.</summary>
+    /// <summary>The ON conditions that use only this table, if the join drops the table's unmatched rows.</summary>
     private IEnumerable<JsonObject> JoinFilters(PartitionedTable table)
     {
         var join = table.Node.Parent!.AsObject();
@@ -122,7 +122,7 @@ internal sealed class JoinedColumns
             && nodes.TrueForAll(node => node.Class() != "COLUMN_REF" || Of(table, node) is not null);
     }
 
-    /// <summary>The column of a table that an expression is; null when it is something else, or not for certain.</summary>
+    /// <summary>The table column that an expression refers to; null if it is not a column or is ambiguous.</summary>
     private ResultColumn? Of(PartitionedTable table, JsonObject expression)
     {
         if (expression.Class() != "COLUMN_REF")

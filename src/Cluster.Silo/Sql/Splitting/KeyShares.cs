@@ -18,7 +18,7 @@ internal static class KeyShares
     /// <summary>Splits a query by its keys; null when silos might not compute the same key for a row.</summary>
     /// <param name="query">The query.</param>
     /// <param name="values">Its steps, of which the first gives values row by row.</param>
-    /// <param name="table">What the query calls its largest table.</param>
+    /// <param name="table">The name of the query's largest table.</param>
     /// <param name="sharing">How it is shared.</param>
     public static SplitQuery? Split(QueryAnalysis query, Steps values, string table, Sharing sharing)
     {

@@ -16,7 +16,7 @@ internal sealed class KeyedJoin
 
     private KeyedJoin(JoinSide first, JoinSide second) => _sides = [first, second];
 
-    /// <summary>What the query calls the tables, for people.</summary>
+    /// <summary>The tables' display names.</summary>
     public string Name => string.Join(" and ", _sides.Select(side => side.Table.Name));
 
     public long Bytes => _sides.Sum(side => side.Table.Files.Bytes);
@@ -52,7 +52,7 @@ internal sealed class KeyedJoin
                     columns.Side(largest, first, type, keeps),
                     columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
 
-                // Where it is not needed, each silo can as well read a much smaller table whole.
+                // Unless partitioning is required, each silo can just read a much smaller table whole.
                 var isLarge = RowsOf(table) is { } rows && RowsOf(largest) is { } most
                     ? rows * sharing.Silos >= most
                     : table.Files.Bytes * sharing.Silos >= largest.Files.Bytes;
@@ -64,7 +64,7 @@ internal sealed class KeyedJoin
         return null;
     }
 
-    /// <summary>The samples that tell whether the conditions on a Parquet table leave too few rows for an exchange.</summary>
+    /// <summary>The samples that show whether the conditions on a Parquet table leave too few rows for an exchange.</summary>
     public TableSample[] Samples(QueryAnalysis query, Sharing sharing) => _sides.Any(side => side.Table.Files.IsText)
         ? []
         : [.. _sides.Where(side => side.Conditions.Count > 0).Select(side => TableSample.OfConditions(query, side, sharing))];
@@ -124,8 +124,8 @@ internal sealed class KeyedJoin
 /// <summary>A table that is divided by a key.</summary>
 /// <param name="Table">The table.</param>
 /// <param name="Columns">Those of its columns that the query needs.</param>
-/// <param name="Key">What is the same for rows that belong together.</param>
-/// <param name="Conditions">What the query asks of rows of this table alone.</param>
+/// <param name="Key">The join key.</param>
+/// <param name="Conditions">The query's conditions that use only this table.</param>
 internal sealed record JoinSide(PartitionedTable Table, IReadOnlyList<string> Columns, JsonObject Key, IReadOnlyList<JsonObject> Conditions)
 {
     /// <summary>The conditions of WHERE that are not checked again after the exchange, so that their columns need not travel.</summary>

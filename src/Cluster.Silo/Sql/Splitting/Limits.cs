@@ -5,7 +5,7 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <summary>LIMIT and OFFSET of a query that is split.</summary>
 internal static class Limits
 {
-    /// <summary>Why the limits of a query keep it whole; null when they do not.</summary>
+    /// <summary>Why a query's limits prevent splitting; null if they do not.</summary>
     public static string? Obstacle(JsonObject root)
     {
         var modifiers = root.Items("modifiers").ToList();
@@ -16,8 +16,8 @@ internal static class Limits
             : null;
     }
 
-    /// <summary>How many rows of a part can be among those that the query gives: up to LIMIT and OFFSET together.</summary>
-    /// <param name="limit">The query's own; null for none.</param>
+    /// <summary>Builds the limit for a part: the query's LIMIT plus its OFFSET.</summary>
+    /// <param name="limit">The query's limit; null for none.</param>
     /// <param name="maxRows">How many rows the caller takes.</param>
     public static JsonObject? OfPart(JsonObject? limit, int maxRows)
     {
@@ -30,7 +30,7 @@ internal static class Limits
                 return null;
             }
 
-            // One more tells that there are more.
+            // One extra row reveals that the result is truncated.
             rows = Tree.Constant(maxRows + 1L);
         }
 

@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// A query within another one that reads most of what that reads, such as a subquery that aggregates. Silos can share it alone, and one
-/// runs the rest over what it gives.
+/// A nested query that reads most of the outer query's input, such as an aggregating subquery. It can be split on its own, and one silo
+/// runs the outer query over its result.
 /// </summary>
 internal sealed class NestedQuery
 {
@@ -15,9 +15,7 @@ internal sealed class NestedQuery
 
     public NestedQuery(QueryAnalysis query, JsonObject node) => (_root, _columns, _node) = (query.Query, query.Columns, node);
 
-    /// <summary>
-    /// The query by itself, with those of WITH that it uses. It cannot be understood alone if it depends on the rows of the other.
-    /// </summary>
+    /// <summary>The query as a standalone statement, with the WITH queries that it uses. It fails to bind if it is correlated.</summary>
     public string Statement => QueryTree.ToStatement(Alone(_node));
 
     /// <summary>A copy of a query within another, with the queries of WITH that it uses.</summary>
@@ -39,7 +37,7 @@ internal sealed class NestedQuery
     }
 
     /// <summary>
-    /// Queries within this one, from the outside in, that have its largest table, while all that is outside of them is small beside it.
+    /// Finds the nested queries, outermost first, that contain the largest table and leave only relatively small tables outside.
     /// </summary>
     public static IEnumerable<NestedQuery> Find(QueryAnalysis query)
     {
@@ -63,7 +61,7 @@ internal sealed class NestedQuery
         return found.Where(nested => nested.IsMost(largest!.Files.Bytes));
     }
 
-    /// <summary>The whole query with another one in the place of this.</summary>
+    /// <summary>Returns the whole query with this nested query replaced.</summary>
     public JsonObject With(JsonObject other)
     {
         var copy = _root.DeepClone().AsObject();

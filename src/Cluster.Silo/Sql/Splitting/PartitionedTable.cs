@@ -21,18 +21,18 @@ internal sealed class PartitionedTable
     /// <summary>The name by which the query's other parts know the table: its alias, or what DuckDB takes when it has none.</summary>
     public string Alias => AliasOf(Node);
 
-    /// <summary>What the query calls it, for people.</summary>
+    /// <summary>The table's display name.</summary>
     public string Name =>
         Node.Text("table_name")
             ?? (Files.Patterns.Count == 1
                 ? Files.Patterns[0]
                 : string.Create(CultureInfo.InvariantCulture, $"{Files.Patterns[0]} and {Files.Patterns.Count - 1:N0} more"));
 
-    /// <summary>The table at a place of a query; null when it is no files.</summary>
+    /// <summary>Returns the table at a query node; null if it is not backed by files.</summary>
     public static PartitionedTable? At(JsonObject table) => FilesOf(table) is { } files ? new PartitionedTable(table, files) : null;
 
     /// <summary>
-    /// Finds the largest table of a query, if it stands where each of its rows counts once: in the outermost FROM, on the side of a join
+    /// Finds the largest table of a query, if it appears where each of its rows counts once: in the outermost FROM, on the side of a join
     /// that keeps its rows, or within a subquery there that only selects and filters.
     /// </summary>
     /// <param name="root">The query. Queries in its WITH that only select and filter may take the place of their names.</param>
@@ -126,7 +126,7 @@ internal sealed class PartitionedTable
         _ => (false, false),
     };
 
-    /// <summary>Whether a query gives something for each row of its table, whatever the other rows are.</summary>
+    /// <summary>Whether a query processes each row independently of the others.</summary>
     private static bool OnlySelects(JsonObject query) =>
         query.Type() == "SELECT_NODE" && !query.Items("modifiers").Any() && !query["cte_map"]!.Items("map").Any()
             && !query.Items("group_expressions").Any()

@@ -4,12 +4,12 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Gives all parts of a query the same time: what asks for the time becomes the time at which the query began.</summary>
+/// <summary>Replaces current-time functions with the query's start time, so that all parts use the same time.</summary>
 internal static class PresentTime
 {
     private const string Instant = "TIMESTAMP WITH TIME ZONE";
 
-    /// <summary>What asks for the time, by name, and the type that it gives. Queries run in UTC.</summary>
+    /// <summary>The current-time functions and their result types. Queries run in UTC.</summary>
     private static readonly Dictionary<string, string> Types = new(StringComparer.OrdinalIgnoreCase)
     {
         ["now"] = Instant,
@@ -22,7 +22,7 @@ internal static class PresentTime
 
     public static void Fix(QueryAnalysis query, DateTimeOffset now)
     {
-        // A column of the name comes before the function that is written without parentheses.
+        // A column takes precedence over a function of the same name that is written without parentheses.
         var columns = ClearNames.Defined(query).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach (var node in query.Query.Nodes().ToList())
         {

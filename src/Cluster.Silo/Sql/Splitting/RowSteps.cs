@@ -99,7 +99,7 @@ internal sealed class RowSteps
     }
 
     /// <summary>
-    /// Adds to the last step what a part sorts by: a column of its result, or one more that only serves this. Returns why that cannot be.
+    /// Adds a sort key to the last step, as a result column or an extra sort-only column. Returns the reason if that is impossible.
     /// </summary>
     private string? Add(JsonObject order, JsonArray orders)
     {

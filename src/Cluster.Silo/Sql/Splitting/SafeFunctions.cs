@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sql.Splitting;
 /// </summary>
 internal static class SafeFunctions
 {
-    /// <summary>Functions of one row that give the same for the same arguments, on any silo and at any time.</summary>
+    /// <summary>Scalar functions that are deterministic across silos and over time.</summary>
     public static readonly IReadOnlySet<string> Scalars = Words("""
         + - * / // % ** ^ & | ~ << >> @ || ^@ && @> <@ <-> <=> ->> !__postfix ~~ !~~ ~~* !~~* ~~~
         abs acos acosh add asin asinh atan atan2 atanh bit_count cbrt ceil ceiling cos cosh cot degrees divide even exp factorial fdiv floor
@@ -46,7 +46,7 @@ internal static class SafeFunctions
         quantile_disc mad stddev stddev_samp stddev_pop variance var_samp var_pop
         """);
 
-    /// <summary>Aggregates that give the same in any order of the rows once the query says in which order they take them.</summary>
+    /// <summary>Aggregates that are deterministic if the query specifies their input order.</summary>
     public static readonly IReadOnlySet<string> Ordered =
         Words("list array_agg string_agg group_concat listagg first last any_value arbitrary");
 
@@ -58,7 +58,7 @@ internal static class SafeFunctions
         read_csv read_csv_auto read_json read_json_auto read_ndjson read_ndjson_auto read_parquet parquet_scan range generate_series unnest
         """);
 
-    /// <summary>Options of the readers that write nothing, and add no column that tells a part from the whole.</summary>
+    /// <summary>Reader options that write nothing, and add no column that would differ between a part and the whole.</summary>
     public static readonly IReadOnlySet<string> Options = Words("""
         hive_partitioning hive_types hive_types_autocast union_by_name binary_as_string compression encoding auto_detect sample_size columns
         dateformat date_format timestampformat timestamp_format ignore_errors

@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// The list of what a split query may consist of: nodes of the parser's tree that the rules understand, and that mean the same after DuckDB
-/// has made text of them again. Any other node, and any other field that is set, keeps a query whole.
+/// The allowlist of syntax for split queries: parse tree nodes that the rules understand, and that keep their meaning when DuckDB converts
+/// them back to SQL. Any other node, or any other field that is set, prevents splitting.
 /// </summary>
 internal static class SafeSyntax
 {
@@ -63,7 +63,7 @@ internal static class SafeSyntax
     /// <summary>Fields that hold no nodes of the query. Constants and types have rules of their own.</summary>
     private static readonly HashSet<string> Leaves = ["cast_type", "named_param_map", QueryAnalysis.Files];
 
-    /// <summary>What users call the kinds and fields that they meet most often.</summary>
+    /// <summary>User-facing descriptions of the most common unsupported kinds and fields.</summary>
     private static readonly Dictionary<string, string> Reasons = new()
     {
         ["sample"] = "takes a sample",
@@ -87,7 +87,7 @@ internal static class SafeSyntax
         }
     }
 
-    /// <summary>What a query has that is not on the list, as "it ..." goes on; null when there is nothing.</summary>
+    /// <summary>Describes a query's unsupported syntax, phrased to follow "it"; null if there is none.</summary>
     public static string? Obstacle(JsonObject root) => Obstacle(root, "node");
 
     private static string? Obstacle(JsonNode? node, string field) => node switch

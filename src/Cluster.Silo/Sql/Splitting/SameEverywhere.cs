@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Finds what may differ between two runs of a query over the same files: several silos would then work on different tables. What
-/// <see cref="SafeFunctions"/> does not list counts as such.
+/// Finds nondeterminism in a query, which would make silos see different tables for the same files. A function that
+/// <see cref="SafeFunctions"/> does not list counts as nondeterministic.
 /// </summary>
 internal sealed class SameEverywhere(QueryAnalysis query)
 {
@@ -23,7 +23,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     /// <summary>Whether a name without parentheses can be a call.</summary>
     public static bool IsPlainFunction(string name) => PlainFunctions.Contains(name);
 
-    /// <summary>What may differ, as "the query ..." goes on; null when nothing does.</summary>
+    /// <summary>Describes the nondeterminism, phrased to follow "the query"; null if there is none.</summary>
     public string? Obstacle() => query.Query.Nodes().Select(Obstacle).FirstOrDefault(found => found is not null);
 
     private string? Obstacle(JsonObject node) => node.Class() switch

@@ -4,30 +4,30 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>A query in steps: some that silos share, and one that makes the answer of what these gave.</summary>
-/// <param name="What">What was divided, for people.</param>
+/// <summary>A query as distributed steps, followed by one step that merges their output.</summary>
+/// <param name="What">The display name of the divided input.</param>
 /// <param name="SharedSteps">The shared steps. Each reads the rows of the one before.</param>
 /// <param name="Merge">The last step, which reads <see cref="WorkerRequest.StoredTable"/>.</param>
 /// <param name="Types">The names and types of the answer's columns.</param>
-/// <param name="How">How the steps share the work, for people.</param>
+/// <param name="How">A description of the strategy, for display.</param>
 internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSteps, string Merge, IReadOnlyList<string> Types, string How)
 {
-    /// <summary>What replaces the last step when it would have much to do: another shared one, and a shorter last one.</summary>
+    /// <summary>Replaces an expensive last step with another distributed step and a cheaper merge.</summary>
     public Regrouping? Regroup { get; init; }
 
-    /// <summary>Each can tell that <see cref="Instead"/> suits the tables better.</summary>
+    /// <summary>Samples that can each show that <see cref="Instead"/> suits the tables better.</summary>
     public IReadOnlyList<TableSample> Samples { get; init; } = [];
 
     /// <summary>Makes the other way to split the query; null if that is to run it whole.</summary>
     public Func<SplitQuery?>? Instead { get; init; }
 
-    /// <summary>What each part must find on its disk, as JSON.</summary>
+    /// <summary>The files that each part must find on its disk, as JSON.</summary>
     public string? LocalInputs { get; init; }
 
-    /// <summary>Splits a query if that certainly gives its answer.</summary>
+    /// <summary>Splits a query if that is guaranteed to preserve its result.</summary>
     /// <param name="query">The query; its tree is changed.</param>
     /// <param name="sharing">How it is shared.</param>
-    /// <param name="obstacle">Why the query stays whole, for people; null when it is split.</param>
+    /// <param name="obstacle">The user-facing reason why the query is not split; null if it is.</param>
     public static SplitQuery? Create(QueryAnalysis query, Sharing sharing, out string? obstacle)
     {
         var root = query.Query;
@@ -134,7 +134,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         };
     }
 
-    /// <summary>What a part reads that was divided by keys, for people.</summary>
+    /// <summary>Describes the input of a key-partitioned part, for display.</summary>
     public static string Share(int bucket, int buckets, string what) =>
         string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
 
@@ -155,7 +155,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     }
 }
 
-/// <summary>What a query is split for.</summary>
+/// <summary>The settings for splitting a query.</summary>
 /// <param name="Silos">How many silos share it.</param>
 /// <param name="MaxRows">How many rows the caller takes.</param>
 /// <param name="FewRows">How many groups one silo merges quickly.</param>
@@ -177,7 +177,7 @@ internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool Exchan
     /// <summary>The text of the last step.</summary>
     public string Statement(JsonObject merge) => QueryTree.ToStatement(Within is null ? merge : Within(merge));
 
-    /// <summary>How the work was shared, for people.</summary>
+    /// <summary>Describes the strategy for display.</summary>
     public string Describe(string how) => Within is null ? how : $"{how}; one silo ran the rest of the query";
 }
 
@@ -189,8 +189,8 @@ internal sealed record SplitStep(IReadOnlyList<QueryPart> Parts, int Buckets, bo
 
 /// <summary>A part of a step.</summary>
 /// <param name="Query">The tree of the query.</param>
-/// <param name="Columns">The columns that it gives.</param>
-/// <param name="Reads">What it reads, for people.</param>
+/// <param name="Columns">Its output columns.</param>
+/// <param name="Reads">A description of its input, for display.</param>
 internal sealed record QueryPart(string Query, IReadOnlyList<string> Columns, string Reads)
 {
     /// <summary>See <see cref="WorkerRequest.Slice"/>.</summary>
@@ -199,7 +199,7 @@ internal sealed record QueryPart(string Query, IReadOnlyList<string> Columns, st
     /// <summary>See <see cref="WorkerRequest.OnlyBucket"/>.</summary>
     public int Bucket { get; init; } = -1;
 
-    /// <summary>As which table the next step reads its rows.</summary>
+    /// <summary>The table name under which the next step reads its rows.</summary>
     public string Table { get; init; } = WorkerRequest.StoredTable;
 
     /// <summary>See <see cref="Parts.SqlPart.Write"/>.</summary>

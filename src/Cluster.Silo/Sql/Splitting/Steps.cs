@@ -7,12 +7,10 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <param name="Part">The first step. Its FROM is the query's own.</param>
 /// <param name="Columns">The columns that it gives.</param>
 /// <param name="Merge">The last step.</param>
-/// <param name="How">How they share the work, for people.</param>
+/// <param name="How">A description of the strategy, for display.</param>
 internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, JsonObject Merge, string How)
 {
-    /// <summary>
-    /// Some of the columns: the last step can be done for all rows that have the same values there. None when it needs all rows.
-    /// </summary>
+    /// <summary>The columns by which the last step can be partitioned. Empty if it needs all rows.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
     /// <summary>The same as <see cref="How"/> when silos share the last step, too.</summary>
@@ -24,7 +22,7 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
     /// <summary>Whether the first step gives rows of the result.</summary>
     public bool GivesResult { get; init; }
 
-    /// <summary>The steps of a query; null when they would not certainly give its answer.</summary>
+    /// <summary>Returns the steps of a query; null unless they are guaranteed to preserve its result.</summary>
     public static Steps? Of(QueryAnalysis query, int maxRows, out string? obstacle)
     {
         if (new AggregateSteps(query) is { IsNeeded: true } aggregates)
@@ -46,10 +44,10 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
         new RowSteps(query with { Query = Merge, Inputs = Columns }, maxRows, takesAny: true).Split(out _);
 }
 
-/// <summary>What takes the place of a query's last step when silos share that, too.</summary>
+/// <summary>The steps that replace a query's last step when that is distributed too.</summary>
 /// <param name="Step">The shared step. Each of its parts reads some buckets of the rows.</param>
 /// <param name="Merge">The step after it.</param>
-/// <param name="How">How the steps share the work, for people.</param>
+/// <param name="How">A description of the strategy, for display.</param>
 internal sealed record Regrouping(SplitStep Step, string Merge, string How)
 {
     /// <param name="query">The query.</param>

@@ -3,7 +3,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>A look at some rows of a Parquet table. It chooses between two ways to run a query, which give the same answer.</summary>
+/// <summary>A sample of a Parquet table, used to choose between two equivalent plans.</summary>
 /// <param name="Analysis">See <see cref="QueryAnalysis.Id"/>.</param>
 /// <param name="Query">Gives true if <see cref="SplitQuery.Instead"/> is the better way.</param>
 /// <param name="Slice">See <see cref="WorkerRequest.Slice"/>.</param>
@@ -12,12 +12,12 @@ internal sealed record TableSample(Guid Analysis, string Query, string Slice)
     /// <summary>A sample has a sixth of <see cref="Sharing.FewRows"/>: about 17,000 rows.</summary>
     private const int GroupsPerRow = 6;
 
-    /// <summary>Aggregating or filtering changes the best way if it leaves fewer than one of so many rows.</summary>
+    /// <summary>Aggregating or filtering changes the best plan if it reduces the rows by more than this factor.</summary>
     private const int Reduction = 4;
 
     /// <summary>
-    /// Tells whether the groups are so many that aggregating in parts would leave most rows to travel. There is no sample where it would
-    /// cost much, because the query reads other tables, too.
+    /// Builds a sample that checks whether there are so many groups that partial aggregation would still shuffle most rows. Returns none if
+    /// sampling would be expensive because the query also reads other tables.
     /// </summary>
     public static TableSample[] OfGroups(QueryAnalysis query, Steps steps, PartitionedTable table, int parts, Sharing sharing)
     {
@@ -28,7 +28,7 @@ internal sealed record TableSample(Guid Analysis, string Query, string Slice)
             return [];
         }
 
-        // Among so many equally frequent groups, the sample is expected to meet this number of different ones.
+        // Compute the expected number of distinct groups in the sample, assuming equally frequent groups.
         var rowsPerPart = (double)file.Rows * table.Files.Bytes / file.Bytes / parts;
         var many = Math.Max(sharing.FewRows, sharing.Packs && table.Files.CanPack ? rowsPerPart / Reduction : 0);
         var expected = Tree.Constant((long)(many * (1 - Math.Exp(-rows / many))));
@@ -38,8 +38,8 @@ internal sealed record TableSample(Guid Analysis, string Query, string Slice)
     }
 
     /// <summary>
-    /// Tells whether a joined table's conditions leave so few rows that exchanging the other table would be wasted. It looks at the middle
-    /// of the table, since a range of sorted rows often begins or ends with it.
+    /// Builds a sample that checks whether a joined table's conditions leave so few rows that exchanging the other table is wasteful. It
+    /// reads the middle of the table, since a range of sorted rows often includes the start or the end.
     /// </summary>
     public static TableSample OfConditions(QueryAnalysis query, JoinSide side, Sharing sharing)
     {

@@ -3,14 +3,14 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Makes and reads nodes of the trees that DuckDB's parser gives.</summary>
+/// <summary>Builds and reads nodes of DuckDB's parse trees.</summary>
 internal static class Tree
 {
     public static string? Class(this JsonNode node) => Text(node, "class");
 
     public static string? Type(this JsonNode node) => Text(node, "type");
 
-    /// <summary>A property that is text; null when it is absent or something else.</summary>
+    /// <summary>The value of a string property; null if it is absent or has another type.</summary>
     public static string? Text(this JsonNode? node, string property) =>
         node is JsonObject tree && tree[property] is JsonValue value && value.TryGetValue<string>(out var text) ? text : null;
 
@@ -18,11 +18,11 @@ internal static class Tree
     public static IEnumerable<JsonObject> Items(this JsonNode node, string property) =>
         node[property] is JsonArray items ? items.Select(item => item!.AsObject()) : [];
 
-    /// <summary>The name of a column that stands without its table; null for anything else.</summary>
+    /// <summary>The name of an unqualified column; null for any other node.</summary>
     public static string? PlainColumn(this JsonNode node) =>
         node.Class() == "COLUMN_REF" && node["column_names"] is JsonArray { Count: 1 } names ? (string?)names[0] : null;
 
-    /// <summary>A whole number that stands in the text as such; null for anything else.</summary>
+    /// <summary>The value of an integer literal; null for any other node.</summary>
     public static long? WholeNumber(this JsonNode node) =>
         node.Class() == "CONSTANT" && node["value"] is JsonObject value && value["type"].Text("id") is "INTEGER" or "BIGINT"
             && node["value"]!["value"] is JsonValue number && number.TryGetValue<long>(out var whole)
@@ -58,7 +58,7 @@ internal static class Tree
         }
     }
 
-    /// <summary>The innermost SELECT that has this node; null when it stands in none.</summary>
+    /// <summary>The innermost SELECT that contains this node, or null.</summary>
     public static JsonObject? OwnSelect(this JsonNode node) => node.Above().FirstOrDefault(above => above.Type() == "SELECT_NODE");
 
     /// <summary>The queries of WITH that can be named here, from the outside in. Each sees those before it.</summary>
@@ -150,7 +150,7 @@ internal static class Tree
         _ => new JsonObject { ["class"] = "CONJUNCTION", ["type"] = "CONJUNCTION_AND", ["children"] = new JsonArray([.. conditions]) },
     };
 
-    /// <summary>Whether a column is one of these texts, or none of them.</summary>
+    /// <summary>Builds an IN or NOT IN test of a column against a list of strings.</summary>
     public static JsonObject In(string column, IEnumerable<string> texts, bool isOne) =>
         new()
         {
@@ -159,9 +159,7 @@ internal static class Tree
             ["children"] = new JsonArray([Column(column), .. texts.Select(text => Constant(text))]),
         };
 
-    /// <summary>
-    /// The node of a copy that is where this one is in its own tree. Parts of the copy that are not on the way may differ.
-    /// </summary>
+    /// <summary>Finds the node at the same path in a copy of the tree. The rest of the copy may differ.</summary>
     public static JsonObject PlaceIn(this JsonNode node, JsonObject copy)
     {
         var path = new Stack<object>();
@@ -173,7 +171,7 @@ internal static class Tree
         return path.Aggregate((JsonNode)copy, (at, step) => step is int index ? at[index]! : at[(string)step]!).AsObject();
     }
 
-    /// <summary>The same expression with others in the place of those right below it, which keep their names.</summary>
+    /// <summary>Copies an expression and rewrites its direct children, which keep their names.</summary>
     public static JsonObject WithInner(this JsonObject expression, Func<JsonObject, JsonObject> rewrite)
     {
         return new JsonObject(expression.Select(property => KeyValuePair.Create(property.Key, Within(property.Value))));
@@ -188,17 +186,17 @@ internal static class Tree
         };
     }
 
-    /// <summary>The rows of a query, with a column that is the same for rows of the same keys.</summary>
+    /// <summary>Adds a bucket column, computed from the keys, to a query's rows.</summary>
     /// <param name="query">The query.</param>
-    /// <param name="columns">What its columns are called then.</param>
-    /// <param name="keys">Some of these.</param>
-    /// <param name="buckets">How many values the further column has, from 0 on.</param>
+    /// <param name="columns">The names for its columns.</param>
+    /// <param name="keys">The key columns.</param>
+    /// <param name="buckets">The number of buckets.</param>
     public static JsonObject WithBucket(this JsonObject query, IEnumerable<string> columns, IEnumerable<string> keys, int buckets) =>
         QueryTree.Select(
             [QueryTree.Star(), Bucket(keys.Select(Column), buckets)],
             Subquery(query, "cluster part", new JsonArray([.. columns.Select(name => (JsonNode)name)])));
 
-    /// <summary>A number below a limit, the same for the same values.</summary>
+    /// <summary>Builds an expression that hashes values to a bucket number.</summary>
     public static JsonObject Bucket(IEnumerable<JsonNode> values, int buckets) =>
 
         // Hashed twice: DuckDB's own tables use the first hash, and would hold all rows of a bucket in few places.

@@ -5,12 +5,12 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Splits a query with window functions: each part gives, row by row, the values that these and the rest of the query take. The last step
-/// is the query over these values. It can be shared by what all windows are partitioned by.
+/// Splits a query with window functions. Each part returns, row by row, the values that the query needs. The last step runs the query over
+/// these values, and can be distributed by the partition keys that all windows share.
 /// </summary>
 internal sealed class WindowSteps
 {
-    /// <summary>What may change the columns that <c>*</c> stands for.</summary>
+    /// <summary>The fields that can change the expansion of <c>*</c>.</summary>
     private static readonly string[] Changes = ["replace_list", "rename_list", "qualified_exclude_list"];
 
     private readonly QueryAnalysis _query;
@@ -41,7 +41,7 @@ internal sealed class WindowSteps
 
     public Steps? Split(out string? obstacle)
     {
-        // What all windows are partitioned by.
+        // The partition keys that all windows share.
         var keys = _windows[0].Items("partitions")
             .Where(key => _windows.TrueForAll(window => window.Items("partitions").Any(other => _names.Key(other) == _names.Key(key))))
             .ToList();
@@ -94,7 +94,7 @@ internal sealed class WindowSteps
         return part;
     }
 
-    /// <summary>What the query selects, with the columns that <c>*</c> stands for.</summary>
+    /// <summary>The select list, with <c>*</c> expanded.</summary>
     private IEnumerable<JsonObject> Items()
     {
         foreach (var item in _names.Items)
@@ -134,9 +134,9 @@ internal sealed class WindowSteps
             : Rewrite(by, isSelected: false);
     }
 
-    /// <summary>The same expression over the values that the parts give.</summary>
-    /// <param name="expression">One of the query.</param>
-    /// <param name="isSelected">Whether it stands in the select list, where columns come before aliases.</param>
+    /// <summary>Rewrites an expression to use the parts' output columns.</summary>
+    /// <param name="expression">An expression of the query.</param>
+    /// <param name="isSelected">Whether it is in the select list, where columns take precedence over aliases.</param>
     private JsonObject Rewrite(JsonObject expression, bool isSelected)
     {
         var nodes = expression.Nodes().ToList();

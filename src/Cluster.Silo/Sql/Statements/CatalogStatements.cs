@@ -126,7 +126,7 @@ internal sealed class CatalogStatements(
         }
     };
 
-    /// <summary>The query alone is valid in that case, because it reads the view that it is about to replace.</summary>
+    /// <summary>Rejects a cyclic view. Validating its query misses the cycle, because that reads the view's old definition.</summary>
     private async Task ThrowIfCycleAsync(CreateView view, CancellationToken stop)
     {
         var unvisited = (await catalog.ListAsync(stop).ConfigureAwait(false))

@@ -8,7 +8,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>What one part of a statement writes. It travels as JSON, so that its message names no type that older silos lack.</summary>
+/// <summary>The write request for one part of a statement. Sent as JSON, so that the message uses no type that older silos lack.</summary>
 /// <param name="Query">The tree of the query for the part's rows.</param>
 /// <param name="Types">The columns that the whole query has, see <see cref="WorkerRequest.Types"/>.</param>
 /// <param name="Output">How the rows are written.</param>
@@ -54,5 +54,5 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
     }
 }
 
-/// <summary>What a part has written, with the data files that it has uploaded.</summary>
+/// <summary>A part's written rows and uploaded data files.</summary>
 internal sealed record PartReport(WrittenRows Rows, IReadOnlyList<TableFile> Uploaded);

@@ -5,7 +5,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Statements;
 
 /// <summary>Reads the tokens of one statement from left to right.</summary>
-/// <exception cref="SqlFailedException">Of all members: the text is not what was expected. The message marks the place.</exception>
+/// <exception cref="SqlFailedException">Thrown by any member on unexpected text. The message marks the position.</exception>
 internal sealed class StatementReader
 {
     private readonly SqlQuestion _question;

@@ -6,16 +6,16 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>
-/// A process that runs queries for this silo. It answers over its standard input and output, which nobody else has, and ends when they
-/// close: with the silo, however that ends.
+/// A process that runs queries for this silo. It communicates over private standard input and output pipes. It exits when they close, so it
+/// never outlives the silo.
 /// </summary>
 internal sealed class QueryWorker : IDisposable
 {
-    /// <summary>How the name of a worker's <see cref="Folder"/> begins.</summary>
+    /// <summary>The name prefix of a worker's <see cref="Folder"/>.</summary>
     public const string FolderPrefix = "cluster-query-";
 
     /// <summary>
-    /// What a worker gets of the silo's environment. The rest, such as connection strings, is nothing that a query should see.
+    /// The environment variables that a worker inherits. Queries must not see the others, such as connection strings.
     /// </summary>
     private static readonly string[] Environment =
         [
@@ -28,12 +28,12 @@ internal sealed class QueryWorker : IDisposable
 
     private QueryWorker(Process process, string folder, WorkerFiles? files) => (_process, Folder, _files) = (process, folder, files);
 
-    /// <summary>Where the worker keeps what exceeds its memory, and other files of its queries. Only this account can read it.</summary>
+    /// <summary>The folder for the worker's spill and temporary files. Only this account can read it.</summary>
     public string Folder { get; }
 
     public bool IsAlive => !_process.HasExited;
 
-    /// <summary>How many queries it has been asked.</summary>
+    /// <summary>The number of queries sent to this worker.</summary>
     public int Queries { get; private set; }
 
     /// <exception cref="WorkerFailedException">There is no program at <paramref name="program"/>, or it cannot be started.</exception>
@@ -69,7 +69,7 @@ internal sealed class QueryWorker : IDisposable
         }
     }
 
-    /// <summary>Runs a query. Cancelling ends the process, whatever it does.</summary>
+    /// <summary>Runs a query. Cancellation kills the process.</summary>
     /// <exception cref="WorkerFailedException">The process ended during the query.</exception>
     public async Task<WorkerFrame> AskAsync(WorkerRequest request, CancellationToken cancellationToken)
     {

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>
-/// The query workers of this silo. Each runs one query at a time, so that a query which exhausts or crashes its process fails alone, and
-/// one that is cancelled ends with its process. A worker that has done well is used again.
+/// This silo's pool of query workers. Each runs one query at a time, so a query that exhausts or crashes its process affects no other, and
+/// cancellation can kill the process. Healthy workers are reused.
 /// </summary>
 internal sealed class QueryWorkers(
     IOptions<ClusterSqlOptions> options, TimeProvider time, FileGuard? files = null, FileStores? stores = null, FileCache? cache = null)
@@ -41,32 +41,32 @@ internal sealed class QueryWorkers(
         }
     }
 
-    /// <summary>Runs a query and gives its table or its error.</summary>
-    /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
+    /// <summary>Runs a query and returns its table or its error.</summary>
+    /// <exception cref="OperationCanceledException">The query was canceled, or the silo is stopping. The worker is killed.</exception>
     public async Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken) =>
         Answer(await AskAsync(question, request => request, cancellationToken).ConfigureAwait(false));
 
-    /// <summary>The answer that a worker's table or failure is.</summary>
+    /// <summary>Converts a worker's table or failure frame to an answer.</summary>
     public static SqlAnswer Answer(WorkerFrame frame) =>
         frame.Kind == WorkerFrameKind.Table
             ? new SqlAnswer(frame.Content, null) { Warnings = frame.Warnings?.ToArray() }
             : new SqlAnswer(null, Encoding.UTF8.GetString(frame.Content));
 
-    /// <summary>Asks a worker and gives what it says; a failure also when it says nothing.</summary>
+    /// <summary>Sends a request to a worker. Returns its response, or a failure frame if it does not respond.</summary>
     /// <param name="question">The query.</param>
-    /// <param name="asked">What is asked about it, made of the request to run it.</param>
-    /// <param name="cancellationToken">Ends the worker.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
+    /// <param name="asked">Adapts the default request for the query.</param>
+    /// <param name="cancellationToken">Kills the worker.</param>
+    /// <exception cref="OperationCanceledException">The query was canceled, or the silo is stopping.</exception>
     public Task<WorkerFrame> AskAsync(
         SqlQuestion question, Func<WorkerRequest, WorkerRequest> asked, CancellationToken cancellationToken) =>
             UseAsync(question, (worker, request, stop) => worker.AskAsync(asked(request), stop), Failure, cancellationToken);
 
-    /// <summary>Does something with a worker that nobody else uses meanwhile.</summary>
+    /// <summary>Runs a callback with exclusive use of a worker.</summary>
     /// <param name="question">The query.</param>
-    /// <param name="work">What is done, with the worker, the request to run the query, and a token that ends with the query's time.</param>
-    /// <param name="failure">The result when the worker fails, made of the reason.</param>
-    /// <param name="cancellationToken">Ends the worker.</param>
-    /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops; its worker has been ended.</exception>
+    /// <param name="work">Receives the worker, the default request, and a token that enforces the query's time limit.</param>
+    /// <param name="failure">Creates the result from the error message if the worker fails.</param>
+    /// <param name="cancellationToken">Kills the worker.</param>
+    /// <exception cref="OperationCanceledException">The query was canceled, or the silo is stopping.</exception>
     public async Task<T> UseAsync<T>(
         SqlQuestion question,
         Func<QueryWorker, WorkerRequest, CancellationToken, Task<T>> work,
@@ -121,7 +121,6 @@ internal sealed class QueryWorkers(
         }
     }
 
-    /// <summary>What a worker says that cannot answer.</summary>
     public static WorkerFrame Failure(string message) => new(WorkerFrameKind.Failure, Encoding.UTF8.GetBytes(message));
 
     private WorkerRequest Request(SqlQuestion question) => new()

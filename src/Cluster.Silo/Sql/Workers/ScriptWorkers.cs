@@ -65,7 +65,7 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
             }
         }
 
-        // After an exception the worker is ended, and its whole folder goes.
+        // No cleanup is needed after an exception: the worker is killed and its folder is deleted.
         Array.ForEach(Directory.GetFiles(folder, "*", SearchOption.AllDirectories), File.Delete);
         return error;
     }

@@ -39,7 +39,7 @@ internal sealed class SqlScript(long mostBytes)
     }
 }
 
-/// <summary>What a step gave, once its script has run.</summary>
+/// <summary>A step's output, available once its script has run.</summary>
 internal sealed class ScriptResult(ScriptStep step)
 {
     public ScriptStep Step { get; } = step;
