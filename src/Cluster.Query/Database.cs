@@ -5,8 +5,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// DuckDB with the limits of a query. Opening it takes longer than most queries over small files, so one that has done well is used again
-/// for queries with the same limits. Each query has a connection of its own, and nothing of it stays.
+/// A DuckDB instance with a query's limits. Opening one takes longer than most small queries, so after a successful query it is reused for
+/// queries with the same limits. Each query has its own connection and leaves no state.
 /// </summary>
 internal sealed class Database : IDisposable
 {
@@ -32,7 +32,7 @@ internal sealed class Database : IDisposable
     }
 
     /// <summary>
-    /// A database in memory whose settings can no longer be changed. It is closed with this, unless <see cref="Keep"/> is called.
+    /// Returns an in-memory database with locked settings. Disposing it closes it, unless <see cref="Keep"/> was called.
     /// </summary>
     public static Database Open(WorkerRequest request, string folder)
     {
@@ -87,16 +87,16 @@ internal sealed class Database : IDisposable
         return rows;
     }
 
-    /// <summary>A list of texts as SQL has it.</summary>
+    /// <summary>Formats a SQL list of string literals.</summary>
     public static string List(IEnumerable<string> texts) => $"[{string.Join(", ", texts.Select(Quoted))}]";
 
-    /// <summary>A text as SQL has it.</summary>
+    /// <summary>Formats a SQL string literal.</summary>
     public static string Quoted(string text) => SqlText.Quoted(text);
 
-    /// <summary>A name as SQL has it.</summary>
+    /// <summary>Formats a quoted SQL identifier.</summary>
     public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
-    /// <summary>Opens a connection. What is made for it alone ends with it.</summary>
+    /// <summary>Opens a connection. Its temporary objects are dropped when it closes.</summary>
     public DuckDBConnection Connect()
     {
         var connection = _instance.Duplicate();
@@ -104,7 +104,7 @@ internal sealed class Database : IDisposable
         return connection;
     }
 
-    /// <summary>Keeps the database for a later query. One that has failed may be damaged.</summary>
+    /// <summary>Keeps the database for reuse. Do not call this after a failure that may have damaged it.</summary>
     public void Keep()
     {
         _isKept = true;

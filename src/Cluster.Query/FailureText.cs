@@ -4,7 +4,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Query;
 
-/// <summary>DuckDB's errors for the person who wrote the query: what is wrong and where, and no advice that does not hold here.</summary>
+/// <summary>Rewrites DuckDB's errors for the query's author: gives the cause and location, and drops inapplicable advice.</summary>
 internal static partial class FailureText
 {
     private const long Mebibyte = 1 << 20;
@@ -53,7 +53,7 @@ internal static partial class FailureText
             : message;
     }
 
-    /// <summary>The line of a record in JSON Lines, where blank lines are none; its number in a file that is compressed.</summary>
+    /// <summary>Locates a JSON Lines record by line, allowing for blank lines, or by record number in a compressed file.</summary>
     private static string JsonPlace(string file, int record)
     {
         if (file.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || file.EndsWith(".zst", StringComparison.OrdinalIgnoreCase))

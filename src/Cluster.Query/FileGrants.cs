@@ -6,7 +6,7 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// What DuckDB may open. DuckDB knows only lists of allowed paths, and the silo's data usually lies below a folder that queries may read.
+/// Controls DuckDB's file access. DuckDB supports only allowlists, and the silo's data is usually below a folder that queries may read.
 /// So the lists begin empty. When DuckDB refuses a path that <see cref="PathRules"/> allows, the path is added and the query runs again.
 /// A folder is added whole only if nothing below it is protected. DuckDB resolves links and <c>..</c> before it consults the lists.
 /// </summary>

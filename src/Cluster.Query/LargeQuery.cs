@@ -6,7 +6,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Looks into queries that read much, so that the silo can share them out.</summary>
+/// <summary>Analyzes queries with large inputs, so that the silo can split them.</summary>
 internal static class LargeQuery
 {
     private const int MaxKnown = 32;
@@ -17,16 +17,16 @@ internal static class LargeQuery
     private static readonly Dictionary<string, QueryAnalysis> Known = [];
 
     /// <summary>
-    /// What the query reads; null when no table is large enough to be divided, or when something is not as it should be: running the
-    /// query then says what.
+    /// Analyzes the query's inputs. Returns null if no table is large enough to split, or if DuckDB fails; running the query then reports
+    /// the error.
     /// </summary>
-    /// <param name="database">The query's.</param>
-    /// <param name="text">What would run. The names of its columns can differ from those of a text that is made of its tree.</param>
+    /// <param name="database">The query's connection.</param>
+    /// <param name="text">The SQL to run. Its column names can differ from those of SQL regenerated from its tree.</param>
     /// <param name="query">Its tree.</param>
     /// <param name="uses">The columns that it names.</param>
     /// <param name="parameters">Its values.</param>
     /// <param name="groups">How the tables are read that are not left to DuckDB, see <see cref="TableFiles.Groups"/>.</param>
-    /// <param name="request">Has the size from which on a table is divided.</param>
+    /// <param name="request">Supplies the minimum size at which a table is split.</param>
     public static QueryAnalysis? Analyse(
         DuckDBConnection database, string text, CheckedQuery query, TableUses uses, IReadOnlyCollection<DuckDBParameter> parameters,
         IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, WorkerRequest request)

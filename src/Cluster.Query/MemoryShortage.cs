@@ -5,7 +5,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// What happens when the machine or the container runs out of memory. DuckDB's limit does not prevent that: it leaves out the values
+/// Handles memory exhaustion of the machine or the container. DuckDB's limit does not prevent that, because it excludes the values
 /// that functions such as <c>repeat</c> and <c>list</c> build.
 /// </summary>
 internal static partial class MemoryShortage
@@ -18,7 +18,7 @@ internal static partial class MemoryShortage
     private static readonly ManualResetEventSlim QueryRuns = new();
 
     /// <summary>
-    /// Lets Linux end this process before others, since the silo beside it holds locks and registers. Other systems have no such choice.
+    /// Makes this process the first choice of Linux's OOM killer, since the silo holds locks and registers. No effect on other systems.
     /// </summary>
     public static void EndThisProcessFirst()
     {
@@ -33,7 +33,7 @@ internal static partial class MemoryShortage
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A container may forbid it. DuckDB's own limit holds all the same.
+            // A container may forbid this. DuckDB's own limit still applies.
         }
     }
 
@@ -49,7 +49,7 @@ internal static partial class MemoryShortage
         }
     }
 
-    /// <summary>Runs a query under the watch.</summary>
+    /// <summary>Runs a query while the container's memory is monitored.</summary>
     public static T Watched<T>(Func<T> query)
     {
         QueryRuns.Set();

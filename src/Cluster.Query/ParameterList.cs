@@ -5,7 +5,7 @@ namespace Cluster.Query;
 /// <summary>Lists as parameters, for <c>WHERE id IN {ids}</c>.</summary>
 internal static class ParameterList
 {
-    /// <summary>The list with the type of its elements, from which DuckDB takes the type of its own.</summary>
+    /// <summary>Converts a list to a typed list, from which DuckDB infers the element type.</summary>
     /// <exception cref="QueryException">Its elements are of several types, or lists or maps themselves.</exception>
     public static object Of(List<object?> list)
     {

@@ -5,8 +5,8 @@ namespace Cluster.Query;
 /// <summary>Turns trees of DuckDB's parser into text again.</summary>
 internal static class ParseTree
 {
-    /// <param name="database">Any.</param>
-    /// <param name="statements">What <c>json_serialize_sql</c> gives.</param>
+    /// <param name="database">Any connection.</param>
+    /// <param name="statements">The output of <c>json_serialize_sql</c>.</param>
     public static string ToText(DuckDBConnection database, string statements)
     {
         using var command = database.CreateCommand();

@@ -19,11 +19,11 @@ Console.SetOut(Console.Error);
 MemoryShortage.EndThisProcessFirst();
 MemoryShortage.WatchContainer();
 
-// A fault of this program ends the process: the silo sees that at once.
+// An unhandled exception terminates the process, which the silo detects immediately.
 new Thread(AnswerRequests) { IsBackground = true, Name = "query" }.Start();
 try
 {
-    // Reads on while a query runs: the input ends when the silo does, however it ended.
+    // Keep reading during a query, because the end of input signals that the silo has exited or crashed.
     while (true)
     {
         requests.Add(WorkerFrame.Read(input));
@@ -48,7 +48,7 @@ void AnswerRequests()
     }
 }
 
-// By itself, so that an idle worker does not hold its last result.
+// A separate method, so that an idle worker does not keep its last result alive.
 void AnswerNext()
 {
     var request = WorkerRequest.Read(requests.Take().Content);

@@ -8,15 +8,15 @@ namespace Cluster.Query;
 /// <summary>Runs one query.</summary>
 internal static class QueryRun
 {
-    /// <summary>The table that the query gives, or why there is none.</summary>
+    /// <summary>Returns the query's result or its error.</summary>
     public static WorkerFrame Answer(WorkerRequest request, string folder)
     {
-        // Until an error has its text: that may quote a line of a file.
+        // Keep the files until any error message is built, because it may quote a line from one.
         using var stored = StoredRows.Prepare(request, folder);
         var tables = new QueryTables(request, stored.Folder, new TextCopies(folder, request.CopyBytes));
         try
         {
-            // Relative paths start where the caller stands, if this machine has that folder.
+            // Resolve relative paths against the caller's working directory, if it exists on this machine.
             Environment.CurrentDirectory = request.Inputs is { Files.Count: > 0 } ? request.InputFolder
                 : Directory.Exists(request.Folder) ? request.Folder
                 : Path.GetPathRoot(folder)!;
@@ -29,7 +29,7 @@ internal static class QueryRun
                 catch (DuckDBException failure)
                     when (tables.FetchesMoreAfter(failure) || tables.InspectsMoreAfter(failure) || tables.EditsLessAfter(failure))
                 {
-                    // The next attempt answers, or names the row.
+                    // The next attempt either succeeds or reports the faulty row.
                 }
             }
         }

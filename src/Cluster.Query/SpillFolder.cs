@@ -1,6 +1,6 @@
 namespace Cluster.Query;
 
-/// <summary>Where DuckDB puts what exceeds its memory. DuckDB creates the folder when it needs it.</summary>
+/// <summary>The folder to which DuckDB spills data that exceeds its memory limit. DuckDB creates it on demand.</summary>
 internal static class SpillFolder
 {
     public static void Delete(string folder)

@@ -13,16 +13,16 @@ internal static partial class Statement
     private const int LongestKnown = 8 << 10;
 
     /// <summary>
-    /// Programs ask the same text again and again, with other parameters. Parsing it takes a fifth as long as a small query.
+    /// Caches checked queries. Programs repeat a query with different parameters, and parsing takes a fifth as long as a small query.
     /// </summary>
     private static readonly Dictionary<string, CheckedQuery> Known = new(StringComparer.Ordinal);
 
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = QueryTree.MaxDepth };
 
-    /// <summary>Returns what the query reads.</summary>
-    /// <param name="database">Any.</param>
+    /// <summary>Checks a query, and returns its tables and parameters.</summary>
+    /// <param name="database">Any connection.</param>
     /// <param name="text">The query.</param>
-    /// <exception cref="QueryException">It is no query, or several, or cannot be parsed.</exception>
+    /// <exception cref="QueryException">The text is not exactly one valid query.</exception>
     public static CheckedQuery Check(DuckDBConnection database, string text)
     {
         if (text.Length > LongestKnown)
@@ -46,7 +46,7 @@ internal static partial class Statement
         command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
         command.Parameters.Add(new DuckDBParameter("text", text[skipped..]));
 
-        // DuckDB writes a literal such as 1e400 in a way that is no JSON.
+        // DuckDB serializes a literal such as 1e400 as invalid JSON.
         var tree = ((string)command.ExecuteScalar()!)
             .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
             .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal);
@@ -155,7 +155,7 @@ internal static partial class Statement
 }
 
 /// <summary>A query that only reads.</summary>
-/// <param name="Tree">What DuckDB's parser gives; null for EXPLAIN.</param>
+/// <param name="Tree">DuckDB's parse tree; null for EXPLAIN.</param>
 /// <param name="Tables">The names of the tables that it reads.</param>
 /// <param name="Parameters">The names of the values that it needs.</param>
 /// <param name="Defined">The names of the tables that it defines with WITH.</param>

@@ -65,7 +65,7 @@ internal sealed record CsvColumn(string Name, string Type, IReadOnlyDictionary<C
         var types => Array.Find(Widening, order => types.TrueForAll(order.Contains))?.Last(types.Contains) ?? ColumnReading.Text,
     };
 
-    /// <summary>Says why a column with numbers or dates is text; empty for an ordinary column of text.</summary>
+    /// <summary>Explains why a column with numbers or dates is read as text; empty for an ordinary text column.</summary>
     private string Warning()
     {
         const string Remedy = "Correct the file, or convert the column in the query.";

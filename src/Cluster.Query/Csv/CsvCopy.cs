@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Writes the rows of CSV files and workbooks into one file that DuckDB reads as they are meant.</summary>
+/// <summary>Normalizes CSV files and workbooks into one file that DuckDB reads correctly.</summary>
 internal static class CsvCopy
 {
     /// <summary>DuckDB's limit, whose error would name the copy.</summary>
@@ -16,7 +16,7 @@ internal static class CsvCopy
         "header = true, delim = ',', quote = '\"', escape = '\"', comment = '', skip = 0, hive_partitioning = false";
 
     /// <summary>Writes the copy, with the columns of partitions and the number of each row's file, and returns how it is read.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="files">The files, all of whose rows have been inspected.</param>
     /// <param name="columns">The table's columns.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
@@ -47,7 +47,7 @@ internal static class CsvCopy
             }
         }
 
-        // DuckDB finds times of day, and yes and no, among the columns of text.
+        // Let DuckDB detect times and booleans among the text columns.
         var open = own.Where(column => column.Typed is null && column.Places.All(place => place.Key.IsLeftToDuckDb(place.Value)))
             .Select(column => column.Name).ToHashSet();
         var guessing = $"FROM read_csv({Database.Quoted(copy)}, {Dialect}, sample_size = -1, auto_type_candidates = ['BOOLEAN', 'TIME'], "

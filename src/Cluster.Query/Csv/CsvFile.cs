@@ -3,8 +3,8 @@ using Cluster.Formats;
 namespace Cluster.Query;
 
 /// <summary>A CSV file of a table that was inspected, and what its columns mean.</summary>
-/// <param name="saved">What the shared rules find in it.</param>
-/// <param name="sniffed">What DuckDB finds in it; null if DuckDB cannot read it in place.</param>
+/// <param name="saved">The format detected by the shared rules.</param>
+/// <param name="sniffed">The format detected by DuckDB; null if DuckDB cannot read the file in place.</param>
 internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
 {
     private ColumnForm[] _forms = ColumnForm.Decide(saved.Surveys, saved.Dialect.Separator, decimalComma: null, dayFirst: null);
@@ -18,7 +18,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
 
     public bool IsSampled => !saved.IsWhole || Paths.Count > 1;
 
-    /// <summary>Lets files that leave the decimal sign or the order of dates open follow the others, if those agree.</summary>
+    /// <summary>Resolves a file's ambiguous decimal separator or date order from the other files, if those agree.</summary>
     public static void Decide(IEnumerable<CsvFile> files)
     {
         foreach (var alike in files.GroupBy(file => file.Saved.Dialect.Separator))

@@ -11,17 +11,17 @@ namespace Cluster.Query;
 /// </summary>
 internal static partial class CsvTable
 {
-    /// <summary>As many as DuckDB guesses types from. Of later files only those with a new header are inspected.</summary>
+    /// <summary>Matches DuckDB's sample size. Later files are inspected only if they have a new header.</summary>
     private const int SampleFiles = 10;
 
     /// <summary>How the files are read; null if none has a row, or the rules find no table in one.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="paths">The files.</param>
     /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="isWhole">Whether all rows are inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
     /// <param name="mostBytes">How much converted copies may take there.</param>
-    /// <exception cref="TableException">The files are no table.</exception>
+    /// <exception cref="TableException">The files do not form a table.</exception>
     public static TableReading? Read(
         DuckDBConnection database, IReadOnlyList<string> paths, Dictionary<string, TypedColumn> types, bool isWhole, string folder,
         long mostBytes)
@@ -88,7 +88,7 @@ internal static partial class CsvTable
         }
         catch (TableException e) when (!e.IsRagged && !WorkbookText.IsWorkbook(path))
         {
-            // Such as a first row that is longer than the sample. DuckDB reads the file, or says what is wrong with it.
+            // For example, the first row is longer than the sample. DuckDB then reads the file or reports the error.
             saved = null;
             return false;
         }

@@ -9,7 +9,7 @@ namespace Cluster.Query;
 /// <summary>Finds out how DuckDB's own <c>read_csv</c> reads a file with the user's options, so that its lines can be shared out.</summary>
 internal static partial class LineFormats
 {
-    /// <summary>What DuckDB says for a mark that a file has not.</summary>
+    /// <summary>DuckDB's placeholder for an unused quote, escape or comment character.</summary>
     private const string Empty = "(empty)";
 
     /// <summary>Options that mean the same for some lines as for the whole file.</summary>
@@ -20,10 +20,10 @@ internal static partial class LineFormats
     };
 
     /// <summary>The settings of a table that is one CSV file, with nothing left to detect; null when they are not certain.</summary>
-    /// <param name="database">Any.</param>
+    /// <param name="database">Any connection.</param>
     /// <param name="table">The table in the query's tree.</param>
     /// <param name="files">Its file and columns.</param>
-    /// <param name="parameters">Those of the query.</param>
+    /// <param name="parameters">The query's parameters.</param>
     public static FileGroup? Find(
         DuckDBConnection database, JsonObject table, TableFiles files, IReadOnlyCollection<DuckDBParameter> parameters)
     {
@@ -36,7 +36,7 @@ internal static partial class LineFormats
 
         try
         {
-            // What was found out must give the same table.
+            // The detected settings must produce the same columns.
             return Sniff(database, Sniffing(database, call, name), name, parameters) is { } group
                 && ResultColumns.OfPart(database, SliceTable.Reading([group]), parameters).SequenceEqual(files.Columns!)
                 ? group
@@ -44,7 +44,7 @@ internal static partial class LineFormats
         }
         catch (Exception e) when (e is DuckDBException or QueryException)
         {
-            // What DuckDB found cannot be told to it again, such as a column with a quote in its name.
+            // DuckDB rejects its own detected settings, for example if a column name contains a quote.
             return null;
         }
     }
@@ -100,7 +100,7 @@ internal static partial class LineFormats
     }
 
     /// <summary>
-    /// Where the options say which lines come before the rows. The user's own options stand at the end, and then this does not match.
+    /// Matches the skip and header options. It fails if the user set one of the matched options, because DuckDB lists those last.
     /// </summary>
     [GeneratedRegex(@"^(?<before>auto_detect=false, (delim='.*?', )?quote='.*?', escape='.*?', new_line='(\\r)?\\n', )"
         + @"skip=\d+, (?<comment>comment='.*?', )header=(true|false), ")]

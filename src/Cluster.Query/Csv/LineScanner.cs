@@ -3,8 +3,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// Finds where lines begin in a text file: behind line breaks that stand in no quotes. With quotes it reads all that it passes, at many
-/// times the speed of DuckDB, and refuses what could be read in two ways.
+/// Finds line starts in a text file: the positions after line breaks outside quotes. If the file has quotes, it scans every byte that it
+/// passes, many times faster than DuckDB, and rejects ambiguous quoting.
 /// </summary>
 internal sealed class LineScanner(FileStream file, CsvLines? csv)
 {
@@ -23,7 +23,7 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
         Plain,
         Quoted,
 
-        /// <summary>Behind a quote that ends a text or is the first of two.</summary>
+        /// <summary>After a quote that either closes a field or starts an escaped pair.</summary>
         AfterQuote,
     }
 
@@ -73,11 +73,11 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
         return Next(position);
     }
 
-    /// <summary>The first beginning of a line at a position or behind it. Positions must not decrease.</summary>
-    /// <exception cref="QueryException">Quotes stand where they may mean several things.</exception>
+    /// <summary>Returns the first line start at or after a position. Positions must not decrease.</summary>
+    /// <exception cref="QueryException">The quoting is ambiguous.</exception>
     public long Next(long position)
     {
-        // A line that is longer than a slice begins behind both ends of it.
+        // If a line is longer than a slice, both ends of the slice map to the same line start.
         if (position <= _last)
         {
             return _last;

@@ -23,7 +23,7 @@ internal sealed class SavedCsv
 
     public CsvDialect Dialect { get; }
 
-    /// <summary>What each column holds in the rows that were inspected.</summary>
+    /// <summary>A summary of each column's values in the inspected rows.</summary>
     public ColumnSurvey[] Surveys { get; private set; } = [];
 
     /// <summary>The markers of missing values in each column. <see cref="Surveys"/> has seen them as empty fields.</summary>
@@ -61,7 +61,7 @@ internal sealed class SavedCsv
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Inspects the first rows of a file, or all. Returns null for a file that has only blank lines.</summary>
-    /// <exception cref="TableException">It is no table.</exception>
+    /// <exception cref="TableException">The file is not a table.</exception>
     /// <exception cref="QueryException">Its text is not Unicode.</exception>
     public static SavedCsv? Inspect(string path, bool isWhole)
     {

@@ -4,14 +4,14 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// Parquet copies of CSV and JSON files that queries read again and again. DuckDB reads them many times faster. They are in this worker's
-/// folder and end with it; a copy of a file that has changed is never read.
+/// Parquet copies of frequently read CSV and JSON files, which DuckDB reads many times faster. They are stored in this worker's folder and
+/// deleted with it. A stale copy is never read.
 /// </summary>
 /// <param name="folder">The folder of this worker.</param>
 /// <param name="maxBytes">How much the copies may take together.</param>
 internal sealed class TextCopies(string folder, long maxBytes)
 {
-    /// <summary>Reading a smaller file takes no time that would matter.</summary>
+    /// <summary>Smaller files are fast enough to read without a copy.</summary>
     private const long LeastBytes = 4 << 20;
 
     /// <summary>Copying a larger file would take too long for the query that waits for it.</summary>
@@ -20,7 +20,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     private static readonly Dictionary<string, Entry> Known = new(StringComparer.Ordinal);
 
     /// <summary>The copy of a file in its present version, made when the file is read again; null when there is none.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="table">The file.</param>
     /// <param name="reading">How it is read. A copy that was made in another way is dropped.</param>
     /// <param name="rows">Makes the query for all its rows and columns.</param>
@@ -76,7 +76,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
         }
         catch (DuckDBException)
         {
-            // The query itself says what is wrong with the file, if it reads that part of it.
+            // The query itself reports the error if it reads that part of the file.
             return false;
         }
     }

@@ -57,7 +57,7 @@ internal sealed unsafe class PackedWriter(IReadOnlyList<ResultColumn> columns, i
         _current = this;
         try
         {
-            // An attempt that DuckDB refused a file may have written rows.
+            // An earlier attempt may have written rows before DuckDB denied it access to a file.
             Array.ForEach(_buckets, bucket => File.Delete(bucket.Path));
             var rows = (long)command.ExecuteScalar()!;
             if (rows != _buckets.Sum(bucket => bucket.Rows))

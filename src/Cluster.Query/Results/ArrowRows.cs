@@ -5,10 +5,10 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Writes a result in Apache Arrow's stream format, and behind it a byte that says whether rows were left out.</summary>
+/// <summary>Writes a result in Apache Arrow's stream format, followed by a byte that indicates truncation.</summary>
 internal static class ArrowRows
 {
-    /// <exception cref="QueryException">It is larger than <paramref name="maxBytes"/>, or has a column that Arrow has not.</exception>
+    /// <exception cref="QueryException">The result exceeds <paramref name="maxBytes"/>, or has a type that Arrow lacks.</exception>
     public static byte[] Write(DuckDBCommand command, int maxRows, int maxBytes)
     {
         using var rows = Run(command);

@@ -25,7 +25,7 @@ internal static class ResultColumns
         return columns;
     }
 
-    /// <summary>The same for a part of a query, which may use some of its parameters only: DuckDB refuses others.</summary>
+    /// <summary>Describes a part of a query. Passes only the parameters that it uses, because DuckDB rejects others.</summary>
     public static IReadOnlyList<ResultColumn> OfPart(
         DuckDBConnection database, string text, IReadOnlyCollection<DuckDBParameter> parameters) =>
             Of(database, text, Used(database, text, parameters));

@@ -20,7 +20,7 @@ internal sealed class RowFiles
     private readonly List<string> _attached = [];
 
     /// <summary>Runs a query and writes its rows.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="command">Has the parameters of the query.</param>
     /// <param name="rows">The query.</param>
     /// <param name="columns">Its columns.</param>
@@ -49,7 +49,7 @@ internal sealed class RowFiles
             ? ParquetRows.Reading(database, paths)
             : string.Join(" UNION ALL ", paths.Select(path => $"FROM {Attach(database, path)}.main.rows"));
 
-    /// <summary>Takes the files that were read from the database, so that it can be kept.</summary>
+    /// <summary>Detaches the files that were read, so that the database can be reused.</summary>
     public void Detach(DuckDBConnection database) => _attached.ForEach(name => Database.Run(database, $"DETACH {name}"));
 
     private string Attach(DuckDBConnection database, string path)

@@ -19,10 +19,10 @@ internal sealed class StoredRows : IDisposable
         (_request, Folder, _given) = (request, Path.Combine(spillFolder, WorkerRequest.StoredFolder), Path.Combine(
             spillFolder, string.Create(CultureInfo.InvariantCulture, $"given-{Guid.NewGuid():N}")));
 
-    /// <summary>Where files of the request are that end with it.</summary>
+    /// <summary>The folder for the request's temporary files.</summary>
     public string Folder { get; }
 
-    /// <summary>Makes place for the files of a request.</summary>
+    /// <summary>Prepares the folders for a request's files.</summary>
     public static StoredRows Prepare(WorkerRequest request, string spillFolder)
     {
         var rows = new StoredRows(request, spillFolder);
@@ -39,7 +39,7 @@ internal sealed class StoredRows : IDisposable
         return rows;
     }
 
-    /// <summary>Makes the rows known which the query reads. The caller detaches them afterwards.</summary>
+    /// <summary>Attaches the stored rows that the query reads. The caller must detach them.</summary>
     public RowFiles Attach(DuckDBConnection database)
     {
         var files = new RowFiles();
@@ -53,8 +53,8 @@ internal sealed class StoredRows : IDisposable
         return files;
     }
 
-    /// <summary>Runs a query and stores its rows. Returns the files, which are the caller's.</summary>
-    /// <param name="database">The query's.</param>
+    /// <summary>Runs a query and stores its rows. The caller owns the returned files.</summary>
+    /// <param name="database">The query's connection.</param>
     /// <param name="command">Has the parameters of the query.</param>
     /// <param name="text">The query.</param>
     /// <exception cref="QueryException">They are more than <see cref="WorkerRequest.StoreBytes"/>.</exception>

@@ -11,7 +11,7 @@ internal static class TableWriter
     private static readonly MethodInfo TypedMethod = typeof(TableWriter).GetMethod(
         nameof(Typed), BindingFlags.NonPublic | BindingFlags.Static)!;
 
-    /// <exception cref="QueryException">It is larger than <paramref name="maxBytes"/>, or has a value that .NET has not.</exception>
+    /// <exception cref="QueryException">The result exceeds <paramref name="maxBytes"/>, or a value fits no .NET type.</exception>
     public static byte[] Write(DuckDBDataReader reader, int maxRows, int maxBytes, bool isWrapped)
     {
         var stream = new MemoryStream();
@@ -91,7 +91,7 @@ internal static class TableWriter
     private static Func<DuckDBDataReader, int, object> Typed<T>()
         where T : notnull => static (row, i) => row.GetFieldValue<T>(i);
 
-    /// <summary>The same type of list, whose elements may be NULL: by itself DuckDB.NET reads lists without any.</summary>
+    /// <summary>Makes a list type's elements nullable. By default, DuckDB.NET reads them as non-nullable.</summary>
     private static Type WithNull(Type type) =>
         type.IsGenericType
             && type.GetGenericTypeDefinition() == typeof(List<>) ? typeof(List<>).MakeGenericType(WithNull(type.GetGenericArguments()[0]))

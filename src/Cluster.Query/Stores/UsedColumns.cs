@@ -28,7 +28,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
     public bool WidensAfter(DuckDBException failure) =>
         !NeedsAll && (NeedsAll = failure.Message.Contains(NotFetched, StringComparison.Ordinal));
 
-    /// <summary>Orders what the query needs of some files, and returns what to read instead of their <paramref name="rows"/>.</summary>
+    /// <summary>Requests the columns that the query needs, and returns the query to use instead of <paramref name="rows"/>.</summary>
     public string Select(DuckDBConnection database, string function, IReadOnlyList<string> files, string rows)
     {
         if (!AppliesTo(function, files))

@@ -3,7 +3,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Finds the files behind the name of a table: a file, a glob or a folder. DuckDB itself knows no folders.</summary>
+/// <summary>Resolves a table name (a file, glob or folder) to its files. DuckDB itself does not support folders.</summary>
 internal static class FolderTables
 {
     private static readonly (string Function, string[] Endings)[] Formats =
@@ -136,7 +136,7 @@ internal static class FolderTables
 /// <param name="AreAsNamed">Whether DuckDB finds the same files by the name in the query.</param>
 internal sealed record FoundFiles(string Function, IReadOnlyList<string> Files, bool AreAsNamed)
 {
-    /// <summary>Tells this table from all others.</summary>
+    /// <summary>A key that uniquely identifies this table.</summary>
     public string Key { get; } = string.Join('\0', [Function, $"{AreAsNamed}", Environment.CurrentDirectory, .. Files]);
 
     /// <summary>The columns of text files that are not read by their inferred types.</summary>

@@ -5,10 +5,10 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Finds the files behind the tables of a query.</summary>
+/// <summary>Resolves a query's tables to their files.</summary>
 internal sealed class InputFiles
 {
-    /// <summary>Of more files it does not matter how many rows each has.</summary>
+    /// <summary>With more files than this, their row counts are not needed.</summary>
     private const int MostCounted = 64;
 
     /// <summary>A table that is this many times smaller than the largest is never divided by itself.</summary>
@@ -49,7 +49,7 @@ internal sealed class InputFiles
     /// <summary>Whether the query reads anything else, such as a computed path.</summary>
     public bool HasOtherTables { get; private set; }
 
-    /// <summary>Notes at each table of the tree which files it is.</summary>
+    /// <summary>Annotates each table in the tree with its files.</summary>
     /// <exception cref="QueryException">The columns of a table cannot be found out.</exception>
     public void Note(long fromBytes)
     {
@@ -59,7 +59,7 @@ internal sealed class InputFiles
         }
     }
 
-    /// <summary>The names of queries in WITH: as tables they are no files.</summary>
+    /// <summary>Collects the names of WITH queries, so that they are not mistaken for files.</summary>
     private void FindNamedQueries(JsonNode? node)
     {
         if (node is JsonArray array)
@@ -215,7 +215,7 @@ internal sealed class InputFiles
             : throw new QueryException($"its call of {table["function"]!["function_name"]} reads files in a way that cannot be divided");
     }
 
-    /// <summary>Adds how many rows the files have, which Parquet files say at their end.</summary>
+    /// <summary>Adds the row counts from the Parquet footers.</summary>
     private TableFiles Count(TableFiles table)
     {
         if (table.Files.Count > MostCounted)

@@ -26,7 +26,7 @@ internal static class NestedNulls
         return $"SELECT {string.Join(", ", values)} FROM ({query.TrimEnd().TrimEnd(';')}\n) AS wrapped({names})";
     }
 
-    /// <summary>The value that a wrapped one stands for.</summary>
+    /// <summary>Restores the original of a wrapped value.</summary>
     public static object? Unwrap(object? value) => value switch
     {
         Dictionary<string, object?> { Count: 1 } item when item.TryGetValue(Field, out var inner) => Unwrap(inner),

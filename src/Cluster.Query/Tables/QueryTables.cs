@@ -95,9 +95,9 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     public void NoteEdit() => _isEdited = true;
 
     /// <summary>Creates the views and macros, and returns the text that reads them.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="text">The query.</param>
-    /// <param name="uses">What it reads.</param>
+    /// <param name="uses">Its table and column references.</param>
     /// <param name="tables">The names of its tables that may be files.</param>
     /// <param name="parameters">Its values.</param>
     /// <exception cref="QueryException">A table cannot be read without a guess.</exception>
@@ -212,7 +212,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         .Where(source => source.Value.Function is not null)
         .Aggregate(error, (text, source) => text.Replace(source.Key, source.Value.Function, StringComparison.Ordinal))));
 
-    /// <summary>The paths in a parameter. An empty one stands for what is no path, and leaves the call to DuckDB.</summary>
+    /// <summary>The paths in a parameter. Any other value becomes an empty string, which leaves the call to DuckDB.</summary>
     private static IEnumerable<string> Values(IReadOnlyList<DuckDBParameter> parameters, string? name) =>
         parameters.FirstOrDefault(parameter => parameter.ParameterName.Equals(name, StringComparison.OrdinalIgnoreCase))?.Value switch
         {

@@ -36,7 +36,7 @@ internal static partial class SliceTable
         var (group, file) = (slice.Groups[0], slice.Groups[0].Files[0]);
         StoreFiles.Fetch([file]);
 
-        // DuckDB says whether this file may be read.
+        // Let DuckDB check that this file may be read.
         if (TableReadings.NotEmpty(database, [file]) is [])
         {
             throw new QueryException($"{file} is empty.");

@@ -18,7 +18,7 @@ internal enum Inspection
 /// <summary>Decides how files are read, and remembers it for as long as they do not change.</summary>
 internal static class TableReadings
 {
-    /// <summary>As many as DuckDB guesses types from.</summary>
+    /// <summary>Matches DuckDB's sample size for type inference.</summary>
     public const int SampleRows = 20_480;
 
     private const int MostKnown = 256;
@@ -26,7 +26,7 @@ internal static class TableReadings
     private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading? Reading)> Known = [];
 
     /// <summary>How the files are read; null if they are left to DuckDB, which reads them or says what is wrong with them.</summary>
-    /// <param name="database">The query's.</param>
+    /// <param name="database">The query's connection.</param>
     /// <param name="table">The files.</param>
     /// <param name="depth">How much of them is inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>

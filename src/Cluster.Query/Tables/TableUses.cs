@@ -9,7 +9,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Finds where a query names files and which of their columns it uses, and edits its text so that views can stand in.</summary>
+/// <summary>Finds a query's file references and the columns that it uses, and edits its text to read views instead.</summary>
 internal sealed partial class TableUses
 {
     public const string FileName = "filename";
@@ -99,7 +99,7 @@ internal sealed partial class TableUses
     /// <summary>
     /// DuckDB leaves <c>filename</c> out of <c>*</c>. A view has no hidden columns, so its query must exclude the column.
     /// </summary>
-    /// <param name="database">Any.</param>
+    /// <param name="database">Any connection.</param>
     /// <param name="text">The query.</param>
     /// <param name="sources">The views and macros that have the column.</param>
     public static string HideFileName(DuckDBConnection database, string text, IReadOnlySet<string> sources)
@@ -172,7 +172,7 @@ internal sealed partial class TableUses
         command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
         command.Parameters.Add(new DuckDBParameter("text", Explain().Replace(text, found => new string(' ', found.Length))));
 
-        // DuckDB writes a literal such as 1e400 in a way that is no JSON.
+        // DuckDB serializes a literal such as 1e400 as invalid JSON.
         return Read(((string)command.ExecuteScalar()!)
             .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
             .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal));

@@ -7,7 +7,7 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>Runs a query, and writes its rows as a <see cref="QueryOutput"/> asks.</summary>
-/// <param name="database">The query's.</param>
+/// <param name="database">The query's connection.</param>
 /// <param name="command">Has the parameters of the query.</param>
 /// <param name="output">What to write.</param>
 /// <param name="folder">An empty folder for the files.</param>
