@@ -6,9 +6,8 @@ using OpenTelemetry;
 namespace Cluster.ServiceDefaults;
 
 /// <summary>
-/// Keeps out of the traces what silos and clients call among themselves: replicas, membership, heartbeats, indexes. What users do stays:
-/// locks, transactions, registers, jobs, sagas, and calls of their own grains. Internal calls have activities all the same, because those
-/// carry a trace from one process to the next.
+/// Excludes internal calls from traces: replication, membership, heartbeats and indexes. User operations remain: locks, transactions,
+/// registers, jobs, sagas and user grains. Internal calls still need activities, which propagate a trace between processes.
 /// </summary>
 internal sealed class InternalCalls : BaseProcessor<Activity>
 {
@@ -22,7 +21,7 @@ internal sealed class InternalCalls : BaseProcessor<Activity>
         }
     }
 
-    /// <summary>Keeps out what a page consists of: its scripts, styles and pictures.</summary>
+    /// <summary>Excludes requests for static assets.</summary>
     public static void HideAssets(Activity activity, HttpResponse response)
     {
         if (response.HttpContext.GetEndpoint()?.Metadata.GetMetadata<StaticAssetDescriptor>() is not null)
@@ -31,7 +30,7 @@ internal sealed class InternalCalls : BaseProcessor<Activity>
         }
     }
 
-    /// <summary>Exporters send what is recorded.</summary>
+    /// <summary>Exporters send only recorded activities.</summary>
     private static void Hide(Activity activity) => activity.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
 
     private static bool IsInternal(Activity activity) => activity.Source.Name switch

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.ServiceDefaults;
 
 /// <summary>
-/// A tick each second, and a check that the last one is not long ago: a process whose thread pool is starved or whose clock of timers
-/// stands still does not live, though it may still accept connections.
+/// Checks that a one-second timer has ticked recently. A process with a starved thread pool or stalled timers is not live, even if it still
+/// accepts connections.
 /// </summary>
 internal sealed class Liveness(TimeProvider time) : BackgroundService, IHealthCheck
 {

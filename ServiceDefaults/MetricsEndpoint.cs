@@ -7,7 +7,7 @@ using OpenTelemetry.Metrics;
 
 namespace Cluster.ServiceDefaults;
 
-/// <summary>Answers Prometheus. It measures from the first scrape on, so a process that nobody scrapes pays nothing.</summary>
+/// <summary>The Prometheus endpoint. Collection starts at the first scrape, so it costs nothing if unused.</summary>
 internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckService checks) : IDisposable
 {
     public const string Path = "/metrics";

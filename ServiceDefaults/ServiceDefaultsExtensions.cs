@@ -30,7 +30,7 @@ public static class ServiceDefaultsExtensions
         builder.Services.AddServiceDiscovery();
         builder.Services.ConfigureHttpClientDefaults(client =>
         {
-            // A POST that got no answer may have taken effect; only what is safe to repeat is repeated.
+            // A POST without a response may have taken effect, so retry only safe methods.
             client.AddStandardResilienceHandler(resilience => resilience.Retry.DisableForUnsafeHttpMethods());
             client.AddServiceDiscovery();
         });
@@ -78,7 +78,7 @@ public static class ServiceDefaultsExtensions
 
     private static void AddTelemetry(this IHostApplicationBuilder builder)
     {
-        // Whoever degrades says so once itself; here it would be a line for each probe.
+        // A degraded component logs its problem once. This category would log it for every probe.
         builder.Logging.AddFilter("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.Error);
         builder.Logging.AddOpenTelemetry(logging =>
         {
@@ -99,7 +99,7 @@ public static class ServiceDefaultsExtensions
                     options.Filter = TelemetrySources.IsWorthTracing;
                     options.EnrichWithHttpResponse = InternalCalls.HideAssets;
 
-                    // Each click and each redrawing of a page.
+                    // These would trace every click and every render.
                     options.EnableAspNetCoreSignalRSupport = options.EnableRazorComponentsSupport = false;
                 })
                 .AddHttpClientInstrumentation(
@@ -107,8 +107,7 @@ public static class ServiceDefaultsExtensions
                 .AddSource(TelemetrySources.Activities)
                 .AddProcessor<InternalCalls>());
 
-        // The exporter reads its endpoint, protocol and headers from the standard variables; without an endpoint it would try localhost for
-        // ever.
+        // The exporter reads the standard variables. Without an endpoint, it would retry localhost forever.
         if (!string.IsNullOrEmpty(builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]))
         {
             telemetry.UseOtlpExporter();

@@ -2,19 +2,16 @@ using Microsoft.AspNetCore.Http;
 
 namespace Cluster.ServiceDefaults;
 
-/// <summary>Whose telemetry is collected: Orleans' and this project's own.</summary>
+/// <summary>The Orleans and Cluster sources whose telemetry is collected.</summary>
 internal static class TelemetrySources
 {
-    /// <summary>Meters by name; a star stands for any ending.</summary>
+    /// <summary>Meter names. A trailing * is a wildcard.</summary>
     public static readonly string[] Meters = ["Microsoft.Orleans", "Cluster.*"];
 
-    /// <summary>
-    /// Not collected: Orleans counts a table of a million places for it, at each collection, which takes a sixth of what an idle silo
-    /// takes.
-    /// </summary>
+    /// <summary>Not collected, because Orleans scans a million buckets for each reading, which is a sixth of an idle silo's load.</summary>
     public const string DirectoryCacheSize = "orleans-directory-cache-size";
 
-    /// <summary>Sources of traces by name; a star stands for any ending.</summary>
+    /// <summary>Activity source names. A trailing * is a wildcard.</summary>
     public static readonly string[] Activities =
     [
         "Microsoft.Orleans.Application",
@@ -24,7 +21,7 @@ internal static class TelemetrySources
         "Cluster.*",
     ];
 
-    /// <summary>Probes, and what keeps an open page alive, arrive every second or so and would drown what one looks for.</summary>
+    /// <summary>Probes and Blazor keep-alives arrive about every second, and would drown out useful traces.</summary>
     public static bool IsWorthTracing(HttpContext request) =>
         request.Request.Path.Value is not ("/health" or "/alive" or "/settled" or MetricsEndpoint.Path)
         && !request.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal);

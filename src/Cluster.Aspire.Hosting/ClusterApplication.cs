@@ -42,7 +42,7 @@ public static class ClusterApplication
         var run = OpenOrExit(builder, arguments);
         builder.Services.AddSingleton(arguments.Options).AddSingleton<IHostLifetime, SilentLifetime>();
 
-        // What Aspire does is in logs/apphost.log; the console is for people.
+        // Aspire logs to logs/apphost.log, which keeps the console readable.
         builder.Services.AddLogging(logging => logging
             .AddProvider(new LogStoreLoggerProvider(run.Logs))
             .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Error)

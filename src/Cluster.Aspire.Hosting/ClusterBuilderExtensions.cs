@@ -179,14 +179,14 @@ public static class ClusterBuilderExtensions
             return cluster;
         }
 
-        // It starts beside the silos, and is healthy once it has reached one.
+        // The dashboard starts together with the silos, and is healthy once it has reached one.
         builder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
         {
             cluster.Resource.Annotations.OfType<WaitAnnotation>().ToList().ForEach(dashboard.Resource.Annotations.Add);
             return Task.CompletedTask;
         });
 
-        // With "--silos 3..6" the dashboard starts and stops silos as the load asks.
+        // With "--silos 3..6", the dashboard scales the silos with the load.
         if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["scaling"] is { Length: > 0 } range)
         {
             dashboard.WithEnvironment("Cluster__Dashboard__Scaling", range);
@@ -197,7 +197,7 @@ public static class ClusterBuilderExtensions
             dashboard.WithEnvironment("Cluster__Dashboard__Postgres__Port", sqlPort);
         }
 
-        // The address of Aspire's dashboard has the token that signs in, so no other process gets it.
+        // The URL of Aspire's dashboard contains its sign-in token, so no other process gets it.
         dashboard.WithEnvironment(context =>
         {
             if (context.ExecutionContext.Services.GetRequiredService<LocalApplication>().AspireDashboardUrl is { } aspire)

@@ -1,6 +1,6 @@
 namespace Cluster.AspireHosting;
 
-/// <summary>What programs that others start need to join the cluster, taken from what a silo of it is given.</summary>
+/// <summary>The settings that external programs need to join the cluster, derived from a silo's environment.</summary>
 /// <param name="ForClients">Configuration without the password of the grains' storage.</param>
 /// <param name="ForSilos">Configuration keys.</param>
 internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<string, string?> ForSilos)
@@ -11,7 +11,7 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
         "Cluster__Stores__", "CLUSTER_DATA",
     ];
 
-    /// <summary>Each silo's own.</summary>
+    /// <summary>The variables that differ for each silo.</summary>
     private static readonly string[] Own = ["Orleans__Name", "Orleans__Endpoints__SiloPort", "Orleans__Endpoints__GatewayPort"];
 
     public static async Task<ClusterSettings> OfAsync(

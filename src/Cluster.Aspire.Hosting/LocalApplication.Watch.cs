@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>Follows the resources and their output, and starts again what died.</summary>
+/// <summary>Monitors the resources and their output, and restarts crashed ones.</summary>
 internal sealed partial class LocalApplication
 {
     /// <summary>Returns when the token is cancelled.</summary>
@@ -64,9 +64,7 @@ internal sealed partial class LocalApplication
         }
     }
 
-    /// <summary>
-    /// Keeps what the process writes, and what keeps it from starting; Aspire's remarks about its start are in Aspire's dashboard.
-    /// </summary>
+    /// <summary>Stores a process's output and startup errors. Aspire's own startup messages remain in Aspire's dashboard.</summary>
     private async Task FollowOutputAsync(ShownResource resource, string instance, CancellationToken stoppingToken)
     {
         const string remark = "[sys] ";

@@ -6,9 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>
-/// The running application as the control API, the <c>cluster</c> command and the console see and change it, over Aspire's services.
-/// </summary>
+/// <summary>Adapts Aspire's services for the control API, the CLI and the console.</summary>
 internal sealed partial class LocalApplication : IControlledApplication
 {
     private const string AspireDashboard = "aspire-dashboard";
@@ -59,7 +57,7 @@ internal sealed partial class LocalApplication : IControlledApplication
 
     public LogStore Logs => _run.Logs;
 
-    /// <summary>The address of Aspire's dashboard, with the token that signs in; null until it runs.</summary>
+    /// <summary>The URL of Aspire's dashboard, with its sign-in token. Null until it is running.</summary>
     public string? AspireDashboardUrl { get; private set; }
 
     public IReadOnlyList<ResourceStatus> Statuses => [.. _resources.Where(IsInUse).Select(resource => resource.Status)];
@@ -71,7 +69,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         .. AspireDashboardUrl is { } url ? [("Aspire", url)] : Array.Empty<(string, string)>(),
     ];
 
-    /// <summary>Completes when somebody has asked that the whole application stop.</summary>
+    /// <summary>Completes when a shutdown is requested.</summary>
     public Task ShutdownRequested => _shutdown.Task;
 
     public Task Changed => _board.Changed;
@@ -126,7 +124,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         return logged => isGroup ? _resources.Any(resource => resource.Name == logged && resource.Shown.Group == name) : logged == name;
     }
 
-    /// <summary>Starts a resource, or does nothing when it runs.</summary>
+    /// <summary>Starts a resource unless it is already running.</summary>
     public async Task StartAsync(IResource resource, CancellationToken cancellationToken)
     {
         var shown = _resources.Single(known => known.Resource == resource);
@@ -141,7 +139,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         }
     }
 
-    /// <summary>Stops a resource, a silo after it has drained. Returns when its process has ended.</summary>
+    /// <summary>Stops a resource and waits for its process to exit. A silo drains first.</summary>
     public async Task StopAsync(IResource resource, CancellationToken cancellationToken)
     {
         var shown = _resources.Single(known => known.Resource == resource);

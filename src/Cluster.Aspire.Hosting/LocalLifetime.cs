@@ -19,7 +19,7 @@ internal sealed class LocalLifetime(
     AppHostOptions? options = null)
     : IHostedLifecycleService, IDisposable
 {
-    /// <summary>A silo drains within half a minute; Aspire's own cleaning follows.</summary>
+    /// <summary>Allows 30 s for silos to drain, plus Aspire's own cleanup.</summary>
     public static readonly TimeSpan LongestStop = TimeSpan.FromSeconds(90);
 
     private readonly CancellationTokenSource _stop = new();
@@ -51,7 +51,7 @@ internal sealed class LocalLifetime(
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>A host may be asked to stop more than once, and each caller waits for the same end.</summary>
+    /// <summary>A host may be stopped more than once. All callers await the same task.</summary>
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
         lock (_lock)
@@ -121,8 +121,8 @@ internal sealed class LocalLifetime(
     }
 
     /// <summary>
-    /// Aspire's start lasts for as long as one resource waits for another, and to stop meanwhile is an error to it; then the application
-    /// ends here.
+    /// Aspire's startup lasts while any resource waits for another, and it treats a stop during startup as an error. In that case, this
+    /// method exits the process itself.
     /// </summary>
     private async Task StopWhenAskedAsync()
     {
@@ -137,7 +137,7 @@ internal sealed class LocalLifetime(
         await EndAtOnceAsync();
     }
 
-    /// <summary>Ends all processes of the run, and then this one; Aspire's orchestrator, which watches it, follows.</summary>
+    /// <summary>Kills the run's processes and exits. Aspire's orchestrator monitors this process and exits too.</summary>
     private async Task EndAtOnceAsync()
     {
         try
@@ -152,7 +152,7 @@ internal sealed class LocalLifetime(
 
     private IEnumerable<IResource> Silos => model.Resources.OfType<SiloGroup>().SelectMany(group => group.Silos);
 
-    /// <summary>Tells programs that others start how to join. The address of a container is known only when it runs.</summary>
+    /// <summary>Publishes the settings for external programs. A container's address is known only once it is running.</summary>
     private async Task PublishClusterAsync(ControlInfo control)
     {
         if (Silos.FirstOrDefault() is { } silo)

@@ -45,7 +45,7 @@ internal static class LocalPrograms
             .WithHttpEndpoint(port: port, isProxied: false);
 
     /// <summary>
-    /// Shows a program in the control API, and gives it the data folder and the way to that API. Does nothing in publish mode.
+    /// Lists a program in the control API, and passes it the data folder and the API's address. Does nothing in publish mode.
     /// </summary>
     public static IResourceBuilder<T> RunLocally<T>(this IResourceBuilder<T> program, string? group = null)
         where T : IResourceWithEnvironment, IResourceWithArgs

@@ -33,7 +33,7 @@ internal sealed class LocalRun
     {
         var run = new LocalRun(folder);
 
-        // Above it are the ports of silos and servers, which Aspire does not know.
+        // Higher ports are allocated to silos and servers without Aspire's knowledge.
         builder.Configuration["DcpPublisher:ProxylessEndpointPortRangeEnd"] ??= "19999";
         builder.Services
             .AddSingleton(run)

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.AspireHosting;
 
 /// <summary>
-/// Repeats a check that fails, for a while. Aspire pauses for a second longer after each failed check, and so would find a silo that needs
-/// eleven seconds to start after fifteen; whatever waits for the silo would lose the difference.
+/// Retries a failing check for up to 10 s. Aspire backs off one second longer after each failure, so it would detect an 11 s startup only
+/// after 15 s, which delays the silo's dependents.
 /// </summary>
 internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
 {
@@ -30,7 +30,7 @@ internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
 
 internal static class PatientHealthCheckExtensions
 {
-    /// <summary>Makes the health checks of the cluster's resources patient, those too that are added later.</summary>
+    /// <summary>Adds retries to the health checks of the cluster's resources, including those added later.</summary>
     public static IServiceCollection AddPatientHealthChecks(this IServiceCollection services, IEnumerable<IResource> resources) =>
         services.PostConfigure<HealthCheckServiceOptions>(options =>
         {

@@ -21,7 +21,7 @@ internal sealed class GivenServer(string name, string connectionString) : Resour
 
 internal static class ServerExtensions
 {
-    /// <summary>Adds what <paramref name="driver"/> stands for, with its health check.</summary>
+    /// <summary>Adds the resource for <paramref name="driver"/>, with its health check.</summary>
     public static async Task<IResourceBuilder<IResourceWithConnectionString>> AddServerAsync(
         this IDistributedApplicationBuilder builder, string name, StorageDriver driver)
     {

@@ -6,15 +6,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>Marks a resource that the control API and the console show, with what they say about it.</summary>
+/// <summary>Marks and describes a resource that the control API and the console show.</summary>
 /// <param name="Type">As in the control API: <c>project</c>, <c>redis</c>, <c>postgres</c> or <c>database</c>.</param>
 /// <param name="Group">The group of replicas that it belongs to, or its own name.</param>
-/// <param name="Source">What serves it, in one line.</param>
+/// <param name="Source">A one-line description of the implementation.</param>
 internal sealed record ShownAnnotation(string Type, string Group, string Source) : IResourceAnnotation;
 
-/// <summary>
-/// What is known of one resource: Aspire's snapshots told as a <see cref="ResourceStatus"/>, and when to start it again after it died.
-/// </summary>
+/// <summary>Converts Aspire's snapshots of a resource to a <see cref="ResourceStatus"/>, and decides when to restart it.</summary>
 internal sealed class ShownResource
 {
     private readonly LogStore _logs;
@@ -40,27 +38,27 @@ internal sealed class ShownResource
 
     public string Name => Resource.Name;
 
-    /// <summary>True for a resource that does its work and ends.</summary>
+    /// <summary>True for a resource that runs to completion.</summary>
     public bool IsProgram { get; }
 
     /// <summary>The name that Aspire gives to its process, and to the process's output.</summary>
     public string? InstanceId { get; set; }
 
-    /// <summary>False once somebody has asked that it stop.</summary>
+    /// <summary>False after a stop request.</summary>
     public bool IsWanted { get; set; } = true;
 
     /// <summary>True while it has no process and Aspire is not about to start one.</summary>
     public bool IsDown { get; private set; } = true;
 
-    /// <summary>True while it waits for another resource: it cannot be stopped, for it has no process.</summary>
+    /// <summary>True while it waits for another resource. It then has no process to stop.</summary>
     public bool IsWaiting => Shown.Type == "project" && (IsDown || !_isLaunched);
 
-    /// <summary>How often it was started again after it had died.</summary>
+    /// <summary>The number of restarts after a crash.</summary>
     public int Restarts { get; set; }
 
     public ResourceStatus Status { get; private set; }
 
-    /// <summary>Takes in what Aspire says now. Returns after which pause to start the resource again when it has died, else null.</summary>
+    /// <summary>Applies a snapshot. Returns the restart delay if the resource crashed and should be restarted, otherwise null.</summary>
     public TimeSpan? Observe(CustomResourceSnapshot snapshot)
     {
         var state = snapshot.State?.Text;
@@ -74,7 +72,7 @@ internal sealed class ShownResource
 
         if (IsDown && Status is { State: ResourceState.Waiting or ResourceState.FailedToStart, Reason: not null } && IsWanted)
         {
-            // It has died and was told so; further words about its end change nothing.
+            // The crash is already recorded. Ignore further snapshots of it.
             return null;
         }
 
@@ -100,7 +98,7 @@ internal sealed class ShownResource
         return null;
     }
 
-    /// <summary>Shows a resource that died and waits for its next start as ended, which Aspire will not report again.</summary>
+    /// <summary>Marks a resource with a pending restart as exited, because Aspire will not report the exit again.</summary>
     public bool CancelRestart()
     {
         if (!IsDown || Status is not { State: ResourceState.Waiting, Reason: not null })
@@ -113,8 +111,8 @@ internal sealed class ShownResource
     }
 
     /// <summary>
-    /// False for a container that is yet to be made or could not be, which Aspire itself has tried several times, and for a database, which
-    /// lives and dies with its server.
+    /// False for a container that has not been created, because Aspire retries that itself, and for a database, which has its server's
+    /// lifetime.
     /// </summary>
     private bool HasRun(string? state, CustomResourceSnapshot snapshot) =>
         Shown.Type == "project"

@@ -7,10 +7,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cluster.AspireHosting;
 
 /// <summary>
-/// The silos as one line of Aspire's dashboard. Each is a resource of its own, because registers are stored by a silo's name and replicas
-/// of one resource have none
-/// that stays; and Aspire cannot add resources while it runs, so the silos that scaling may want are there from the beginning, hidden until
-/// they start.
+/// Groups the silos in Aspire's dashboard. Each silo is a separate resource, because registers are stored by silo name and Aspire's
+/// replicas have no stable names. Aspire cannot add resources at run time, so spare silos for scaling are declared up front, and hidden
+/// until they start.
 /// </summary>
 internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(GroupName)
 {
@@ -20,23 +19,21 @@ internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(Gro
     private readonly Lock _lock = new();
     private Task _scaling = Task.CompletedTask;
 
-    /// <summary>By number.</summary>
+    /// <summary>The silos, sorted by number.</summary>
     public List<IResource> Silos => silos;
 
-    /// <summary>How many of them are wanted.</summary>
+    /// <summary>The desired number of silos.</summary>
     public int Count { get; private set; } = count;
 
     public bool IsWanted(string silo) => Silos.FindIndex(known => known.Name == silo) < Count;
 
-    /// <summary>Why there cannot be as many, or null when there can.</summary>
+    /// <summary>Returns the error for an invalid count, or null.</summary>
     public string? Refuse(int count) =>
         count is < 1 or > Most
             ? string.Create(CultureInfo.InvariantCulture, $"'{Name}' cannot have {count} replicas. Use 1 to {Most}.")
             : null;
 
-    /// <summary>
-    /// Starts the next silos, or stops the last ones, which drain first. Returns when that, and what was asked before it, is done.
-    /// </summary>
+    /// <summary>Starts more silos, or drains and stops the last ones. Completes after this request and all earlier ones.</summary>
     public Task ScaleAsync(int count, LocalApplication application, CancellationToken cancellationToken)
     {
         lock (_lock)
@@ -100,7 +97,7 @@ internal static class SiloExtensions
         return cluster;
     }
 
-    /// <summary>Silos wait for what the cluster waits for, in whatever order the AppHost said so.</summary>
+    /// <summary>Copies the cluster's dependencies to its silos, regardless of the order of the AppHost's calls.</summary>
     public static void PassWaitsToSilos(this ClusterResource cluster)
     {
         if (cluster.Silos.Count == 0)
@@ -117,7 +114,7 @@ internal static class SiloExtensions
     private static void RunLocally<T>(IResourceBuilder<T> silo, LocalRun run, ClusterResource cluster)
         where T : IResourceWithEnvironment, IResourceWithArgs
     {
-        // Not endpoints of Aspire: with so many, its orchestrator waits two minutes at the end for word that each is gone.
+        // These are not Aspire endpoints. With this many, its orchestrator waits two minutes at shutdown to confirm their removal.
         var (builder, siloPort, gatewayPort) = (silo.ApplicationBuilder, run.Ports.Take(), run.Ports.Take());
         silo.RunLocally(SiloGroup.GroupName).WithEnvironment(context =>
         {
@@ -132,7 +129,7 @@ internal static class SiloExtensions
         });
         if (!silo.Resource.HasAnnotationOfType<HealthCheckAnnotation>())
         {
-            // Does not connect: Orleans logs a connection that says nothing.
+            // Do not connect, because Orleans logs connections that send nothing.
             var check = $"{silo.Resource.Name}_gateway_check";
             builder.Services.AddHealthChecks().AddCheck(check, () =>
                 Array.Exists(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener => listener.Port == gatewayPort)

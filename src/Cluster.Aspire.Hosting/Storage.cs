@@ -20,7 +20,7 @@ internal sealed record Store(string Name, string ProviderType, ReferenceExpressi
     }
 }
 
-/// <summary>Chooses the storage: by connection strings, by <c>--storage</c>, and by what the data folder began with.</summary>
+/// <summary>Selects the storage from connection strings, <c>--storage</c> and the data folder's existing stores.</summary>
 internal static class StorageExtensions
 {
     private const string Redis = ServerSelection.Redis;
@@ -37,7 +37,7 @@ internal static class StorageExtensions
             store.Resource.Name, providerType, ReferenceExpression.Create($"{new ConnectionStringReference(store.Resource, false)}"));
     }
 
-    /// <summary>Adds the storage that the options ask for. What cannot be had ends the process with the reason.</summary>
+    /// <summary>Adds the storage that the options select. If it is unavailable, prints the reason and exits.</summary>
     public static async Task AddStorageAsync(this IResourceBuilder<ClusterResource> cluster, AppHostOptions options)
     {
         var builder = cluster.ApplicationBuilder;
@@ -95,7 +95,7 @@ internal static class StorageExtensions
         var password = builder.AddParameter("storage-password", await File.ReadAllTextAsync(secret), secret: true);
         var volume = $"cluster-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(folder)))[..12]}";
 
-        // Silos end that Redis does not know any more: it saves what changes at once, for the time when its container dies.
+        // Silos exit if Redis loses their membership entries, so it saves every second in case its container crashes.
         var redis = builder.AddRedis(Redis, password: password).WithDataVolume($"{volume}-redis").WithPersistence(TimeSpan.FromSeconds(1))
             .WithAnnotation(new ShownAnnotation("redis", Redis, "a container"));
         var postgres = builder.AddPostgres(Postgres, password: password)
@@ -106,7 +106,7 @@ internal static class StorageExtensions
             postgres.AddDatabase(Grains).WithAnnotation(new ShownAnnotation("database", Grains, $"database {Grains} of {Postgres}")));
     }
 
-    /// <summary>Without a container engine Aspire would wait for the containers for ever.</summary>
+    /// <summary>Without a container engine, Aspire would wait for the containers forever.</summary>
     private static async Task ThrowUnlessEngineRunsAsync(ProcessLauncher programs)
     {
         var reason = "neither docker nor podman is on this machine";

@@ -1,9 +1,9 @@
 namespace Cluster.Node;
 
-/// <summary>Tells whoever starts the silo by hand what it needs, instead of letting Orleans fail on it.</summary>
+/// <summary>Explains the required configuration to a user who starts the silo manually, before Orleans can fail on it.</summary>
 internal static class NodeConfiguration
 {
-    /// <summary>What is missing and how to give it, or null when a cluster is configured.</summary>
+    /// <summary>Returns setup instructions, or null if a cluster is configured.</summary>
     public static string? Explain(string[] args)
     {
         var configuration = new ConfigurationBuilder()

@@ -10,7 +10,7 @@ if (NodeConfiguration.Explain(args) is { } explanation)
     return 2;
 }
 
-// Its settings lie beside the program, wherever it is started.
+// The settings are next to the executable, regardless of the working directory.
 var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
 builder.AddServiceDefaults();
 builder.UseOrleans(silo => silo.AddCluster().AddOnnxModels().AddS3Stores().AddAzureStores().AddDashboard());
@@ -20,7 +20,7 @@ DashboardCounters.Defer(builder.Services);
 // processor.
 builder.Services.Configure<GrainDirectoryOptions>(directory => directory.CacheSize = 100_000);
 
-// A stopping silo hands its grains over first; whoever stops it waits half a minute before it kills.
+// A stopping silo first hands over its grains. It must finish before its supervisor kills it, after about 30 s.
 builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(25));
 
 await using var app = builder.Build();
@@ -42,14 +42,14 @@ catch (Exception e)
 }
 catch (ClusterException e)
 {
-    // It says what to do, which a stack trace would hide; the log has both.
+    // Print only the message, because a stack trace would obscure its remedy. The log has both.
     await Console.Error.WriteLineAsync(e.Message);
     return 1;
 }
 
 await app.WaitForShutdownAsync();
 
-// Not 0 when the silo stopped for a restore, and is to be started again.
+// Nonzero if the silo stopped for a restore and must be restarted.
 return Environment.ExitCode;
 
 async Task LeaveAsync()
@@ -60,6 +60,6 @@ async Task LeaveAsync()
     }
     catch (InvalidOperationException)
     {
-        // Orleans stops no silo that has not come to run. If it is listed already, the others find it gone as they find a dead one.
+        // Orleans cannot stop a silo that has not finished starting. If it is already a member, the others detect it as crashed.
     }
 }

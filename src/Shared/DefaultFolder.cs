@@ -5,7 +5,7 @@ internal static class DefaultFolder
 {
     public const string Name = ".cluster";
 
-    /// <summary>Where it may be: in a folder, and then in each of its ancestors.</summary>
+    /// <summary>Returns the candidate paths in a folder and in each of its ancestors.</summary>
     public static IEnumerable<string> Candidates(string start)
     {
         for (var folder = new DirectoryInfo(start); folder is not null; folder = folder.Parent)

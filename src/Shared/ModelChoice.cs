@@ -9,7 +9,7 @@ namespace Cluster.Shared;
 /// <param name="Settings">Settings as <c>Name=Value</c>.</param>
 internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomState, IReadOnlyList<string> Settings)
 {
-    /// <summary>The name that stands for the best of all models.</summary>
+    /// <summary>The name that selects the best model.</summary>
     public const string Auto = "auto";
 
     private const int DefaultFolds = 5;

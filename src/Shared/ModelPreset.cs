@@ -5,7 +5,7 @@ namespace Cluster.Shared;
 /// <summary>Models by short names, with the preparation that a table needs.</summary>
 internal static class ModelPreset
 {
-    /// <summary>A column with up to so many different integers is taken for classes where a model can predict both.</summary>
+    /// <summary>A column with at most this many distinct integers is treated as class labels, if the model supports that.</summary>
     public const int MostNumericClasses = 20;
 
     /// <summary>How many terms of its text columns an estimator without sparse features gets.</summary>
@@ -26,10 +26,9 @@ internal static class ModelPreset
         new("boosting", new HistGradientBoostingClassifier(), new HistGradientBoostingRegressor()),
     ];
 
-    /// <summary>The names.</summary>
     public static readonly string[] Names = [.. Models.Select(model => model.Name), ModelChoice.Auto];
 
-    /// <summary>Whether a column is taken for classes.</summary>
+    /// <summary>Whether a column is treated as class labels.</summary>
     public static bool IsClass(TableColumn column) =>
         column.Kind == ColumnKind.Category || (column.Distinct <= MostNumericClasses && !column.HasFractions);
 

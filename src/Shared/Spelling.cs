@@ -1,6 +1,6 @@
 namespace Cluster;
 
-/// <summary>Finds what a misspelt word was meant to be.</summary>
+/// <summary>Suggests corrections for a misspelled word.</summary>
 internal static class Spelling
 {
     private const int ShortestBeginning = 4;
@@ -14,8 +14,8 @@ internal static class Spelling
     /// such as silo-9, is no misspelling.
     /// </summary>
     /// <param name="word">The word.</param>
-    /// <param name="known">The words that it may have been meant to be.</param>
-    /// <param name="length">Of how many letters one in three may be wrong; those of the word by default.</param>
+    /// <param name="known">The candidates.</param>
+    /// <param name="length">The length of which a third may be wrong; by default the word's length.</param>
     public static IReadOnlyList<string> Near(string word, IEnumerable<string> known, int? length = null)
     {
         var candidates = known.Distinct(StringComparer.Ordinal).ToList();
@@ -37,7 +37,7 @@ internal static class Spelling
 
     private static string WithoutNumber(string word) => word.TrimEnd('0', '1', '2', '3', '4', '5', '6', '7', '8', '9');
 
-    /// <summary>How many letters have to be added, removed, replaced or swapped with their neighbour.</summary>
+    /// <summary>The edit distance, counting insertions, deletions, substitutions and adjacent transpositions.</summary>
     private static int Distance(string from, string to)
     {
         var steps = new int[from.Length + 1, to.Length + 1];

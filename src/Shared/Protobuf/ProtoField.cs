@@ -3,13 +3,13 @@ using System.Text;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>A field of a message of Protocol Buffers.</summary>
-/// <param name="Number">Tells the field apart from others of the message.</param>
-/// <param name="Value">Its value, if it is a number.</param>
-/// <param name="Bytes">Its value otherwise: a text, a message or packed numbers.</param>
+/// <summary>A field of a Protocol Buffers message.</summary>
+/// <param name="Number">The field number.</param>
+/// <param name="Value">The value of a numeric field.</param>
+/// <param name="Bytes">The content of a string, a message or packed numbers.</param>
 internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemory<byte>? Bytes)
 {
-    /// <summary>The mark of fields that begin with their length.</summary>
+    /// <summary>The wire type of length-delimited fields.</summary>
     public const int Length = 2;
 
     /// <summary>How many bytes the field takes in its message.</summary>
@@ -19,7 +19,7 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
 
     public IEnumerable<ProtoField> Message => Read(Content);
 
-    /// <summary>The numbers of a repeated field, of which writers pack all into one field or make a field each.</summary>
+    /// <summary>The numbers of a repeated field, packed or not.</summary>
     public IEnumerable<long> Numbers
     {
         get
@@ -40,7 +40,7 @@ internal readonly record struct ProtoField(int Number, long Value, ReadOnlyMemor
     public string TextOf(int number) => Message.Where(inner => inner.Number == number).Select(inner => inner.Text).FirstOrDefault("");
 
     /// <summary>The fields of a message.</summary>
-    /// <exception cref="InvalidDataException">The bytes are none.</exception>
+    /// <exception cref="InvalidDataException">The message is malformed.</exception>
     public static IEnumerable<ProtoField> Read(ReadOnlyMemory<byte> message)
     {
         for (var place = 0; place < message.Length;)

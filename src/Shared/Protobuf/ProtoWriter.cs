@@ -14,7 +14,6 @@ internal sealed class ProtoWriter
 
     private long Length => _chunks.Sum(chunk => (long)chunk.Length) + _bytes.WrittenCount;
 
-    /// <summary>What was written so far.</summary>
     public byte[] ToArray()
     {
         var all = new byte[Length];
@@ -67,7 +66,7 @@ internal sealed class ProtoWriter
         return Message(field, packed);
     }
 
-    /// <summary>Numbers as they lie in memory, one after the other.</summary>
+    /// <summary>Writes packed doubles in their in-memory representation.</summary>
     public ProtoWriter Doubles(int field, IEnumerable<double> values)
     {
         var packed = new ProtoWriter();

@@ -4,7 +4,7 @@ using System.Numerics;
 
 namespace Cluster.Shared;
 
-/// <summary>Cells of a result as text, the same in every country.</summary>
+/// <summary>Formats result cells with the invariant culture.</summary>
 internal static class CellText
 {
     public static bool IsNumber(object? value) =>

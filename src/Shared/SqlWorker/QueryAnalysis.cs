@@ -4,10 +4,9 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.Sql.Protocol;
 
-/// <summary>What the worker knows of a query that it has not run: enough to decide how several silos can share it.</summary>
+/// <summary>The worker's analysis of a query that it has not run, used to distribute the query across silos.</summary>
 /// <param name="Query">
-/// The root of the tree that DuckDB's parser gives. Each table that is files has their <see cref="TableFiles"/> in the property
-/// <see cref="Files"/>.
+/// The root of DuckDB's parse tree. Each file-backed table has its <see cref="TableFiles"/> in the property <see cref="Files"/>.
 /// </param>
 /// <param name="Columns">The columns of the result.</param>
 /// <param name="Inputs">The names of all columns that the tables of the outermost FROM have, with repetitions.</param>
@@ -43,11 +42,11 @@ internal sealed record ResultColumn(string Name, string Type)
     public override string ToString() => $"{Name} {Type}";
 }
 
-/// <summary>The files that are a table.</summary>
+/// <summary>The files that make up a table.</summary>
 /// <param name="Reader">The table function that reads them.</param>
 /// <param name="Patterns">Names and globs as that function takes them.</param>
 /// <param name="Files">The files that match, in the order in which they are read.</param>
-/// <param name="Columns">The table's columns, where they have been found out; null elsewhere.</param>
+/// <param name="Columns">The table's columns, or null if unknown.</param>
 internal sealed record TableFiles(
     string Reader, IReadOnlyList<string> Patterns, IReadOnlyList<InputFile> Files, IReadOnlyList<ResultColumn>? Columns = null)
 {

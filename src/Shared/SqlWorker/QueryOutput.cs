@@ -1,6 +1,6 @@
 namespace Cluster.Sql.Protocol;
 
-/// <summary>Tells a worker to write a query's rows to files. It answers with <see cref="WrittenRows"/>. Both travel as JSON.</summary>
+/// <summary>A request to write a query's rows to files. The response is <see cref="WrittenRows"/>. Both are sent as JSON.</summary>
 internal sealed record QueryOutput
 {
     public const string Parquet = "parquet";

@@ -20,7 +20,7 @@ internal static class QueryPlace
         var column = before.Length - start;
         var shown = (end < 0 ? text[start..] : text[start..end]).TrimEnd('\r');
 
-        // Of a long line, what is around the place.
+        // Show only the part of a long line around the position.
         var from = column > MaxShown / 2 ? column - (MaxShown / 2) : 0;
         var prefix = $"LINE {line}: {(from > 0 ? "..." : "")}";
         return $"{message}\n\n{prefix}{shown.Substring(from, Math.Min(MaxShown, shown.Length - from))}\n"

@@ -11,10 +11,10 @@ internal static class QueryTree
 {
     public const int MaxDepth = 10_000;
 
-    /// <summary>Deeper trees are not analysed: what walks through them would need too much of its thread's stack.</summary>
+    /// <summary>Deeper trees are not analyzed, because a recursive traversal could overflow the stack.</summary>
     private const int MostAnalysed = 500;
 
-    /// <summary>The root of the only query in what <c>json_serialize_sql</c> gives.</summary>
+    /// <summary>Returns the root of the only query in the output of <c>json_serialize_sql</c>.</summary>
     public static JsonObject Root(string statements) =>
         JsonNode.Parse(statements, documentOptions: new JsonDocumentOptions { MaxDepth = MaxDepth })!["statements"]![0]!["node"]!
             .AsObject();

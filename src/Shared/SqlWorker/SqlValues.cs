@@ -17,7 +17,7 @@ internal static class SqlValues
     }
 
     /// <summary>Writes a value.</summary>
-    /// <exception cref="NotSupportedException">There is no form for values of its type.</exception>
+    /// <exception cref="NotSupportedException">The value's type has no encoding.</exception>
     public static void Write(BinaryWriter writer, object? value)
     {
         switch (value)

@@ -11,7 +11,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
 {
     private const int HeaderBytes = 5;
 
-    /// <summary>Up to this size the content is copied behind the header, so that the reader wakes up once.</summary>
+    /// <summary>Content up to this size shares one write with the header, so that the reader wakes up once.</summary>
     private const int SmallBytes = 32 << 10;
 
     /// <summary>Warnings about the files that were read. They travel in a frame of their own before this one.</summary>

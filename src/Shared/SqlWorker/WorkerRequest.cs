@@ -1,12 +1,12 @@
 namespace Cluster.Sql.Protocol;
 
-/// <summary>What a silo sends to its query worker: a query, and what it may use.</summary>
+/// <summary>A query and its resource limits, sent from a silo to its query worker.</summary>
 internal sealed record WorkerRequest
 {
-    /// <summary>The table as which most queries read <see cref="Stored"/>.</summary>
+    /// <summary>The table name under which most queries read <see cref="Stored"/>.</summary>
     public const string StoredTable = "cluster parts";
 
-    /// <summary>The column of stored rows that says which of them belong together.</summary>
+    /// <summary>The column that holds a stored row's bucket.</summary>
     public const string Bucket = "cluster bucket";
 
     /// <summary>As the last of <see cref="StoreAs"/>, the same as <see cref="Bucket"/> for rows that the worker may pack.</summary>
@@ -25,27 +25,25 @@ internal sealed record WorkerRequest
     public bool IsScript { get; init; }
 
     /// <summary>
-    /// A query that reads a table of at least so many bytes is not run but analysed (<see cref="WorkerFrameKind.Analysis"/>). None is by
-    /// default. A tree is never run when this is given.
+    /// A query that reads a table of at least this many bytes is analyzed instead of run (<see cref="WorkerFrameKind.Analysis"/>). Off by
+    /// default. A tree is never run when this is set.
     /// </summary>
     public long AnalyseFrom { get; init; } = long.MaxValue;
 
     /// <summary>
-    /// When there are any, the rows are stored under these names of columns and not given as a table
-    /// (<see cref="WorkerFrameKind.Stored"/>).
+    /// If not empty, the rows are stored under these column names instead of returned (<see cref="WorkerFrameKind.Stored"/>).
     /// </summary>
     public IReadOnlyList<string> StoreAs { get; init; } = [];
 
     /// <summary>
-    /// Into how many files the rows are divided by their column <see cref="Bucket"/>, if they are many. By default they have no such
-    /// column.
+    /// The number of files that a large result is partitioned into by <see cref="Bucket"/>. By default there is no such column.
     /// </summary>
     public int Buckets { get; init; } = 1;
 
-    /// <summary>So many rows stay in one file: whoever needs a bucket of them reads them all.</summary>
+    /// <summary>Up to this many rows stay in one file, which the reader of each bucket scans in full.</summary>
     public long FewRows { get; init; }
 
-    /// <summary>How much may be stored.</summary>
+    /// <summary>The size limit for stored rows.</summary>
     public long StoreBytes { get; init; }
 
     /// <summary>Stored rows that the query reads.</summary>
@@ -63,7 +61,7 @@ internal sealed record WorkerRequest
     /// <summary>The folder where the silo links the inputs for this worker; empty until a query has had inputs.</summary>
     public string InputFolder { get; init; } = "";
 
-    /// <summary>Views that the query reads. Their files lie in <see cref="StoredFolder"/>.</summary>
+    /// <summary>Views that the query reads. Their files are in <see cref="StoredFolder"/>.</summary>
     public IReadOnlyList<ViewFile> Views { get; init; } = [];
 
     /// <summary>Which of the stored rows are read: those with this value in <see cref="Bucket"/>; all when it is negative.</summary>
@@ -75,7 +73,7 @@ internal sealed record WorkerRequest
     /// <summary>The names and types that the columns must have, see <see cref="ResultColumn.ToString"/>; none for any.</summary>
     public IReadOnlyList<string> Types { get; init; } = [];
 
-    /// <summary>Where relative paths in the query start.</summary>
+    /// <summary>The base folder for relative paths in the query.</summary>
     public required string Folder { get; init; }
 
     /// <summary>The parameters: their number, then the name and the value of each, see <see cref="SqlValues"/>.</summary>
@@ -90,7 +88,6 @@ internal sealed record WorkerRequest
     /// <summary>The result's columns that fill .NET decimals: by <see cref="FileColumn.Normalize"/>, or by position as in #0.</summary>
     public IReadOnlyList<string> DecimalColumns { get; init; } = [];
 
-    /// <summary>How many rows are wanted, at most.</summary>
     public required int MaxRows { get; init; }
 
     public required int MaxResultBytes { get; init; }
