@@ -12,12 +12,10 @@ internal abstract class CliCommand : Command
     /// <summary>Shown by <c>--help</c>.</summary>
     public virtual IReadOnlyList<string> Examples => [];
 
-    /// <summary>
-    /// How long the command may go on after Ctrl+C before the process ends regardless; null when it answers signals itself.
-    /// </summary>
+    /// <summary>The grace period between Ctrl+C and a forced exit, or null if the command handles signals itself.</summary>
     public virtual TimeSpan? TerminationTimeout => TimeSpan.FromSeconds(5);
 
-    /// <summary>The same for one invocation, where it depends on that.</summary>
+    /// <summary>The grace period for a specific invocation.</summary>
     public virtual TimeSpan? TerminationTimeoutOf(CommandContext context) => TerminationTimeout;
 
     /// <summary>Runs the command and returns its exit code.</summary>

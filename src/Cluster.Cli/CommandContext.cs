@@ -28,7 +28,7 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
                 ExitCode.Usage, $"--data {data} is a file. Specify the .cluster folder or its parent.")
         : Terminal.FullPath(data);
 
-    /// <summary>The cluster meant.</summary>
+    /// <summary>The target cluster.</summary>
     /// <exception cref="CommandFailedException">There is none (exit code 3).</exception>
     public ClusterLocation Location => _location ??= ClusterLocation.Find(Data, Terminal.WorkingDirectory);
 
@@ -43,7 +43,7 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
 
     public void WriteLine(string text = "") => Terminal.Output.WriteLine(text);
 
-    /// <summary>Something to know that is no result: on stderr, and not with <c>--json</c>.</summary>
+    /// <summary>Writes an informational message to stderr, unless <c>--json</c> is set.</summary>
     public void WriteNote(string? text)
     {
         if (!Json && text is not null)

@@ -1,8 +1,6 @@
 namespace Cluster.Cli;
 
-/// <summary>
-/// Ends a command with an exit code and a message for the person at the terminal: what was wrong and what would be right.
-/// </summary>
+/// <summary>Fails a command with an exit code and a message that names the problem and the remedy.</summary>
 internal sealed class CommandFailedException(int exitCode, string message, Exception? innerException = null)
     : Exception(message, innerException)
 {

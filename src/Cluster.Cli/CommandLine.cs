@@ -21,7 +21,7 @@ namespace Cluster.Cli;
 /// <summary>The whole command line: parses, runs, and turns every failure into a message and an exit code.</summary>
 internal sealed class CommandLine
 {
-    /// <summary>A word that begins with @ is a text like others. By default it would name a file with further arguments.</summary>
+    /// <summary>Disables response files, so that an argument can begin with @.</summary>
     private static readonly ParserConfiguration Parsing = new() { ResponseFileTokenReplacer = null };
 
     public CommandLine(Terminal terminal)
@@ -103,12 +103,12 @@ internal sealed class CommandLine
         }
         catch (IOException) when (Terminal.IsReaderGone)
         {
-            // "cluster logs silo | head" has shown all that was wanted.
+            // The reader closed the pipe, as in "cluster logs silo | head".
             return ExitCode.Ok;
         }
         catch (Exception e)
         {
-            // The last line of defence: a person gets a message, never a stack trace they did not ask for.
+            // Report every failure as a message. Stack traces need --verbose.
             return errors.Report(e, parsed);
         }
     }

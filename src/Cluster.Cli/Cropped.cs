@@ -2,10 +2,7 @@ using Spectre.Console.Rendering;
 
 namespace Cluster.Cli;
 
-/// <summary>
-/// Cuts lines off where the terminal ends. For what is drawn again and again: a line that the terminal folds would be one line to Spectre
-/// and two on the screen.
-/// </summary>
+/// <summary>Truncates a live display to the terminal's width. A wrapped line would be one line to Spectre and two on the screen.</summary>
 internal sealed class Cropped(IRenderable inner) : IRenderable
 {
     public Measurement Measure(RenderOptions options, int maxWidth)

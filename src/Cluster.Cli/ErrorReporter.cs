@@ -36,7 +36,7 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         OperationCanceledException => (ExitCode.Cancelled, "Cancelled."),
         ControlException { Status: null } e => (ExitCode.NoCluster, e.Message),
         ControlException e => (ExitCode.Failed, e.Message),
-        // What the client's connection failed with is about its parts, and stands in the trace.
+        // The connection's own error is an internal detail, and is in the stack trace.
         ClusterUnreachableException { InnerException: not null } =>
             (ExitCode.NoCluster, "No silo could be reached; nothing was done. See 'cluster status' and 'cluster logs silo'."),
         ClusterUnreachableException e => (ExitCode.NoCluster, e.Message),

@@ -1,6 +1,6 @@
 namespace Cluster.Cli;
 
-/// <summary>What the process's exit code says. Scripts rely on these: they don't change their meaning.</summary>
+/// <summary>The CLI's exit codes. Scripts rely on them, so their meanings must not change.</summary>
 internal static class ExitCode
 {
     /// <summary>Done.</summary>
@@ -15,21 +15,19 @@ internal static class ExitCode
     /// <summary>No cluster could be reached; the call had no effect.</summary>
     public const int NoCluster = 3;
 
-    /// <summary>No answer came in time: it may have happened, or may still happen.</summary>
+    /// <summary>Timed out. The operation may have taken effect, or may still do so.</summary>
     public const int Unknown = 4;
 
     /// <summary><c>lock run</c>: the lock was lost while the command ran, and the command was ended.</summary>
     public const int LockLost = 123;
 
-    /// <summary>
-    /// <c>lock run</c>: the lock was not to be had in the time given; the command was not started. The same number as timeout(1)'s.
-    /// </summary>
+    /// <summary><c>lock run</c>: the wait for the lock timed out, and the command was not started. Same code as timeout(1).</summary>
     public const int LockTimeout = 124;
 
-    /// <summary><c>lock run</c>: the command is none that can be run, as shells have it.</summary>
+    /// <summary><c>lock run</c>: the command is not executable. Same code as in shells.</summary>
     public const int CommandNotRunnable = 126;
 
-    /// <summary><c>lock run</c>: there is no such command, as shells have it.</summary>
+    /// <summary><c>lock run</c>: the command was not found. Same code as in shells.</summary>
     public const int CommandNotFound = 127;
 
     /// <summary>Stopped by Ctrl+C or SIGTERM.</summary>

@@ -36,9 +36,7 @@ internal sealed partial class HelpWithExamples(HelpAction help) : SynchronousCom
         return result;
     }
 
-    /// <summary>
-    /// The default that the parser adds to a description of the same option that names it already. The parser writes it as the code does.
-    /// </summary>
+    /// <summary>Matches the raw default value that the parser appends to a description that already states the default.</summary>
     [GeneratedRegex(@"(?<=Default: (?:(?!\n  -)[^\[])*)\s*\[default: [^\]]*\]")]
     private static partial Regex SecondDefault();
 }

@@ -4,8 +4,8 @@ using Cluster.LocalHosting.Processes;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Ctrl+C, SIGTERM and their like while a child process is being started and runs: before there is a process they cancel, afterwards it is
-/// the child's to answer them, and this process lives on until the child has ended.
+/// Handles termination signals for a command that runs a child process. A signal cancels the start if there is no child yet, and is
+/// forwarded otherwise. This process keeps running until the child exits.
 /// </summary>
 internal sealed class Interruption : IDisposable
 {
@@ -36,7 +36,7 @@ internal sealed class Interruption : IDisposable
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Token => _cancelled.Token;
 
-    /// <summary>Hands signals on to a child from now on, one that has just come included.</summary>
+    /// <summary>Forwards signals to a child, including one that has already arrived.</summary>
     public void ForwardTo(int processId)
     {
         lock (_lock)
@@ -61,7 +61,7 @@ internal sealed class Interruption : IDisposable
 
     private void Answer(PosixSignalContext context, int signal)
     {
-        // The default, to end at once, would leave a child that nobody waits for.
+        // The default action exits immediately, which would orphan the child.
         context.Cancel = true;
         lock (_lock)
         {
@@ -75,7 +75,7 @@ internal sealed class Interruption : IDisposable
 
     private void Send(int signal)
     {
-        // What a terminal's keys send reaches all that run on it; on Windows the console does so by itself.
+        // A terminal sends keyboard signals to the child too, and so does the Windows console.
         if (_child is { } child && !OperatingSystem.IsWindows() && !(signal is Signals.Interrupt or Signals.Quit && _terminalAttached))
         {
             Signals.Send(child, signal);

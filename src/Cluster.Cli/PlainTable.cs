@@ -16,9 +16,7 @@ internal static class PlainTable
         return table;
     }
 
-    /// <summary>
-    /// Adds a row of texts as they are. Spectre's own way takes what stands in square brackets for styles, and users' texts have those.
-    /// </summary>
+    /// <summary>Adds a row of literal strings. Spectre would otherwise parse square brackets in user data as markup.</summary>
     public static void AddTexts(this Table table, params string[] cells) => table.AddRow(cells.Select(cell => new Text(cell)));
 
     public static TableColumn Column(string name, bool right = false) =>

@@ -7,7 +7,7 @@ using Spectre.Console;
 namespace Cluster.Cli;
 
 /// <summary>
-/// What a command sees of the world: where it writes and where it stands. Results go to <see cref="Output"/>; progress, notes and
+/// A command's streams and working directory. Results go to <see cref="Output"/>; progress, notes and
 /// errors go to <see cref="Error"/>, so that output can be piped while progress stays visible.
 /// </summary>
 internal sealed class Terminal
@@ -21,7 +21,7 @@ internal sealed class Terminal
 
     public required TextWriter Error { get; init; }
 
-    /// <summary>Where questions are answered; nobody is there unless <see cref="IsInputInteractive"/>.</summary>
+    /// <summary>Standard input. A user can answer prompts only if <see cref="IsInputInteractive"/>.</summary>
     public TextReader Input { get; init; } = TextReader.Null;
 
     public bool IsInputInteractive { get; init; }
@@ -38,7 +38,7 @@ internal sealed class Terminal
 
     public required string WorkingDirectory { get; init; }
 
-    /// <summary>Where programs keep what they know of their user; empty when there is no such place.</summary>
+    /// <summary>The user's application data folder, or empty if there is none.</summary>
     public string UserFolder { get; init; } = "";
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
@@ -90,8 +90,7 @@ internal sealed class Terminal
     public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
 
     /// <summary>
-    /// Standard output when it is a pipe, else null. The console would hide that the reader has ended, and a command that follows something
-    /// would go on for nobody.
+    /// Returns standard output if it is a pipe, otherwise null. Console hides a broken pipe, so a streaming command would never exit.
     /// </summary>
     private static AnonymousPipeClientStream? OutputPipe()
     {

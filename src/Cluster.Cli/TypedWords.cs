@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Says what the client library says of its parameters and methods in the words of the command line: of <c>--timeout</c> rather than of a
-/// parameter <c>timeout</c>, and of <c>cluster saga start</c> rather than of a method of a grain.
+/// Rewrites the client library's messages in command-line terms: <c>--timeout</c> for the parameter <c>timeout</c>, and <c>cluster saga
+/// start</c> for a grain method.
 /// </summary>
 internal static partial class TypedWords
 {
@@ -24,7 +24,7 @@ internal static partial class TypedWords
         ["transaction"] = "NAME",
     };
 
-    /// <summary>A message for whoever typed the command line.</summary>
+    /// <summary>Rewrites a message for the CLI user.</summary>
     /// <param name="message">The message of an exception.</param>
     /// <param name="parsed">The command line, or null when it was not understood.</param>
     public static string Of(string message, ParseResult? parsed)

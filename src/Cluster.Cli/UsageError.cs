@@ -73,8 +73,8 @@ internal sealed record UsageError(string Command, string Message, string Questio
         command.Parent is CommandResult parent ? $"{PathOf(parent)} {command.Command.Name}" : "cluster";
 
     /// <summary>
-    /// An option that the command does not have. The parser takes it for an argument where one is still to come: for a lock's name, a file,
-    /// or the program to run under a lock. What follows that program's name is the program's, and VALUE may be any text.
+    /// Finds an unknown option, which the parser would accept as a pending argument, such as a lock name, a file or a program. Ignores the
+    /// program's own arguments, and VALUE, which can be any string.
     /// </summary>
     private static string? UnknownOption(ParseResult parsed, IReadOnlyList<string> args)
     {
@@ -87,7 +87,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
         return taken.Concat(left).FirstOrDefault(word => LooksLikeAnOption(word) && typed.Contains(word))?.Split('=', ':')[0];
     }
 
-    /// <summary>A number below zero does not, nor does a lone dash.</summary>
+    /// <summary>False for a negative number or a lone dash.</summary>
     private static bool LooksLikeAnOption(string word) =>
         word.StartsWith('-') && word.TrimStart('-') is [var first, ..] && char.IsAsciiLetter(first);
 

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Cluster.Cli;
 
-/// <summary>Parses whole numbers with their range, in the user's words rather than in those of a type.</summary>
+/// <summary>Parses integers within a range, with error messages that name no .NET type.</summary>
 internal static class WholeNumber
 {
     /// <summary>A parser for an argument or an option called <paramref name="name"/>.</summary>

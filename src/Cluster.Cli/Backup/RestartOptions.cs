@@ -83,7 +83,7 @@ internal sealed class RestartOptions
         }
     }
 
-    /// <summary>Connects anew each time: the silos that an earlier connection knew are gone.</summary>
+    /// <summary>Reconnects each time, because the silos of an earlier connection have restarted.</summary>
     private static async Task<RestoreStatus?> TryAskAsync(CommandContext context, Guid restore, CancellationToken cancellationToken)
     {
         try

@@ -1,6 +1,6 @@
 namespace Cluster.Cli.Backup;
 
-/// <summary>Tells on stderr how many bytes have travelled, at most once a second.</summary>
+/// <summary>Reports the transferred bytes on stderr, at most once a second.</summary>
 internal sealed class TransferProgress(CommandContext context, string verb) : IProgress<long>
 {
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);

@@ -15,7 +15,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>Clocks differ: a certificate is valid a little before it was made.</summary>
+    /// <summary>Certificates are backdated to allow for clock skew.</summary>
     private static readonly TimeSpan Leeway = TimeSpan.FromMinutes(5);
 
     public string IssuerFile => Path.Combine(path, IssuerName + ".pem");
@@ -27,7 +27,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
     /// <summary>
     /// Writes NAME.pem, the certificate with its key, for each name. It replaces earlier ones, and makes the issuer where there is none.
     /// </summary>
-    /// <returns>Until when the certificates are valid.</returns>
+    /// <returns>The certificates' expiry time.</returns>
     public DateTimeOffset Issue(IEnumerable<string> names, TimeSpan validity)
     {
         Directory.CreateDirectory(path);
@@ -77,7 +77,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         {
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-            // A name of its own tells the old issuer from the new one in messages, and while a cluster trusts both.
+            // A unique name distinguishes the old issuer from the new one in messages, and while a cluster trusts both.
             var request = new CertificateRequest(
                 $"CN=Cluster issuer {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}", key, HashAlgorithmName.SHA256);
             request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));

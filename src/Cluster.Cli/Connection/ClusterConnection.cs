@@ -38,7 +38,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
                 logging.AddProvider(new WriterLoggerProvider(log));
             }
         });
-        // The outer deadline is for a store of members that hangs; a silo that cannot be reached is told of here.
+        // This timeout reports unreachable silos. The outer deadline covers a membership store that hangs.
         services.AddCluster(configuration, options => options.ConnectTimeout = ConnectTimeout - TimeSpan.FromSeconds(5));
         var provider = services.BuildServiceProvider();
         var started = new List<IHostedService>();
@@ -77,7 +77,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Leaves the cluster: stops what was started, the last first.</summary>
+    /// <summary>Stops the started services in reverse order.</summary>
     private sealed class StartedServices(ServiceProvider provider, List<IHostedService> services) : IAsyncDisposable
     {
         private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);

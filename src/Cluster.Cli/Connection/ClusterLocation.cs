@@ -39,7 +39,7 @@ internal sealed class ClusterLocation
         var client = EnvironmentNamesCluster();
         if (Environment.GetEnvironmentVariable("CLUSTER_CONTROL_URL") is { Length: > 0 } && ControlClient.Find() is { } parent)
         {
-            // The folder's file knows more than the variables do: the process.
+            // Prefer the control file, which also has the process ID.
             return new ClusterLocation(
                 ControlClient.FindIn(parent.DataFolder) ?? parent, client ? null : Path.Combine(parent.DataFolder, ClientFile), "");
         }

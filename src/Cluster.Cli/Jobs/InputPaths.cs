@@ -1,8 +1,6 @@
 namespace Cluster.Cli.Jobs;
 
-/// <summary>
-/// The paths of a job's text, as the silos need them: absolute, and refused before anything starts when nothing can be there.
-/// </summary>
+/// <summary>Makes a job's paths absolute for the silos, and rejects missing ones before the job starts.</summary>
 internal static class InputPaths
 {
     private static readonly char[] GlobCharacters = ['*', '?'];
@@ -51,7 +49,7 @@ internal static class InputPaths
             throw Refused($"{path} does not exist (looked for {full}). Specify files, folders or globs.");
         }
 
-        // Which files a glob matches is the job's to say; that its folder is there can be seen from here.
+        // The job expands the glob. Only check here that its folder exists.
         var folder = terminal.FullPath(path[..(path.LastIndexOf(Path.DirectorySeparatorChar, glob) + 1)]);
         return Directory.Exists(folder) ? full : throw Refused($"The folder of {path} does not exist: {folder}.");
     }

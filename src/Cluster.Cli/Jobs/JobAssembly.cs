@@ -4,9 +4,8 @@ using Cluster.Data;
 namespace Cluster.Cli.Jobs;
 
 /// <summary>
-/// Puts a user's assembly where the silos may load it: into an upload, or else into the folder of a local cluster. A copy is named after
-/// its
-/// content, so a running job never has its code changed under it.
+/// Uploads a user's assembly, or else copies it to a local cluster's folder. A copy is named by its content hash, so a running job's code
+/// never changes.
 /// </summary>
 internal static class JobAssembly
 {
@@ -25,7 +24,7 @@ internal static class JobAssembly
         }
     }
 
-    /// <exception cref="CommandFailedException">It is not there, or no assembly (exit code 2).</exception>
+    /// <exception cref="CommandFailedException">The file is missing or is not an assembly (exit code 2).</exception>
     public static void ThrowIfNone(string assembly)
     {
         if (!File.Exists(assembly))
@@ -41,7 +40,7 @@ internal static class JobAssembly
         }
     }
 
-    /// <summary>Copies the assembly and what stands beside it that it needs, and returns the copy's path.</summary>
+    /// <summary>Copies the assembly and the dependencies next to it, and returns the copy's path.</summary>
     public static string CopyTo(string jobsFolder, string assembly)
     {
         var files = WithDependencies(assembly);
@@ -52,7 +51,7 @@ internal static class JobAssembly
             return copy;
         }
 
-        // Filled aside and then given its name, so that no silo ever sees half of it.
+        // Fill a temporary folder and rename it, so that silos never see a partial copy.
         var draft = Directory.CreateDirectory(Path.Combine(jobsFolder, $".draft-{Guid.NewGuid():N}")).FullName;
         foreach (var file in files)
         {

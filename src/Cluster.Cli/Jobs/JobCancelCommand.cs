@@ -15,7 +15,7 @@ internal sealed class JobCancelCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var job = connection.Client.Data.Get(context.Arguments.GetRequiredValue(_id));
 
-        // Asked for its status first, so that a wrong id is told apart from a job that has ended.
+        // Read the status first, to distinguish an unknown ID from a finished job.
         await job.GetStatusAsync(cancellationToken);
         await job.CancelAsync(cancellationToken);
         var status = await job.GetStatusAsync(cancellationToken);

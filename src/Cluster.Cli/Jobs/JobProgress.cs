@@ -8,7 +8,7 @@ namespace Cluster.Cli.Jobs;
 /// </summary>
 internal static class JobProgress
 {
-    /// <summary>Runs <paramref name="follow"/>, handing it the place to show each status.</summary>
+    /// <summary>Runs <paramref name="follow"/> with a callback that displays each status.</summary>
     public static async Task<JobStatus> ShowAsync(CommandContext context, Func<Action<JobStatus>, Task<JobStatus>> follow)
     {
         if (context.Json)

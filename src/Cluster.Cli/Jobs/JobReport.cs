@@ -5,7 +5,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>A job's result for a person: the greatest entries, the totals, and the hash that says whether two results are equal.</summary>
+/// <summary>Prints a job's result: the top entries, the totals, and a hash for comparing results.</summary>
 internal static class JobReport
 {
     private const int KeyWidth = 40;
@@ -39,7 +39,7 @@ internal static class JobReport
         table.AddColumn(PlainTable.Column(IsWordCount(kind) ? "COUNT" : "VALUE", right: true));
         if (IsWordCount(kind))
         {
-            // Of other jobs' values nobody knows whether their sum means anything.
+            // The sum of another job's values may be meaningless.
             table.AddColumn(PlainTable.Column("SHARE", right: true));
         }
 

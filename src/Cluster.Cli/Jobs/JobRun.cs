@@ -33,8 +33,8 @@ internal sealed class JobRun
             throw new CommandFailedException(ExitCode.Failed, problem.Message);
         }
 
-        // Not to be cancelled: a start that is given up half-way may leave a job behind that nobody knows of. It is short, and Ctrl+C
-        // meanwhile cancels the job as soon as it has an id.
+        // Canceling the start could leave an orphaned job. The call is short, and a Ctrl+C during it cancels the job as soon as it has an
+        // ID.
         var job = await data.StartAsync(options, CancellationToken.None);
         if (context.Arguments.GetValue(_noWait))
         {

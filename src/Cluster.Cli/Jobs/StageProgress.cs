@@ -17,7 +17,7 @@ internal static class StageProgress
             ? (double)stage.Bytes / total
             : stage.Total > 0 ? (double)stage.Done / stage.Total : 0;
 
-        // A retried task is counted anew; the bar must not run over, nor claim the end before it.
+        // A retried task is counted again, so cap the bar until the stage has finished.
         return Math.Clamp(fraction, 0, 0.99);
     }
 

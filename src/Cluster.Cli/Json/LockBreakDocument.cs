@@ -2,8 +2,8 @@ using Cluster.Locks;
 
 namespace Cluster.Cli.Json;
 
-/// <summary>A lock that was forced open, as the audit trail has it.</summary>
-/// <param name="Through">Holders with fencing tokens up to this one were put out. Decimal digits, in a string.</param>
+/// <summary>The audit record of a lock that was forced open.</summary>
+/// <param name="Through">The highest revoked fencing token, as a decimal string.</param>
 internal sealed record LockBreakDocument(
     string Name, bool IsSemaphore, string Through, DateTimeOffset At, string By, string Reason, IReadOnlyList<string> Holders)
 {

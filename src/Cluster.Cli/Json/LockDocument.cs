@@ -3,7 +3,7 @@ using Cluster.Locks;
 
 namespace Cluster.Cli.Json;
 
-/// <summary>A lock or a semaphore; nobody holds it and nobody waits for it when both lists are empty.</summary>
+/// <summary>A lock or a semaphore. Both lists are empty if it is not in use.</summary>
 internal sealed record LockDocument(
     string Name, bool IsSemaphore, IReadOnlyList<LockDocument.Holder> Holders, IReadOnlyList<LockDocument.Waiter> Waiters)
 {

@@ -17,13 +17,13 @@ internal sealed record RegisterAdviceDocument(string? Read, string? Write, IRead
                 Milliseconds(level.WriteLatency), level.IsMet, level.Reason)),
         ]);
 
-    /// <summary>What failed took longer than any time: it has none.</summary>
+    /// <summary>A failed operation counts as infinitely slow, which is written as null.</summary>
     private static double? Milliseconds(TimeSpan? latency) =>
         latency is { } time && time != TimeSpan.MaxValue ? time.TotalMilliseconds : null;
 
-    /// <param name="Fresh">The part of reads that keep to the staleness; null when too little was observed.</param>
-    /// <param name="ReadMilliseconds">What the wanted part of reads did not exceed; null when too few were observed, or failed.</param>
-    /// <param name="WriteMilliseconds">The same of writes.</param>
+    /// <param name="Fresh">The fraction of reads within the staleness bound; null if there were too few samples.</param>
+    /// <param name="ReadMilliseconds">The read latency at the target quantile; null for too few samples or for failures.</param>
+    /// <param name="WriteMilliseconds">The same for writes.</param>
     internal sealed record Level(
         string Read, string Write, double? Fresh, double? ReadMilliseconds, double? WriteMilliseconds, bool IsMet, string Reason);
 }

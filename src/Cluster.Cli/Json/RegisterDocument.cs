@@ -3,13 +3,10 @@ using Cluster.Registers;
 namespace Cluster.Cli.Json;
 
 /// <summary>What a register holds.</summary>
-/// <param name="Value">
-/// The value as text: a number, a truth value or a date as people write it. Null for null, and for a value that has no such text: its type
-/// and size tell what it is.
-/// </param>
-/// <param name="StaleSeconds">How old the value may be; null when nobody knows.</param>
-/// <param name="VersionsBehind">How many newer versions it may have missed; null when nobody knows.</param>
-/// <param name="Session">What the session has seen by now; null without one.</param>
+/// <param name="Value">The formatted value. Null if the value is null or has no text form; see its type and size.</param>
+/// <param name="StaleSeconds">How stale the value may be; null if unknown.</param>
+/// <param name="VersionsBehind">How many newer versions it may have missed; null if unknown.</param>
+/// <param name="Session">The updated session token; null without a session.</param>
 /// <param name="Type">
 /// The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.
 /// </param>

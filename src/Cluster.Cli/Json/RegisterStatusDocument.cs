@@ -20,7 +20,7 @@ internal sealed record RegisterStatusDocument(
                 replica.Staleness?.TotalSeconds)),
         ]);
 
-    /// <param name="IsReachable">Whether the silo told of it; when it did not, nothing else here is known.</param>
+    /// <param name="IsReachable">Whether the silo responded. If not, the other fields are unknown.</param>
     /// <param name="BehindSeconds">0 when it is not behind, null when it is not known for how long.</param>
     internal sealed record Replica(
         string Silo,

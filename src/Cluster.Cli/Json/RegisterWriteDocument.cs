@@ -3,7 +3,7 @@ using Cluster.Registers;
 namespace Cluster.Cli.Json;
 
 /// <summary>A write or deletion that took effect.</summary>
-/// <param name="Session">What the session has seen by now; null without one.</param>
+/// <param name="Session">The updated session token; null without a session.</param>
 internal sealed record RegisterWriteDocument(string Name, string Version, string Replica, string? Session)
 {
     public static RegisterWriteDocument From(string name, RegisterWrite written, RegisterSession? session) =>

@@ -25,7 +25,7 @@ internal sealed record TransactionDocument(
         ]);
 
     /// <param name="Participant">Null for the coordinator.</param>
-    /// <param name="Declared">Of how many declared transactions it is a batch; 0 for others.</param>
+    /// <param name="Declared">The number of declared transactions in the batch; 0 if it is not a batch.</param>
     internal sealed record Event(
         DateTimeOffset At, TransactionEventKind Kind, string? Participant, string? Silo, string? Item, IReadOnlyList<string> WaitsFor,
         TransactionAbortCause? Cause, int Declared);

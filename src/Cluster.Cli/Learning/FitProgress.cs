@@ -9,7 +9,7 @@ namespace Cluster.Cli.Learning;
 /// </summary>
 internal static class FitProgress
 {
-    /// <summary>Runs a training, handing it the place to tell its rounds.</summary>
+    /// <summary>Runs a training with a progress reporter.</summary>
     public static async Task<T> ShowAsync<T>(
         CommandContext context, Func<IProgress<TrainingProgress>?, Task<T>> fit, string title = "Training")
     {
@@ -40,7 +40,7 @@ internal static class FitProgress
 
     private static string Text(TrainingProgress progress) => $"{progress.Step}, round {progress.Round}";
 
-    /// <summary>Tells at once and in order, which <see cref="Progress{T}"/> does not.</summary>
+    /// <summary>Reports synchronously and in order, unlike <see cref="Progress{T}"/>.</summary>
     private sealed class Told(Action<TrainingProgress> tell) : IProgress<TrainingProgress>
     {
         public void Report(TrainingProgress value) => tell(value);

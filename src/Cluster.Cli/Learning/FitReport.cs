@@ -5,14 +5,14 @@ using TableColumn = Cluster.Learning.TableColumn;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary>All that there is to tell of a training.</summary>
+/// <summary>The data and results of a training.</summary>
 /// <param name="All">The table as it was read.</param>
 /// <param name="Table">The rows that have a target.</param>
 /// <param name="Report">What the training found.</param>
 /// <param name="Score">How good the model is on rows that it has not seen.</param>
 internal sealed record Fitted(LearningTable All, LearningTable Table, ModelReport Report, ModelScore Score);
 
-/// <summary>A trained model for a person: how good it is, what it does wrong, what it goes by.</summary>
+/// <summary>Prints a trained model's scores, confusion matrix and most important features.</summary>
 internal static class FitReport
 {
     /// <summary>More classes than this do not fit side by side.</summary>
@@ -131,7 +131,7 @@ internal static class FitReport
         return table;
     }
 
-    /// <summary>The features that count most, or null for a model that cannot tell.</summary>
+    /// <summary>The most important features, or null if the model has none to show.</summary>
     private static Table? Features(ModelReport report)
     {
         var functions = report.FeatureImportances.Count > 0 ? [report.FeatureImportances] : report.Coefficients;

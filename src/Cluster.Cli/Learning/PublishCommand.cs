@@ -4,7 +4,7 @@ using Cluster.Learning;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary><c>cluster learning publish NAME FILE</c>: has the silos answer with a model.</summary>
+/// <summary><c>cluster learning publish NAME FILE</c>: publishes a model for the silos to serve.</summary>
 internal sealed class PublishCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();
@@ -46,7 +46,7 @@ internal sealed class PublishCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Tells which version answers.</summary>
+    /// <summary>Prints the version being served.</summary>
     public static void Write(CommandContext context, PublishedModel published)
     {
         if (context.Json)

@@ -5,8 +5,8 @@ using Cluster.LocalHosting.Processes;
 namespace Cluster.Cli.Locks;
 
 /// <summary>
-/// A child process on this terminal that may run only for as long as something holds, and with it all that it starts: these inherit a
-/// variable by which they are found, where the system shows the variables of processes.
+/// A child process on this terminal that may run only while a lock is held. Its descendants are stopped with it. They are found by an
+/// inherited variable, if the OS exposes process environments.
 /// </summary>
 internal sealed class GuardedProcess : IDisposable
 {
@@ -26,9 +26,7 @@ internal sealed class GuardedProcess : IDisposable
     public int Id => _process.Id;
 
     /// <summary>Starts a command with further variables in its environment; it has this process's input and output.</summary>
-    /// <exception cref="CommandFailedException">
-    /// There is no such command (exit code 127), or it is none that can be run (126), as shells have it.
-    /// </exception>
+    /// <exception cref="CommandFailedException">The command is not found (exit code 127) or not executable (126).</exception>
     public static GuardedProcess Start(IReadOnlyList<string> command, string folder, IReadOnlyDictionary<string, string> variables)
     {
         var info = new ProcessStartInfo(Find(command[0]), command.Skip(1)) { WorkingDirectory = folder, UseShellExecute = false };
@@ -56,9 +54,8 @@ internal sealed class GuardedProcess : IDisposable
     }
 
     /// <summary>
-    /// Waits for the end and gives the exit code: 128 and the signal's number for one that was killed. When <paramref name="lost"/> is
-    /// cancelled before, asks the process and all that it has started to end, and kills those that have not within
-    /// <paramref name="killAfter"/>.
+    /// Waits for the exit code, which is 128 plus the signal number for a killed process. If <paramref name="lost"/> is canceled first,
+    /// sends SIGTERM to the process and its descendants, and kills them after <paramref name="killAfter"/>.
     /// </summary>
     public async Task<int> WaitAsync(TimeSpan killAfter, CancellationToken lost)
     {

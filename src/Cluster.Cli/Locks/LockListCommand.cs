@@ -59,7 +59,7 @@ internal sealed class LockListCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>A line for each holder; the number of waiters stands with the first.</summary>
+    /// <summary>One row per holder. A lock's first row shows the number of waiters.</summary>
     private static Table Table(IReadOnlyList<LockStatus> locks)
     {
         var table = PlainTable.Create("NAME", "MODE", "HOLDER", "TOKEN", "HELD FOR", "LEASE LEFT", "WAITERS");

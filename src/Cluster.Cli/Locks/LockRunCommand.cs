@@ -7,7 +7,7 @@ namespace Cluster.Cli.Locks;
 /// <summary><c>cluster lock run</c>: runs a command for as long as a lock is held, and no longer.</summary>
 internal sealed class LockRunCommand : CliCommand
 {
-    /// <summary>The variables that tell COMMAND what it holds.</summary>
+    /// <summary>The variables that pass the lock's name and fencing token to COMMAND.</summary>
     internal const string NameVariable = "CLUSTER_LOCK_NAME";
     internal const string TokenVariable = "CLUSTER_FENCING_TOKEN";
 
@@ -86,7 +86,7 @@ internal sealed class LockRunCommand : CliCommand
         $"cluster lock run deploy -- sh -c 'deploy --fence \"${TokenVariable}\"'",
     ];
 
-    /// <summary>Signals are COMMAND's, however long it takes over them.</summary>
+    /// <summary>COMMAND handles signals, without a time limit.</summary>
     public override TimeSpan? TerminationTimeout => null;
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)

@@ -63,7 +63,7 @@ internal static class DashboardRead
             return null;
         }
 
-        // The API does not tell null from a value that has no text.
+        // The API does not distinguish null from a value without a text form.
         var exists = read.GetProperty("exists").GetBoolean();
         if (exists && Text("value") is null)
         {

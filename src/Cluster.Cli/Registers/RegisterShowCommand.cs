@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Registers;
 
-/// <summary><c>cluster register show NAME</c>: where a register's replicas are and how they stand.</summary>
+/// <summary><c>cluster register show NAME</c>: the location and state of a register's replicas.</summary>
 internal sealed class RegisterShowCommand : CliCommand
 {
     private readonly RegisterNameArgument _name = new();

@@ -16,9 +16,7 @@ internal static class ResourceArgument
         return argument;
     }
 
-    /// <summary>
-    /// Does something with the resource or group that was named. When there is none of that name, the error asks for the one that is meant.
-    /// </summary>
+    /// <summary>Runs an action on a resource or group. If the name is unknown, the error suggests a similar one.</summary>
     public static async Task<int> UseAsync(ControlClient control, string name, Func<Task<int>> use, CancellationToken cancellationToken)
     {
         try

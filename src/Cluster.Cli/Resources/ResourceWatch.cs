@@ -2,18 +2,15 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>Waits until the resources stand as they were asked to.</summary>
+/// <summary>Waits for resources to reach a requested state.</summary>
 internal static class ResourceWatch
 {
     public const int DefaultTimeoutSeconds = 120;
 
-    /// <summary>
-    /// Watches until <paramref name="isDone"/>, telling <paramref name="changed"/> of each resource whose state differs from the last one
-    /// seen.
-    /// </summary>
-    /// <param name="what">What is waited for, as the end of a sentence: <c>silo has 5 replicas</c>.</param>
+    /// <summary>Watches until <paramref name="isDone"/>, and calls <paramref name="changed"/> for each state change.</summary>
+    /// <param name="what">The text that follows "waiting for" in error messages.</param>
     /// <exception cref="CommandFailedException">
-    /// The time is up (exit code 4: it goes on without us), or the AppHost ended meanwhile (exit code 1).
+    /// The wait timed out and the operation continues (exit code 4), or the AppHost exited (exit code 1).
     /// </exception>
     public static async Task<IReadOnlyList<ResourceStatus>> UntilAsync(
         ControlClient control,
@@ -35,7 +32,7 @@ internal static class ResourceWatch
                 latest = resources;
                 foreach (var resource in resources)
                 {
-                    // That what ran still runs is no news.
+                    // Do not report resources that were already running.
                     if (seen.GetValueOrDefault(resource.Name, ResourceState.Running) != resource.State)
                     {
                         changed(resource);

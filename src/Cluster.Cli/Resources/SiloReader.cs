@@ -3,7 +3,7 @@ using Cluster.Membership;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>Asks the silos who is there, over one connection that is opened at the first question; a failure is an answer here.</summary>
+/// <summary>Lists the silos over one lazily opened connection. Returns failures instead of throwing.</summary>
 internal sealed class SiloReader(CommandContext context) : IAsyncDisposable
 {
     private ClusterConnection? _connection;

@@ -73,7 +73,7 @@ internal sealed class StatusCommand : CliCommand
 
     private static async Task<StatusDocument> ReadAsync(ControlClient? control, SiloReader silos, CancellationToken cancellationToken)
     {
-        // Asked at once: the client's joining is the slow part.
+        // Run both requests concurrently, because connecting the client is slow.
         var siloList = silos.ReadAsync(SiloTimeout, cancellationToken);
         var resources = control is null ? null : await control.GetResourcesAsync(cancellationToken);
         var (list, error) = await siloList;

@@ -5,10 +5,10 @@ namespace Cluster.Cli.Sagas;
 /// <summary>Sagas in words.</summary>
 internal static class SagaText
 {
-    /// <summary>A text as a cell of a table shows it; nothing stays nothing.</summary>
+    /// <summary>Formats a table cell. An empty string stays empty.</summary>
     public static string Cell(string text, int width) => text.Length == 0 ? "" : KeyText.Display(text, width);
 
-    /// <summary>What the saga is at, in a few words.</summary>
+    /// <summary>Summarizes the saga's current steps or its problem.</summary>
     public static string At(SagaStatus saga)
     {
         if (saga.Problem is { } problem)

@@ -10,12 +10,12 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
 {
     private const string Leave = @"\q";
 
-    /// <summary>Runs what the input has until it ends. The first failure ends the session: what follows may rest on what failed.</summary>
+    /// <summary>Runs all piped queries. Stops at the first failure, because later queries may depend on it.</summary>
     public async Task RunInputAsync(CancellationToken cancellationToken)
     {
         var text = "";
 
-        // The console's reader blocks, whatever it is told.
+        // The console's reader always blocks, and ignores cancellation.
         while (await Task.Run(terminal.Input.ReadLine, cancellationToken).WaitAsync(cancellationToken) is { } line
             && !(IsLeave(line) && SqlScript.IsBlank(text)))
         {
@@ -32,7 +32,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         }
     }
 
-    /// <summary>Asks a person for queries until he leaves. Ctrl+C cancels a query, and what is typed, but not the session.</summary>
+    /// <summary>Prompts for queries until the user exits. Ctrl+C cancels the current query or input, but not the session.</summary>
     public async Task RunPromptAsync()
     {
         terminal.Error.WriteLine($"End each query with a semicolon; it can span several lines. Exit with {Leave} or Ctrl+D.");

@@ -71,7 +71,7 @@ internal abstract class StreamCommand : CliCommand
         }
         catch (InvalidOperationException e)
         {
-            // The stream is not in a state for the command, as a running one is not to be forgotten.
+            // The stream is in the wrong state, such as running for "forget".
             throw new CommandFailedException(ExitCode.Failed, e.Message);
         }
 

@@ -32,13 +32,13 @@ internal static class TransactionText
         _ => Word(seen.Kind.ToString()),
     };
 
-    /// <summary>What took part, by name, as far as there is room.</summary>
+    /// <summary>The participants' names, truncated to fit.</summary>
     public static string Touched(TransactionStatus status) =>
         status.Participants.Count == 0 ? "-" : KeyText.Display(string.Join(", ", status.Participants), 80);
 
     public static string Participant(TransactionEvent seen) => KeyText.Display(seen.Participant ?? "coordinator", 60);
 
-    /// <summary>From the first attempt's beginning to the last that is known.</summary>
+    /// <summary>The time from the start of the first attempt to the last known event.</summary>
     public static TimeSpan Took(TransactionStatus status) =>
         status.Events.Count > 0 && status.Events.Max(one => one.At) - status.StartedAt is var took && took > TimeSpan.Zero
             ? took

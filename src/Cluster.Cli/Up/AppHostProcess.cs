@@ -16,8 +16,8 @@ internal static class AppHostProcess
         + """else exec nohup "$@" >"$0" 2>&1 </dev/null; fi""";
 
     /// <summary>
-    /// On this terminal. With <paramref name="redirect"/> its output can be read instead. It is told how the command is typed:
-    /// <paramref name="command"/>.
+    /// Starts it on this terminal, or captures its output if <paramref name="redirect"/> is set. <paramref name="command"/> is the CLI
+    /// invocation that it prints in hints.
     /// </summary>
     public static Process StartAttached(
         string assembly, string workingDirectory, IEnumerable<string> arguments, string command, bool redirect) =>

@@ -30,7 +30,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
             }
         }
 
-        // The engine is a part of each build of the command; the programs that it starts, of the packed tool only.
+        // Every build of the CLI contains the engine, but only the packed tool contains the programs that it starts.
         return File.Exists(ClusterPrograms.In(toolFolder).Silo)
             ? new AppHostProgram(System.IO.Path.Combine(toolFolder, "Cluster.LocalHosting.dll"), workingDirectory)
             : throw Refused($"Found no Cluster AppHost in {workingDirectory} or above. Specify one with --project PATH.");

@@ -6,7 +6,7 @@ using Cluster.LocalHosting.Terminal;
 
 namespace Cluster.Cli.Up;
 
-/// <summary>One start of an AppHost, and how it goes on.</summary>
+/// <summary>Starts an AppHost and monitors its startup.</summary>
 internal sealed class AppHostStart(
     CommandContext context, string assembly, string workingDirectory, IReadOnlyList<string> arguments, string dataFolder)
 {
@@ -26,7 +26,7 @@ internal sealed class AppHostStart(
             await Task.WhenAll(PumpToErrorAsync(process), ReportAsync(process, interruption.Token));
         }
 
-        // It ends by itself, or as its own answer to the signal; either way its end is what is waited for.
+        // The AppHost handles signals itself, so always wait for it to exit.
         await process.WaitForExitAsync(CancellationToken.None);
         return process.ExitCode is >= ExitCode.Ok and <= ExitCode.Usage ? process.ExitCode : ExitCode.Failed;
     }
@@ -58,7 +58,7 @@ internal sealed class AppHostStart(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // Its own guard ends what it had started by then.
+            // Its watchdog kills the processes that it has already started.
             process.Kill();
             throw;
         }

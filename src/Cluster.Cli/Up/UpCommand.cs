@@ -52,7 +52,7 @@ internal sealed class UpCommand : CliCommand
         "cluster up --ConnectionStrings:redis 10.0.0.5:6379",
     ];
 
-    /// <summary>Ctrl+C is the AppHost's to answer: its silos drain, for as long as that takes.</summary>
+    /// <summary>The AppHost handles Ctrl+C, and needs time to drain its silos.</summary>
     public override TimeSpan? TerminationTimeout => null;
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
