@@ -10,7 +10,7 @@ namespace Cluster.AspireHosting;
 internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -18,7 +18,7 @@ internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
         while (true)
         {
             var result = await check.CheckHealthAsync(context, cancellationToken);
-            if (result.Status != HealthStatus.Unhealthy || TimeProvider.System.GetElapsedTime(began) > Patience)
+            if (result.Status != HealthStatus.Unhealthy || TimeProvider.System.GetElapsedTime(began) > RetryTimeout)
             {
                 return result;
             }

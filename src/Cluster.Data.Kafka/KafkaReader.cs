@@ -12,7 +12,7 @@ namespace Cluster.Data.Kafka;
 /// <summary>Reads one partition.</summary>
 internal sealed class KafkaReader<T> : IStreamReader<T>
 {
-    private const int MostBytes = 4 << 20;
+    private const int MaxBytes = 4 << 20;
     private static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
     private readonly JsonRecord _record = new(typeof(T), JsonOrigin.Input);
@@ -67,7 +67,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
     {
         _offsets.Clear();
         var count = 0;
-        for (var bytes = 0; Bad is null && count < limit && bytes < MostBytes && Consume() is { } result; count++)
+        for (var bytes = 0; Bad is null && count < limit && bytes < MaxBytes && Consume() is { } result; count++)
         {
             (_isAtEnd, _failure) = (result.IsPartitionEOF, null);
 

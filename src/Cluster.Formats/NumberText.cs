@@ -10,7 +10,7 @@ internal static class NumberText
 {
     private const int Longest = 64;
 
-    private const int MostDigits = 19;
+    private const int MaxDigits = 19;
     private const long LargestWhole = 1L << 53;
 
     // All of these are exact.
@@ -73,7 +73,7 @@ internal static class NumberText
                 return false;
         }
         var count = point < 0 ? text.Length : text.Length - 1;
-        if (count is 0 or > MostDigits || digits > LargestWhole)
+        if (count is 0 or > MaxDigits || digits > LargestWhole)
             return false;
         number = (long)digits / Powers[point < 0 ? 0 : count - point] * (1 - 2 * minus);
         return true;

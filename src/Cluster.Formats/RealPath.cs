@@ -4,7 +4,7 @@ namespace Cluster.Formats;
 internal static class RealPath
 {
     /// <summary>More than any system follows, so a path that is left unresolved cannot be opened.</summary>
-    private const int MostLinks = 64;
+    private const int MaxLinks = 64;
 
     private static readonly char[] Separators = [Path.DirectorySeparatorChar, Path.AltDirectorySeparatorChar];
 
@@ -20,7 +20,7 @@ internal static class RealPath
             {
                 real = next;
             }
-            else if (++links > MostLinks || next.StartsWith("/proc/", StringComparison.Ordinal))
+            else if (++links > MaxLinks || next.StartsWith("/proc/", StringComparison.Ordinal))
             {
                 // A link in /proc does not lead where its text says: it may be a deleted file, or the root of another container.
                 return next;

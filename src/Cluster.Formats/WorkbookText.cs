@@ -14,10 +14,10 @@ namespace Cluster.Formats;
 internal sealed class WorkbookText : Stream
 {
     /// <summary>The limit for each part of a workbook that is loaded whole, uncompressed.</summary>
-    private const long MostLoadedBytes = 256L << 20;
+    private const long MaxLoadedBytes = 256L << 20;
 
     /// <summary>One formatted cell in the far corner makes a sheet of billions of empty cells.</summary>
-    private const long MostCells = 200_000_000;
+    private const long MaxCells = 200_000_000;
 
     private readonly IExcelDataReader _reader;
     private readonly string _path;
@@ -61,7 +61,7 @@ internal sealed class WorkbookText : Stream
         Rewind(sheet.Number);
         if (IsTooLarge)
         {
-            throw new TableException($"The sheet '{sheet.Name}' of {path} spans more than {MostCells:N0} cells. "
+            throw new TableException($"The sheet '{sheet.Name}' of {path} spans more than {MaxCells:N0} cells. "
                 + "Delete the empty rows and columns around the table, or save it as CSV.");
         }
 
@@ -83,7 +83,7 @@ internal sealed class WorkbookText : Stream
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
-    private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MostCells;
+    private bool IsTooLarge => (long)_reader.RowCount * _reader.FieldCount > MaxCells;
 
     /// <summary>Whether a file's name is that of a workbook.</summary>
     public static bool IsWorkbook(string path) =>
@@ -168,9 +168,9 @@ internal sealed class WorkbookText : Stream
         using var zip = new ZipArchive(file, ZipArchiveMode.Read, leaveOpen: true);
         var parts = zip.Entries.Where(part => part.Name.EndsWith(".xml", StringComparison.OrdinalIgnoreCase))
             .ToLookup(part => part.FullName.StartsWith("xl/worksheets/", StringComparison.OrdinalIgnoreCase));
-        if (parts[false].Any(part => part.Length > MostLoadedBytes))
+        if (parts[false].Any(part => part.Length > MaxLoadedBytes))
         {
-            throw new TableException($"{_path} has more than {MostLoadedBytes >> 20} MiB of text or styles. Save the sheet as CSV.");
+            throw new TableException($"{_path} has more than {MaxLoadedBytes >> 20} MiB of text or styles. Save the sheet as CSV.");
         }
 
         return zip.GetEntry("xl/workbook.xml") is { } workbook

@@ -7,7 +7,7 @@ namespace Cluster.Learning.Media;
 /// <summary>Decodes an image with Skia, and makes its numbers.</summary>
 internal static class ImageDecoder
 {
-    private const int MostPixels = 100_000_000;
+    private const int MaxPixels = 100_000_000;
     private const int LongestSide = 65_535;
 
     /// <inheritdoc cref="MediaDecoders.Decode"/>
@@ -17,9 +17,9 @@ internal static class ImageDecoder
         using var codec = Open(file, data);
         // Without a color space, Skia leaves the stored values as they are, as Pillow does.
         var info = new SKImageInfo(codec.Info.Width, codec.Info.Height, SKColorType.Rgba8888, SKAlphaType.Unpremul);
-        if ((long)info.Width * info.Height > MostPixels || Math.Max(info.Width, info.Height) > LongestSide)
+        if ((long)info.Width * info.Height > MaxPixels || Math.Max(info.Width, info.Height) > LongestSide)
             throw new InvalidDataException(
-                $"has {info.Width:N0} by {info.Height:N0} pixels. The limit is {MostPixels:N0} in all, and {LongestSide:N0} on a side.");
+                $"has {info.Width:N0} by {info.Height:N0} pixels. The limit is {MaxPixels:N0} in all, and {LongestSide:N0} on a side.");
         using var bitmap = new SKBitmap(info, SKBitmapAllocFlags.ZeroPixels);
         if (codec.GetPixels(info, bitmap.GetPixels()) != SKCodecResult.Success
             || (codec.EncodedFormat == SKEncodedImageFormat.Jpeg && !ImageHeaders.JpegEnds(file)))

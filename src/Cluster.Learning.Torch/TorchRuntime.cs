@@ -8,7 +8,7 @@ namespace Cluster.Learning.Torch;
 /// <summary>What libtorch has once in a process: its native code, its threads and its random generator.</summary>
 internal static class TorchRuntime
 {
-    private const int MostRuns = 6;
+    private const int MaxRuns = 6;
 
     private static readonly Lock RandomGate = new();
     private static readonly Lazy<string?> Loading = new(Load);
@@ -60,7 +60,7 @@ internal static class TorchRuntime
     public static T Confirm<T>(Func<T> code, Func<T, float[]> numbers)
     {
         float[]? previous = null;
-        for (var run = 1; run < MostRuns; run++)
+        for (var run = 1; run < MaxRuns; run++)
         {
             var collections = GC.CollectionCount(0);
             try

@@ -8,7 +8,7 @@ namespace Cluster.Locks.RabbitMq;
 /// </summary>
 internal sealed class Broker : IAsyncDisposable
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ConnectionFactory _factory;
 
@@ -42,14 +42,14 @@ internal sealed class Broker : IAsyncDisposable
 
     private async Task<IConnection> ConnectAsync()
     {
-        using var patience = new CancellationTokenSource(ConnectPatience);
+        using var patience = new CancellationTokenSource(ConnectTimeout);
         try
         {
             return await _factory.CreateConnectionAsync(patience.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {
-            throw new TimeoutException($"The broker did not complete a connection within {ConnectPatience}.", e);
+            throw new TimeoutException($"The broker did not complete a connection within {ConnectTimeout}.", e);
         }
     }
 }

@@ -18,7 +18,7 @@ internal static class BrokerFailure
     /// <summary>
     /// Whether a failure is permanent. "Not found" is not, because the broker also reports it for a queue whose node is down.
     /// </summary>
-    public static bool IsForGood(Exception failure) =>
+    public static bool IsPermanent(Exception failure) =>
         failure is OperationInterruptedException { ShutdownReason.ReplyCode: AccessRefused or PreconditionFailed or NotAllowed }
         || failure
             is BrokerUnreachableException { InnerException: AuthenticationFailureException or PossibleAuthenticationFailureException };

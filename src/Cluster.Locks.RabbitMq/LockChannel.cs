@@ -12,7 +12,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
 {
     private const int CountsOfAQuorum = 5;
     private static readonly TimeSpan BetweenCounts = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan ClosePatience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan KnockEvery = TimeSpan.FromMinutes(1);
 
     private readonly Publisher _publisher;
@@ -141,7 +141,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _deliveries.Writer.TryComplete();
-        await Task.WhenAny(CloseAsync(), Task.Delay(ClosePatience)).ConfigureAwait(false);
+        await Task.WhenAny(CloseAsync(), Task.Delay(CloseTimeout)).ConfigureAwait(false);
     }
 
     IChannel? IAsyncBasicConsumer.Channel => _channel;

@@ -11,7 +11,7 @@ namespace Cluster.Query;
 internal sealed class Database : IDisposable
 {
     /// <summary>Parts of queries have fewer threads than others.</summary>
-    private const int MostKept = 2;
+    private const int MaxKept = 2;
 
     private static readonly List<Database> Kept = [];
     private static Task<DuckDBConnection>? _next;
@@ -41,7 +41,7 @@ internal sealed class Database : IDisposable
             SET threads = {request.Threads};
             SET temp_directory = {Quoted(folder)};
             SET max_temp_directory_size = '{request.SpillBytes}B';
-            SET GLOBAL partitioned_write_max_open_files = {TableFileWriter.MostOpen};
+            SET GLOBAL partitioned_write_max_open_files = {TableFileWriter.MaxOpen};
             SET GLOBAL partitioned_write_flush_threshold = 131072;
             SET enable_external_file_cache = false;
             SET autoinstall_known_extensions = false;
@@ -109,7 +109,7 @@ internal sealed class Database : IDisposable
     {
         _isKept = true;
         Kept.Add(this);
-        if (Kept.Count > MostKept)
+        if (Kept.Count > MaxKept)
         {
             Kept[0]._instance.Dispose();
             Kept.RemoveAt(0);

@@ -12,7 +12,7 @@ namespace Cluster.Query;
 /// </summary>
 internal static partial class FileGrants
 {
-    private const int MostKept = 10_000;
+    private const int MaxKept = 10_000;
 
     private static readonly HashSet<string> Folders = new(StringComparer.Ordinal);
     private static readonly HashSet<string> Paths = new(StringComparer.Ordinal);
@@ -25,7 +25,7 @@ internal static partial class FileGrants
     /// <exception cref="QueryException">It reads a path that it may not.</exception>
     public static WorkerFrame Run(WorkerRequest request, Func<WorkerFrame> query)
     {
-        if (Folders.Count + Paths.Count > MostKept)
+        if (Folders.Count + Paths.Count > MaxKept)
         {
             Folders.Clear();
             Paths.Clear();

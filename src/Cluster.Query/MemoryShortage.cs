@@ -13,7 +13,7 @@ internal static partial class MemoryShortage
     private const string Score = "/proc/self/oom_score_adj";
 
     /// <summary>A thread fills about 10 MB of new memory in this time.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
     private static readonly ManualResetEventSlim QueryRuns = new();
 
@@ -72,7 +72,7 @@ internal static partial class MemoryShortage
             }
 
 #pragma warning disable RS0030 // A thread of its own: a timer needs the thread pool, which a busy query can hold up.
-            Thread.Sleep(Pace);
+            Thread.Sleep(PollInterval);
 #pragma warning restore RS0030
         }
     }

@@ -9,7 +9,7 @@ namespace Cluster.Query;
 /// <summary>Decides by DuckDB's own parser, before anything runs, whether a text is one query that only reads.</summary>
 internal static partial class Statement
 {
-    private const int MostKnown = 128;
+    private const int MaxKnown = 128;
     private const int LongestKnown = 8 << 10;
 
     /// <summary>
@@ -30,7 +30,7 @@ internal static partial class Statement
             return Parse(database, text);
         }
 
-        if (Known.Count == MostKnown)
+        if (Known.Count == MaxKnown)
         {
             Known.Clear();
         }

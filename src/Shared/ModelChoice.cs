@@ -13,7 +13,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
     public const string Auto = "auto";
 
     private const int DefaultFolds = 5;
-    private const int MostKernelRows = 10_000;
+    private const int MaxKernelRows = 10_000;
 
     /// <summary>How many principal components replace the features, as the user typed it; null for no such step.</summary>
     public string? Components { get; init; }
@@ -85,7 +85,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
             trials.Add(new ModelTrial(model.Name, choice, Apply(pipeline, isKnown[true]))
             {
                 Error = isKnown[false].Select(setting => setting.Name).FirstOrDefault(IsWeight) is { } weight ? $"It has no {weight}."
-                    : estimator is SupportVectorEstimator && train.Rows > MostKernelRows ? $"It is slow above {MostKernelRows:N0} rows."
+                    : estimator is SupportVectorEstimator && train.Rows > MaxKernelRows ? $"It is slow above {MaxKernelRows:N0} rows."
                     : estimator is HistGradientBoosting && hasText ? "It is slow on free text."
                     : null,
             });

@@ -6,7 +6,7 @@ namespace Cluster.Shared;
 internal static class ModelPreset
 {
     /// <summary>A column with at most this many distinct integers is treated as class labels, if the model supports that.</summary>
-    public const int MostNumericClasses = 20;
+    public const int MaxNumericClasses = 20;
 
     /// <summary>How many terms of its text columns an estimator without sparse features gets.</summary>
     private const int DenseTerms = 1000;
@@ -30,7 +30,7 @@ internal static class ModelPreset
 
     /// <summary>Whether a column is treated as class labels.</summary>
     public static bool IsClass(TableColumn column) =>
-        column.Kind == ColumnKind.Category || (column.Distinct <= MostNumericClasses && !column.HasFractions);
+        column.Kind == ColumnKind.Category || (column.Distinct <= MaxNumericClasses && !column.HasFractions);
 
     /// <summary>The model to train if the user names none. Linear models learn more from free text than forests do.</summary>
     public static string Default(TableSchema schema, string target, bool isClass) =>

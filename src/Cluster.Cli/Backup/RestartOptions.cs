@@ -7,7 +7,7 @@ namespace Cluster.Cli.Backup;
 /// <summary>What <c>restore</c> and <c>recover</c> share: their options, and the wait for the silos' restart.</summary>
 internal sealed class RestartOptions
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return without waiting for the silos to restart." };
 
@@ -61,7 +61,7 @@ internal sealed class RestartOptions
         {
             while (true)
             {
-                await Task.Delay(Pace, context.Terminal.Time, either.Token);
+                await Task.Delay(PollInterval, context.Terminal.Time, either.Token);
                 switch (await TryAskAsync(context, restore, either.Token))
                 {
                     case { Stage: RestoreStage.Done }:

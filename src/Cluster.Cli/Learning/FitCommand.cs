@@ -30,7 +30,7 @@ internal sealed class FitCommand : CliCommand
     private readonly Option<string?> _task = new("--task")
     {
         Description = "Whether to predict classes or numbers, for models that can do both. "
-            + $"Default: classification if the target contains strings or at most {ModelPreset.MostNumericClasses} distinct integers.",
+            + $"Default: classification if the target contains strings or at most {ModelPreset.MaxNumericClasses} distinct integers.",
         HelpName = $"{Classification}|{Regression}",
     };
 

@@ -16,9 +16,9 @@ internal sealed record Fitted(LearningTable All, LearningTable Table, ModelRepor
 internal static class FitReport
 {
     /// <summary>More classes than this do not fit side by side.</summary>
-    private const int MostColumns = 12;
+    private const int MaxColumns = 12;
 
-    private const int MostFeatures = 15;
+    private const int MaxFeatures = 15;
     private const int NameWidth = 40;
 
     public static void Write(Terminal terminal, Fitted fitted)
@@ -48,9 +48,9 @@ internal static class FitReport
         {
             terminal.Output.WriteLine();
             terminal.OutputConsole().Write(features);
-            if (report.Features.Count > MostFeatures)
+            if (report.Features.Count > MaxFeatures)
             {
-                terminal.Output.WriteLine($"and {report.Features.Count - MostFeatures} more; --json has all");
+                terminal.Output.WriteLine($"and {report.Features.Count - MaxFeatures} more; --json has all");
             }
         }
     }
@@ -113,7 +113,7 @@ internal static class FitReport
             table.AddColumn(PlainTable.Column(name, right: true));
         }
 
-        var hasMatrix = score.Classes.Count <= MostColumns;
+        var hasMatrix = score.Classes.Count <= MaxColumns;
         foreach (var predicted in hasMatrix ? score.Classes : [])
         {
             table.AddColumn(PlainTable.Column($"→ {Short(predicted.Name)}", right: true));
@@ -135,7 +135,7 @@ internal static class FitReport
     private static Table? Features(ModelReport report)
     {
         var functions = report.FeatureImportances.Count > 0 ? [report.FeatureImportances] : report.Coefficients;
-        if (functions.Count is 0 or > MostColumns)
+        if (functions.Count is 0 or > MaxColumns)
         {
             return null;
         }
@@ -147,7 +147,7 @@ internal static class FitReport
         }
 
         foreach (var feature in Enumerable.Range(0, report.Features.Count)
-            .OrderByDescending(feature => functions.Max(function => Math.Abs(function[feature]))).Take(MostFeatures))
+            .OrderByDescending(feature => functions.Max(function => Math.Abs(function[feature]))).Take(MaxFeatures))
         {
             table.AddTexts([Short(report.Features[feature]), .. functions.Select(function => Number(function[feature]))]);
         }

@@ -7,8 +7,8 @@ namespace Cluster.Cli.Learning;
 /// <summary>Clusters or principal components for a person: one column for each, and one row for each feature.</summary>
 internal static class UnsupervisedReport
 {
-    private const int MostColumns = 8;
-    private const int MostFeatures = 15;
+    private const int MaxColumns = 8;
+    private const int MaxFeatures = 15;
 
     public static void Write(Terminal terminal, LearningTable table, ModelReport report)
     {
@@ -34,7 +34,7 @@ internal static class UnsupervisedReport
         Terminal terminal, string title, string[] firstRow, IReadOnlyList<string> features, IReadOnlyList<IReadOnlyList<double>> vectors)
     {
         var console = terminal.OutputConsole();
-        var shown = vectors.Take(MostColumns).ToList();
+        var shown = vectors.Take(MaxColumns).ToList();
         var table = PlainTable.Create(title);
         foreach (var (number, _) in shown.Index())
         {
@@ -42,13 +42,13 @@ internal static class UnsupervisedReport
         }
 
         table.AddTexts(firstRow[..(shown.Count + 1)]);
-        foreach (var feature in Enumerable.Range(0, features.Count).OrderByDescending(Spread).Take(MostFeatures).Order())
+        foreach (var feature in Enumerable.Range(0, features.Count).OrderByDescending(Spread).Take(MaxFeatures).Order())
         {
             table.AddTexts([Short(features[feature]), .. shown.Select(vector => Number(vector[feature]))]);
         }
 
         console.Write(table);
-        if (vectors.Count > shown.Count || features.Count > MostFeatures)
+        if (vectors.Count > shown.Count || features.Count > MaxFeatures)
         {
             terminal.Output.WriteLine($"--json has all {Whole(vectors.Count)}, with all {Count(features.Count, "feature")}");
         }

@@ -10,7 +10,7 @@ namespace Cluster.Cli.Registers;
 /// </summary>
 internal static class DashboardRead
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns null unless the dashboard gives the whole answer. The caller then asks the silos.</summary>
     public static async Task<RegisterValue<AnyValue>?> TryAsync(ClusterLocation location, string name, CancellationToken cancellationToken)
@@ -22,7 +22,7 @@ internal static class DashboardRead
         }
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(Patience);
+        deadline.CancelAfter(ReadTimeout);
         try
         {
             using var control = new ControlClient(appHost);

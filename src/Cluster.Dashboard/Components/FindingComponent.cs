@@ -12,7 +12,7 @@ public abstract class FindingComponent<T> : FilteredComponent
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>The page reports an unresponsive cluster well before the call itself would time out.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _ended = new();
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -83,12 +83,12 @@ public abstract class FindingComponent<T> : FilteredComponent
         {
             var search = FindAsync(ended);
             _search = search;
-            return new Reading<T>(await search.WaitAsync(Patience, Time, ended), Now, null);
+            return new Reading<T>(await search.WaitAsync(SearchTimeout, Time, ended), Now, null);
         }
         catch (Exception e)
         {
             // Show the error and keep polling. Keep the previous result if the filters are unchanged.
-            var problem = e is TimeoutException ? $"No silo has answered within {Patience.TotalSeconds:0} s." : e.Message;
+            var problem = e is TimeoutException ? $"No silo has answered within {SearchTimeout.TotalSeconds:0} s." : e.Message;
             return sought.Equals(_foundFor) ? Found with { Problem = problem } : new Reading<T>(null, null, problem);
         }
     }

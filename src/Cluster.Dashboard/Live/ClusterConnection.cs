@@ -6,12 +6,12 @@ internal sealed class ClusterConnection(ClusterClient client, IHostApplicationLi
     public const string NotYet = "No silo has answered yet; the cluster may still be starting.";
 
     /// <summary>The grace period before a missing cluster is reported. Connecting to a running one takes a second or two.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(10);
 
     private readonly long _start = time.GetTimestamp();
 
     /// <summary>Whether the startup grace period is still running.</summary>
-    public bool IsNew => time.GetElapsedTime(_start) < Patience;
+    public bool IsNew => time.GetElapsedTime(_start) < GracePeriod;
 
     /// <summary>True once a silo has been reached. The client handles later reconnections itself.</summary>
     public bool IsOpen => lifetime.ApplicationStarted.IsCancellationRequested;

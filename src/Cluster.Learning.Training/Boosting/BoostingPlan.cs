@@ -7,12 +7,12 @@ namespace Cluster.Learning.Training;
 /// <param name="Validation">The rows that decide on early stopping, ascending; none without it.</param>
 internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, int Rows, int[] Validation)
 {
-    private const int MostRowsWithoutStopping = 10_000;
+    private const int MaxRowsWithoutStopping = 10_000;
     private const int SampleRows = 200_000;
     private const int ValuesPerRound = 2_000_000;
 
     /// <summary>Hessians have 36 bits or more below the largest one, which leaves a typical row 12 at this ratio.</summary>
-    private const double MostWeightRatio = 1e7;
+    private const double MaxWeightRatio = 1e7;
 
     public long HistogramBytes => Features.Sum(feature => (feature.Count + 2L) * BinSums.Bytes);
 
@@ -50,7 +50,7 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
 
     private static RowSplit Split(BoostingSettings settings, int[] rows, double[] target, uint seed)
     {
-        if (!(settings.EarlyStopping ?? rows.Length > MostRowsWithoutStopping))
+        if (!(settings.EarlyStopping ?? rows.Length > MaxRowsWithoutStopping))
             return new RowSplit(rows, []);
         var classes = settings.IsClassifier ? Array.ConvertAll(rows, row => (int)target[row]) : null;
         try
@@ -73,7 +73,7 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
             throw new InvalidOperationException("Too few rows have a weight to set some aside for validation. Set EarlyStopping to false.");
 
         // Rows far below the least hessian of a leaf have no effect at any precision.
-        var least = weights.Max() / MostWeightRatio;
+        var least = weights.Max() / MaxWeightRatio;
         if (least > BinSearch.LeastHessian && weights.Count(weight => weight > 0 && weight < least) > weights.Count(w => w >= least))
             throw new InvalidOperationException(
                 "The largest weight is more than 10 million times the median, which gradient boosting cannot resolve. Cap the weights.");

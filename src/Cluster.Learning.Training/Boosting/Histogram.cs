@@ -24,13 +24,13 @@ internal readonly record struct BinSums(long Gradient, long Hessian, long Rows)
 /// <param name="CountBits">How many upper bits of a sum of hessians count its rows while a histogram is built.</param>
 internal readonly record struct GradientUnits(double Gradient, double Hessian, int CountBits)
 {
-    public const int MostCountBits = 14;
+    public const int MaxCountBits = 14;
 
     /// <summary>The finest units with which no sum overflows.</summary>
     public static GradientUnits For(RowGradient largest, int rows)
     {
         var rowBits = int.Log2(rows) + 1;
-        var (bits, countBits) = (Math.Min(50, 63 - rowBits), Math.Min(rowBits, MostCountBits));
+        var (bits, countBits) = (Math.Min(50, 63 - rowBits), Math.Min(rowBits, MaxCountBits));
         return new GradientUnits(Unit(largest.Gradient, bits), Unit(largest.Hessian, Math.Min(bits, 64 - 2 * countBits)), countBits);
 
         static double Unit(double largest, int bits) => largest == 0 ? 1 : Math.ScaleB(1, Math.ILogB(largest) + 1 - bits);

@@ -14,7 +14,7 @@ internal sealed class HistogramBuilder
     public const int PanelWidth = 32;
 
     private const int Bins = FeatureBins.Missing + 1;
-    private const int MostCounted = (1 << GradientUnits.MostCountBits) - 1;
+    private const int MaxCounted = (1 << GradientUnits.MaxCountBits) - 1;
     private const int BatchRows = 2048;
 
     private readonly FeatureBins[] _features;
@@ -32,9 +32,9 @@ internal sealed class HistogramBuilder
         for (var first = 0; first < histogram.Length; first += PanelWidth)
         {
             var width = Math.Min(PanelWidth, histogram.Length - first);
-            for (var start = 0; start < rows.Length; start += MostCounted)
+            for (var start = 0; start < rows.Length; start += MaxCounted)
             {
-                Sum(rows[start..Math.Min(rows.Length, start + MostCounted)], _panels[first / PanelWidth].Span, width, gradients, units);
+                Sum(rows[start..Math.Min(rows.Length, start + MaxCounted)], _panels[first / PanelWidth].Span, width, gradients, units);
                 for (var feature = 0; feature < width; feature++)
                     Drain(_sums.Span.Slice(feature * Bins, Bins), histogram[first + feature], 64 - units.CountBits);
 

@@ -13,7 +13,7 @@ namespace Cluster.Learning.Training;
 /// <param name="Weights">Its weight; null if the graph has none.</param>
 internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, double[]? Weights)
 {
-    public const int MostVertices = 1 << 16;
+    public const int MaxVertices = 1 << 16;
 
     public long Bytes => 128 + From.Length * (Weights is null ? 6L : 14L);
 

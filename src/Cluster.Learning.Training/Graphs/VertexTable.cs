@@ -34,7 +34,7 @@ internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] Ou
         long taken = 0;
         for (var vertex = 0; vertex < Count; vertex++)
         {
-            if (taken >= edges || vertex - starts[^1] == EdgeBlock.MostVertices)
+            if (taken >= edges || vertex - starts[^1] == EdgeBlock.MaxVertices)
             {
                 starts.Add(vertex);
                 taken = 0;

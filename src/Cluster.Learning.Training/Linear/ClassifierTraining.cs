@@ -54,7 +54,7 @@ internal sealed record LinearSvcTrainer
 internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool FitIntercept, double[]? ClassWeights = null)
 {
     /// <summary>The most coefficients, intercepts included. A model's report holds them all, and must fit a message.</summary>
-    public const int MostCoefficients = 4_000_000;
+    public const int MaxCoefficients = 4_000_000;
 
     private const int HighestClass = 65_535;
 
@@ -112,11 +112,11 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             var problem = ProblemOf(merged);
             var features = Table.Columns.Length + Range.SparseWidth;
             var size = problem.Functions * (features + 1L);
-            if (size > MostCoefficients)
+            if (size > MaxCoefficients)
             {
                 throw new InvalidOperationException(
                     $"{problem.Classes.Length:N0} classes and {features:N0} features need {size:N0} coefficients; at most "
-                    + $"{MostCoefficients:N0} can be trained. Drop columns, or set MaxFeatures or MinDf of the TfidfVectorizer.");
+                    + $"{MaxCoefficients:N0} can be trained. Drop columns, or set MaxFeatures or MinDf of the TfidfVectorizer.");
             }
             if (problem.IsWide || Range.SparseWidth > 0)
                 return new WideScalePass(problem, Range);

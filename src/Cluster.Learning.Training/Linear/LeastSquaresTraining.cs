@@ -38,7 +38,7 @@ internal sealed record RidgeTrainer
 internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
 {
     /// <summary>The most columns. Sums of their products take up to 0.35 GB for each block that is worked on.</summary>
-    public const int MostColumns = 2000;
+    public const int MaxColumns = 2000;
 
     /// <summary>The first step of the training.</summary>
     public TrainingStep<LinearModel> Start() =>
@@ -53,9 +53,9 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
         protected override TrainingStep<LinearModel> Next(WeightedRange merged)
         {
             merged.Check();
-            if (merged.All.Columns.Length > MostColumns)
+            if (merged.All.Columns.Length > MaxColumns)
                 throw new InvalidOperationException(
-                    $"The table has {merged.All.Columns.Length} columns; least squares takes at most {MostColumns}.");
+                    $"The table has {merged.All.Columns.Length} columns; least squares takes at most {MaxColumns}.");
             // A column of ones first: its products are the sums of the columns.
             ColumnRange[] ranges = [ColumnRange.One, .. merged.Counted.Columns, merged.Counted.Target];
             if (merged.Heaviest is not { } heaviest)

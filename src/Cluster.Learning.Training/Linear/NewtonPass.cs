@@ -22,10 +22,10 @@ internal sealed record NewtonPass(
     LinearProblem Problem, double[] Point, double[] Step, double Fraction, double Slope, double Size, int Precision, int Sample, int Number)
         : Pass<LinearClassifier, TableSums>
 {
-    private const int MostPasses = 500;
+    private const int MaxPasses = 500;
     private const int SampledGroups = 16;
-    private const int MostSampledPasses = 20;
-    private const int MostRoughPasses = 30;
+    private const int MaxSampledPasses = 20;
+    private const int MaxRoughPasses = 30;
 
     /// <inheritdoc/>
     public override double? Distance => double.IsFinite(Size) ? Size : null;
@@ -94,7 +94,7 @@ internal sealed record NewtonPass(
             // A step that ends before a row reaches its margin would be repeated. The curvature here leads to just after that point.
             if (Problem.Loss == ClassifierLoss.SquaredHinge && Fraction - slope / curvature.Along(Step) is var lowest && lowest < Fraction)
                 shorter = lowest > 0 ? lowest : shorter;
-            return Sample > 1 && Number >= MostSampledPasses
+            return Sample > 1 && Number >= MaxSampledPasses
                 ? (this with { Fraction = 0 }).WithAllRows()
                 : Following() with { Fraction = shorter };
         }
@@ -107,7 +107,7 @@ internal sealed record NewtonPass(
         var isFlat = size < 0.01 || -next.Slope <= Negligible;
         // The optimum of a sample is off by more than a hundredth anyway.
         if (Sample > 1)
-            return isFlat || Number >= MostSampledPasses ? next.WithAllRows() : next;
+            return isFlat || Number >= MaxSampledPasses ? next.WithAllRows() : next;
 
         // What is missing after this step is smaller by as much as this step is smaller than the last.
         var missing = double.IsFinite(Size) ? size * Math.Min(1, size / Size) : size;
@@ -160,10 +160,10 @@ internal sealed record NewtonPass(
     }
 
     // Beside an outlier, few bits of a column's other values are left, and the steps go astray.
-    private NewtonPass Following() => Number < MostPasses
-        ? this with { Number = Number + 1, Precision = Number < MostRoughPasses ? Precision : 3 }
+    private NewtonPass Following() => Number < MaxPasses
+        ? this with { Number = Number + 1, Precision = Number < MaxRoughPasses ? Precision : 3 }
         : throw new InvalidOperationException(
-            $"The training did not reach the optimum within {MostPasses} passes. "
+            $"The training did not reach the optimum within {MaxPasses} passes. "
             + "Use a smaller C, remove extreme outliers, or leave out columns that nearly depend on others.");
 
     private (double[] Gradient, SymmetricMatrix Curvature) Derivatives(TableSums merged, double[] trial)

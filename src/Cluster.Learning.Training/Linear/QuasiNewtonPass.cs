@@ -10,7 +10,7 @@ namespace Cluster.Learning.Training;
 /// <param name="Number">Passes over the same rows before this one.</param>
 internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line? Search, int Number) : Pass<LinearClassifier, GradientSums>
 {
-    private const int MostPasses = 1000;
+    private const int MaxPasses = 1000;
     private const double WideTolerance = 1e-7;
 
     /// <inheritdoc/>
@@ -116,11 +116,11 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
             var sample = Math.Min(Losses.Sample, NewtonPass.SampleFor(Problem.Rows, Problem.Coefficients));
             return NewtonPass.From(Problem, new double[Problem.Coefficients], sample);
         }
-        if (Number < MostPasses)
+        if (Number < MaxPasses)
             return new QuasiNewtonPass(LossesAt(line, bound), line, Number + 1);
         return new Trained<LinearClassifier>(Problem.ToModel(line.Point) with
         {
-            Warning = $"The training stopped after {MostPasses} rounds, before it reached the optimum. "
+            Warning = $"The training stopped after {MaxPasses} rounds, before it reached the optimum. "
                 + "Use a smaller C or a StandardScaler, or leave out columns that nearly depend on others.",
         });
     }

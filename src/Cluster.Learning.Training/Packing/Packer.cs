@@ -18,7 +18,7 @@ namespace Cluster.Learning.Training;
 /// <param name="hostNamespaces">Its namespaces whose types may be packed.</param>
 internal sealed class Packer(Assembly host, params string[] hostNamespaces)
 {
-    private const int MostSpareBytes = 8 << 20;
+    private const int MaxSpareBytes = 8 << 20;
 
     private static readonly Assembly Algorithms = typeof(Packer).Assembly;
     private static readonly Assembly Formats = typeof(CsvDialect).Assembly;
@@ -42,7 +42,7 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
         PackForm.Of(typeof(T)).Write(writer, value);
         var bytes = stream.ToArray();
         stream.SetLength(0);
-        if (stream.Capacity <= MostSpareBytes)
+        if (stream.Capacity <= MaxSpareBytes)
             Volatile.Write(ref _spare, stream);
         return bytes;
     }

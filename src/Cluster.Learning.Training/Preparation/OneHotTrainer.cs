@@ -7,7 +7,7 @@ namespace Cluster.Learning.Training;
 internal sealed record OneHotTrainer
 {
     /// <summary>The most values of a column. More would be no categories but numbers.</summary>
-    public const int MostCategories = 10_000;
+    public const int MaxCategories = 10_000;
 
     /// <summary>Whether a value that was not seen in training becomes zeros only. By default it is an error.</summary>
     public bool IgnoreUnknown { get; init; }
@@ -35,12 +35,12 @@ internal sealed record OneHotTrainer
 
         protected override TrainingStep<FittedEncoder> Next(ValueCounts merged)
         {
-            var large = Array.FindIndex(merged.Columns, counts => counts.Count > MostCategories);
+            var large = Array.FindIndex(merged.Columns, counts => counts.Count > MaxCategories);
             if (large >= 0)
             {
                 throw new InvalidOperationException(
                     $"Column {large}, counted from 0, has {merged.Columns[large].Count} different values; "
-                    + $"one-hot encoding takes at most {MostCategories}.");
+                    + $"one-hot encoding takes at most {MaxCategories}.");
             }
             return new Trained<FittedEncoder>(
                 new FittedEncoder([.. merged.Columns.Select(counts => counts.Keys.Order().ToArray())], IgnoreUnknown, IsOrdinal));

@@ -38,7 +38,7 @@ internal sealed class ColumnCounter(CsvSettings settings)
     private void Add(HashSet<string> texts, ReadOnlySpan<byte> field)
     {
         texts.GetAlternateLookup<ReadOnlySpan<char>>().Add(Decode(field, stackalloc char[ShortField]));
-        if (_values?.Count > ColumnProfile.MostCategories)
+        if (_values?.Count > ColumnProfile.MaxCategories)
             _values = null;
     }
 }

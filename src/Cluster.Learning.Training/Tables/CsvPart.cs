@@ -9,7 +9,7 @@ namespace Cluster.Learning.Training;
 /// <param name="Rows">How many rows there are.</param>
 internal readonly record struct CsvPart(long Offset, long Line, int Rows)
 {
-    private const int MostRows = 1 << 16;
+    private const int MaxRows = 1 << 16;
     private const int LongestLabel = 32;
 
     /// <summary>
@@ -80,7 +80,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
             if (part.Rows == 0)
                 part = new CsvPart(start.Offset + reader.Start, reader.Line, 0);
             part = part with { Rows = checked(part.Rows + 1) };
-            if (bytes is not null && (part.Rows == MostRows || start.Offset + reader.End - part.Offset >= bytes))
+            if (bytes is not null && (part.Rows == MaxRows || start.Offset + reader.End - part.Offset >= bytes))
             {
                 cancellationToken.ThrowIfCancellationRequested();
                 parts.Add(part);

@@ -102,7 +102,7 @@ internal sealed class SourceColumns
         if (_settings.Categories?.Contains(name) == true)
         {
             return profile.Values is not null ? Categories(name, profile) : throw new TableException(
-                $"Column '{name}' has more than {ColumnProfile.MostCategories:N0} different values, too many for categories.");
+                $"Column '{name}' has more than {ColumnProfile.MaxCategories:N0} different values, too many for categories.");
         }
 
         var all = Merge(_surveys.Select(file => file[index]));

@@ -24,12 +24,12 @@ internal sealed record PartSurvey(int Part, int File, ColumnSurvey[] Columns);
 
 /// <summary>The fields of a column as categories.</summary>
 /// <param name="Missing">How many have no value.</param>
-/// <param name="Values">The distinct values as they are written, or null if there are more than <see cref="MostCategories"/>.</param>
+/// <param name="Values">The distinct values as they are written, or null if there are more than <see cref="MaxCategories"/>.</param>
 /// <param name="Spaces">How many gaps between words the values have.</param>
 internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long Spaces = 0)
 {
     /// <summary>The most categories of a column. Texts with more values are names or notes.</summary>
-    public const int MostCategories = 1000;
+    public const int MaxCategories = 1000;
 
     /// <summary>The texts that marked missing values, such as NA, and those that do so only among numbers, such as none.</summary>
     public string[] Markers { get; init; } = [];
@@ -48,7 +48,7 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     public ColumnProfile Merge(ColumnProfile other)
     {
         var values = Values is null || other.Values is null ? null : Values.Union(other.Values).ToHashSet();
-        return new ColumnProfile(Missing + other.Missing, values?.Count > MostCategories ? null : values, Spaces + other.Spaces)
+        return new ColumnProfile(Missing + other.Missing, values?.Count > MaxCategories ? null : values, Spaces + other.Spaces)
         {
             Markers = [.. Markers.Union(other.Markers)],
         };
@@ -79,7 +79,7 @@ internal enum SourceColumnKind
 /// <param name="Kind">What it holds.</param>
 /// <param name="Missing">How many rows have no value.</param>
 /// <param name="Categories">The texts of a category column, sorted by code unit; else empty.</param>
-/// <param name="Distinct">How many different values it has; null for more than <see cref="ColumnProfile.MostCategories"/>.</param>
+/// <param name="Distinct">How many different values it has; null for more than <see cref="ColumnProfile.MaxCategories"/>.</param>
 internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Missing, string[] Categories, int? Distinct)
 {
     /// <summary>For a number column, how each file writes it.</summary>

@@ -87,7 +87,7 @@ internal readonly record struct TermCount(long Texts, long Total, int LastRow = 
 internal sealed record TermCounts(long Rows, Dictionary<string, TermCount> Terms) : Partial
 {
     /// <summary>The driver holds all terms, at about 100 bytes each.</summary>
-    private const int MostTerms = 5_000_000;
+    private const int MaxTerms = 5_000_000;
 
     public override Partial Merge(Partial other)
     {
@@ -103,8 +103,8 @@ internal sealed record TermCounts(long Rows, Dictionary<string, TermCount> Terms
 
     public void CheckSize()
     {
-        if (Terms.Count > MostTerms)
+        if (Terms.Count > MaxTerms)
             throw new TableException(
-                $"A text column has more than {MostTerms:N0} different terms, too many to count. Narrow NgramRange, or use fewer rows.");
+                $"A text column has more than {MaxTerms:N0} different terms, too many to count. Narrow NgramRange, or use fewer rows.");
     }
 }

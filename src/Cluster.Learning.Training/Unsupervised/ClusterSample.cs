@@ -9,15 +9,15 @@ namespace Cluster.Learning.Training;
 internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, PlanePoint[] Centers)
 {
     /// <summary>The silhouette compares each sampled row with all others.</summary>
-    public const int MostRows = 2000;
+    public const int MaxRows = 2000;
 
-    private const int MostPoints = 500;
+    private const int MaxPoints = 500;
 
     /// <summary>For a picture, the axes of a wider table need not be exact.</summary>
-    private const int MostRank = 100;
+    private const int MaxRank = 100;
 
     public static TrainingStep<ClusterSample> Start(Clustering clustering) =>
-        new SamplePass(clustering.Model, PickedRows.Sample(clustering.Totals.Sizes.Sum(), MostRows));
+        new SamplePass(clustering.Model, PickedRows.Sample(clustering.Totals.Sizes.Sum(), MaxRows));
 
     private static double? SilhouetteOf(FeatureBlock sample, int[] labels)
     {
@@ -53,11 +53,11 @@ internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, Plan
         {
             var sample = merged.ToBlock();
             var (labels, scatter) = (Model.Assign(sample).Labels, ScatterTree.Of(sample).Finish());
-            var plane = new Projection(scatter.Means, [.. PrincipalAxes.Of(scatter, MostRank).Take(2).Select(axis => axis.Axis)]);
+            var plane = new Projection(scatter.Means, [.. PrincipalAxes.Of(scatter, MaxRank).Take(2).Select(axis => axis.Axis)]);
             var points = Place(sample, row => labels[row]);
             return new Trained<ClusterSample>(new ClusterSample(
                 SilhouetteOf(sample, labels),
-                Array.ConvertAll(PickedRows.Sample(points.Length, MostPoints), row => points[row]),
+                Array.ConvertAll(PickedRows.Sample(points.Length, MaxPoints), row => points[row]),
                 Place(new PickedRows([.. Model.Centers.Select((center, i) => new PickedRow(i, center))]).ToBlock(), row => row)));
 
             PlanePoint[] Place(FeatureBlock rows, Func<int, int> cluster)

@@ -5,11 +5,11 @@ namespace Cluster.Learning.Training;
 /// <summary>Scikit-learn's <c>KMeans</c>: <see cref="Seeding"/> and <see cref="LloydPass"/>, once for each start.</summary>
 internal sealed record KMeansTrainer : IKept
 {
-    public const int MostClusters = 1000;
-    public const int MostFeatures = 2000;
+    public const int MaxClusters = 1000;
+    public const int MaxFeatures = 2000;
 
     /// <summary>The most numbers in all centers. Each round sends them to every silo.</summary>
-    public const int MostNumbers = 250_000;
+    public const int MaxNumbers = 250_000;
 
     public int NClusters { get; init; } = 8;
 
@@ -30,13 +30,13 @@ internal sealed record KMeansTrainer : IKept
     /// <exception cref="TableException">A setting is out of range.</exception>
     public TrainingStep<Clustering> Start(int features)
     {
-        var error = NClusters is < 1 or > MostClusters ? $"NClusters is {NClusters}. It must be between 1 and {MostClusters:N0}."
+        var error = NClusters is < 1 or > MaxClusters ? $"NClusters is {NClusters}. It must be between 1 and {MaxClusters:N0}."
             : NInit < 1 ? $"NInit is {NInit}. It must be at least 1."
             : MaxIter < 1 ? $"MaxIter is {MaxIter}. It must be at least 1."
             : !double.IsFinite(Tol) || Tol < 0 ? $"Tol is {Tol}. It must be a number of at least 0."
-            : features > MostFeatures ? $"There are {features:N0} features, and KMeans takes up to {MostFeatures:N0}. Drop some columns."
-            : features * NClusters > MostNumbers
-                ? $"{NClusters:N0} clusters times {features:N0} features exceed {MostNumbers:N0}. Lower NClusters, or put a PCA first."
+            : features > MaxFeatures ? $"There are {features:N0} features, and KMeans takes up to {MaxFeatures:N0}. Drop some columns."
+            : features * NClusters > MaxNumbers
+                ? $"{NClusters:N0} clusters times {features:N0} features exceed {MaxNumbers:N0}. Lower NClusters, or put a PCA first."
             : Init is not null && (Init.Length != NClusters || !Init.All(IsCenter))
                 ? $"Init must have {NClusters} centers (NClusters), each with {features} finite numbers: one per feature."
             : null;

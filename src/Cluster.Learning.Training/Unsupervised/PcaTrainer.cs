@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 internal sealed record PcaTrainer
 {
     /// <summary>The driver's time grows with the cube of this.</summary>
-    public const int MostFeatures = 1024;
+    public const int MaxFeatures = 1024;
 
     /// <summary>A count, a share of the variance below 1, or infinity for all components.</summary>
     public double NComponents { get; init; } = double.PositiveInfinity;
@@ -16,8 +16,8 @@ internal sealed record PcaTrainer
     /// <exception cref="TableException">A setting is out of range.</exception>
     public TrainingStep<Projection> Start(int features)
     {
-        if (features > MostFeatures)
-            throw new TableException($"There are {features:N0} features, and PCA takes up to {MostFeatures:N0}. Drop some columns.");
+        if (features > MaxFeatures)
+            throw new TableException($"There are {features:N0} features, and PCA takes up to {MaxFeatures:N0}. Drop some columns.");
         Check(features, "features");
         return new ScatterPass(this);
     }
@@ -46,7 +46,7 @@ internal sealed record PcaTrainer
                 throw new TableException("PCA needs at least two rows that differ in a feature.");
 
             var (axes, squares) = (new List<double[]>(), new List<double>());
-            foreach (var (sum, axis) in PrincipalAxes.Of(scatter, (int)Math.Min(scatter.Rows - 1, MostFeatures)))
+            foreach (var (sum, axis) in PrincipalAxes.Of(scatter, (int)Math.Min(scatter.Rows - 1, MaxFeatures)))
             {
                 axes.Add(axis);
                 squares.Add(sum);

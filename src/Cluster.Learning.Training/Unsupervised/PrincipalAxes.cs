@@ -16,7 +16,7 @@ internal static class PrincipalAxes
     /// <summary>Vectors are orthogonal if the cosine of their angle is below this.</summary>
     private const double Orthogonal = 1e-14;
 
-    private const int MostSweeps = 60;
+    private const int MaxSweeps = 60;
 
     /// <summary>One unit vector per column with the sum of squares along it, largest first.</summary>
     /// <param name="scatter">The matrix.</param>
@@ -29,7 +29,7 @@ internal static class PrincipalAxes
         // The first sweep rotates by the tiniest angles too. They matter between a column of nanoseconds and one of flags.
         for (var sweep = 0; Sweep(vectors, sweep == 0 ? 0 : Orthogonal); sweep++)
         {
-            if (sweep == MostSweeps)
+            if (sweep == MaxSweeps)
                 throw new ArithmeticException("The principal components do not converge. Scale the columns with a StandardScaler.");
         }
         foreach (var vector in vectors.OrderByDescending(vector => Dot(vector, vector)))

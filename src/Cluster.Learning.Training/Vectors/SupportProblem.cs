@@ -25,7 +25,7 @@ internal sealed record SupportChange(long[] Rows, double[][] Features, double[] 
 internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
 {
     /// <summary>The most rounds. Problems that can be solved at all need a few hundred.</summary>
-    public const int MostRounds = 10_000;
+    public const int MaxRounds = 10_000;
 
     /// <summary>All changes, the oldest first.</summary>
     public ImmutableList<SupportChange> Changes { get; init; } = [];
@@ -43,13 +43,13 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
     /// Problems with up to so many rows are solved in one round. Of many classes each pair is such a problem, and rounds would cost more
     /// than the solution.
     /// </summary>
-    private const int MostTogether = 1536;
+    private const int MaxTogether = 1536;
 
     /// <summary>
     /// How many rows are solved at once. A problem that takes many rounds has many coefficients at no bound (C is large), which settle only
     /// when most of them are solved together.
     /// </summary>
-    public int Size => Rows <= MostTogether ? (int)Rows : 512 << Math.Min(Changes.Count / 16, 3);
+    public int Size => Rows <= MaxTogether ? (int)Rows : 512 << Math.Min(Changes.Count / 16, 3);
 
     /// <summary>How many of the worst rows the next round needs.</summary>
     public int Wanted => Working.Length == 0 ? Size : Size / 2;
@@ -61,10 +61,10 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
         if (violation < conditions.Tolerance)
             return this with { IsSolved = true };
 
-        if (Changes.Count >= MostRounds)
+        if (Changes.Count >= MaxRounds)
         {
             throw new InvalidOperationException(
-                $"The training is {violation:g2} from an optimum after {MostRounds:N0} rounds. "
+                $"The training is {violation:g2} from an optimum after {MaxRounds:N0} rounds. "
                 + $"Standardise the columns, or use a smaller C or a larger Tol.");
         }
 

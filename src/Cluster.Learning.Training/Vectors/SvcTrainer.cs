@@ -6,15 +6,15 @@ namespace Cluster.Learning.Training;
 internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifier>
 {
     /// <summary>The most classes. Each pair of them is a problem of its own.</summary>
-    public const int MostClasses = 1000;
+    public const int MaxClasses = 1000;
 
     protected override double FreeError => 0;
 
     protected override int CountClasses(ColumnRange target) =>
         !target.IsWhole || target.Smallest < 0
             ? throw new InvalidOperationException("The target of a classifier must hold class numbers: 0, 1, 2 and so on.")
-        : target.Largest >= MostClasses ? throw new InvalidOperationException(
-            $"The target has class numbers up to {target.Largest}; SVC takes at most {MostClasses} classes. Use SVR to predict a quantity.")
+        : target.Largest >= MaxClasses ? throw new InvalidOperationException(
+            $"The target has class numbers up to {target.Largest}; SVC takes at most {MaxClasses} classes. Use SVR to predict a quantity.")
         : (int)target.Largest + 1;
 
     protected override SupportProblem[] Problems(long[] rows)

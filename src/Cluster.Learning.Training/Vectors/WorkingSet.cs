@@ -13,7 +13,7 @@ namespace Cluster.Learning.Training;
 internal sealed class WorkingSet : IDisposable
 {
     // A bound for the rare problem that a few rows cannot settle: others may have to change first.
-    private const int MostSteps = 1 << 17;
+    private const int MaxSteps = 1 << 17;
 
     // What two rows without any distance are taken to have, as in LIBSVM.
     private const double SmallestCurvature = 1e-12;
@@ -75,7 +75,7 @@ internal sealed class WorkingSet : IDisposable
 
     private bool TrySolve(double tolerance)
     {
-        for (var step = 0; step < MostSteps; step++)
+        for (var step = 0; step < MaxSteps; step++)
         {
             var up = FindRising(out var highest);
             var upKernels = Kernels(up);

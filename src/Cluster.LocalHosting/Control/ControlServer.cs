@@ -14,7 +14,7 @@ namespace Cluster.LocalHosting.Control;
 /// <summary>Serves the control API that <see cref="ControlClient"/> documents. It listens on loopback and requires a token.</summary>
 internal sealed class ControlServer : IAsyncDisposable
 {
-    private const int MostLines = 2_000;
+    private const int MaxLines = 2_000;
 
     private readonly IControlledApplication _application;
     private readonly string _token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(24));
@@ -131,9 +131,9 @@ internal sealed class ControlServer : IAsyncDisposable
 
     private Task SendLogsAsync(string name, HttpContext context, int tail = 200, bool follow = false)
     {
-        if (tail is < 0 or > MostLines)
+        if (tail is < 0 or > MaxLines)
         {
-            throw new RequestRefusedException(400, $"tail cannot be {tail}. Use 0 to {MostLines}; the log file has all lines.");
+            throw new RequestRefusedException(400, $"tail cannot be {tail}. Use 0 to {MaxLines}; the log file has all lines.");
         }
 
         var names = _application.NamesOf(name);

@@ -14,7 +14,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     private const string Silo = "silo";
     private const string Dashboard = "dashboard";
     private const string Tour = "tour";
-    private const int MostSilos = 32;
+    private const int MaxSilos = 32;
 
     private readonly ClusterPrograms _programs;
     private readonly AppHostOptions _options;
@@ -215,9 +215,9 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
             throw new RequestRefusedException(400, $"'{group}' has no replicas. These groups have: {Silo}.");
         }
 
-        _silos = count is >= 1 and <= MostSilos
+        _silos = count is >= 1 and <= MaxSilos
             ? count
-            : throw new RequestRefusedException(400, $"'{group}' cannot have {count} replicas. Use 1 to {MostSilos}.");
+            : throw new RequestRefusedException(400, $"'{group}' cannot have {count} replicas. Use 1 to {MaxSilos}.");
         _ = ScaleAsync();
     }
 

@@ -15,7 +15,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     private const long LeastBytes = 4 << 20;
 
     /// <summary>Copying a larger file would take too long for the query that waits for it.</summary>
-    private const long MostBytes = 1L << 30;
+    private const long MaxBytes = 1L << 30;
 
     private static readonly Dictionary<string, Entry> Known = new(StringComparer.Ordinal);
 
@@ -26,7 +26,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     /// <param name="rows">Makes the query for all its rows and columns.</param>
     public string? Find(DuckDBConnection database, string table, string reading, Func<string> rows)
     {
-        if (FileVersion.Of(table) is not { Bytes: >= LeastBytes } version || version.Bytes > Math.Min(maxBytes, MostBytes))
+        if (FileVersion.Of(table) is not { Bytes: >= LeastBytes } version || version.Bytes > Math.Min(maxBytes, MaxBytes))
         {
             return null;
         }

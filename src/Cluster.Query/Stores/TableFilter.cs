@@ -11,10 +11,10 @@ namespace Cluster.Query;
 /// </summary>
 internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonNode, object?> valueOf)
 {
-    private const int MostDepth = 12;
+    private const int MaxDepth = 12;
 
     /// <summary>The silo compares each value of a list with each file.</summary>
-    private const int MostValues = 1000;
+    private const int MaxValues = 1000;
 
     private static readonly RowFilter Unknown = new(FilterKind.Unknown);
 
@@ -55,7 +55,7 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         var children = (condition["children"] as JsonArray ?? []).OfType<JsonNode>().ToList();
         return Text(condition, "type")! switch
         {
-            _ when depth > MostDepth => Unknown,
+            _ when depth > MaxDepth => Unknown,
             "CONJUNCTION_AND" => new(FilterKind.And, Parts: children.ConvertAll(child => Read(child, depth + 1))),
             "CONJUNCTION_OR" => new(FilterKind.Or, Parts: children.ConvertAll(child => Read(child, depth + 1))),
             "OPERATOR_IS_NULL" => new(FilterKind.IsNull, Column(children[0])),
@@ -80,7 +80,7 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         ? new(FilterKind.And, Parts: [Compare(FilterKind.AtLeast, column, lower), Compare(FilterKind.AtMost, column, upper)])
         : Unknown;
 
-    private RowFilter In(JsonNode column, List<object?> values) => values.Count is > 0 and <= MostValues
+    private RowFilter In(JsonNode column, List<object?> values) => values.Count is > 0 and <= MaxValues
         ? new(FilterKind.Or, Parts: values.ConvertAll(value => Compare(FilterKind.Equal, column, value)))
         : Unknown;
 

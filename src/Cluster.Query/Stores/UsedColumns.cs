@@ -13,7 +13,7 @@ namespace Cluster.Query;
 /// </summary>
 internal sealed class UsedColumns(TableUses uses, JsonNode query)
 {
-    private const int MostKnown = 64;
+    private const int MaxKnown = 64;
     private const string NotFetched = "cluster column not fetched";
 
     /// <summary>The unread columns by the hash of a reading, which spells out its columns and their types.</summary>
@@ -45,7 +45,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
 
     private List<ResultColumn> Unread(DuckDBConnection database, IReadOnlyList<string> files, string rows)
     {
-        if (_unread.Count == MostKnown)
+        if (_unread.Count == MaxKnown)
         {
             _unread.Clear();
         }

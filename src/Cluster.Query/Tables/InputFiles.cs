@@ -9,7 +9,7 @@ namespace Cluster.Query;
 internal sealed class InputFiles
 {
     /// <summary>With more files than this, their row counts are not needed.</summary>
-    private const int MostCounted = 64;
+    private const int MaxCounted = 64;
 
     /// <summary>A table that is this many times smaller than the largest is never divided by itself.</summary>
     private const int MuchSmaller = 16;
@@ -218,7 +218,7 @@ internal sealed class InputFiles
     /// <summary>Adds the row counts from the Parquet footers.</summary>
     private TableFiles Count(TableFiles table)
     {
-        if (table.Files.Count > MostCounted)
+        if (table.Files.Count > MaxCounted)
         {
             return table;
         }

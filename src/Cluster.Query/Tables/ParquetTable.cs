@@ -12,7 +12,7 @@ internal static partial class ParquetTable
     /// <summary>Most writers leave NaN out of a column's bounds, as Parquet specifies. Without this, DuckDB filters by them.</summary>
     public const string WithNaN = "can_have_nan = true";
 
-    private const int MostDigits = 38;
+    private const int MaxDigits = 38;
 
     public static TableReading Read(DuckDBConnection database, IReadOnlyList<string> files)
     {
@@ -110,7 +110,7 @@ internal static partial class ParquetTable
     /// </summary>
     private static string Widest(string common, IEnumerable<string> types) => Scale(common) < 0 || types.Max(Scale) <= Scale(common)
         ? common
-        : string.Create(CultureInfo.InvariantCulture, $"DECIMAL({MostDigits},{types.Max(Scale)})");
+        : string.Create(CultureInfo.InvariantCulture, $"DECIMAL({MaxDigits},{types.Max(Scale)})");
 
     private static int Scale(string type) =>
         DecimalType().Match(type) is { Success: true } found ? int.Parse(found.Groups[1].ValueSpan, CultureInfo.InvariantCulture) : -1;

@@ -7,7 +7,7 @@ namespace Cluster.Query;
 /// <param name="Groups">The files by layout.</param>
 internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
 {
-    private const int MostWarnings = 10;
+    private const int MaxWarnings = 10;
 
     /// <summary>Whether only the first rows were inspected. A later row may then fail a query, and all rows must be inspected.</summary>
     public bool IsSampled { get; init; }
@@ -80,8 +80,8 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     {
         var all = Warnings.Where(warning => warning.Column is null || query.MayRead(warning.Column))
             .Select(warning => warning.Text).ToList();
-        return all.Count <= MostWarnings
+        return all.Count <= MaxWarnings
             ? all
-            : [.. all[..MostWarnings], $"There are {all.Count - MostWarnings} more warnings for this table."];
+            : [.. all[..MaxWarnings], $"There are {all.Count - MaxWarnings} more warnings for this table."];
     }
 }

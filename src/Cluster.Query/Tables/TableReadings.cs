@@ -21,7 +21,7 @@ internal static class TableReadings
     /// <summary>Matches DuckDB's sample size for type inference.</summary>
     public const int SampleRows = 20_480;
 
-    private const int MostKnown = 256;
+    private const int MaxKnown = 256;
 
     private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading? Reading)> Known = [];
 
@@ -46,7 +46,7 @@ internal static class TableReadings
         var reading = Inspect(database, table, isWhole, folder, mostBytes);
         if (isSettled && reading is not { IsCopy: true })
         {
-            if (Known.Count == MostKnown)
+            if (Known.Count == MaxKnown)
             {
                 Known.Clear();
             }

@@ -10,7 +10,7 @@ internal sealed class TableFileWriter(
     long fileBytes)
 {
     /// <summary>With more partitions, DuckDB closes files and begins new ones all the time.</summary>
-    public const int MostOpen = 1000;
+    public const int MaxOpen = 1000;
 
     /// <summary>A partition's file may have this many times the usual size, because dividing it means writing it again.</summary>
     private const int MaxOversize = 4;
@@ -46,7 +46,7 @@ internal sealed class TableFileWriter(
     {
         try
         {
-            var limit = new FolderLimit(folder, MostOpen, TimeSpan.FromSeconds(1), TooManyFiles) { SizeOf = _ => 1 };
+            var limit = new FolderLimit(folder, MaxOpen, TimeSpan.FromSeconds(1), TooManyFiles) { SizeOf = _ => 1 };
             return limit.Run(command, () => Copy(query, "all"));
         }
         catch (Exception e) when (e is QueryException { Message: TooManyFiles }

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Backup;
 internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, MessageLimit limit, TimeProvider time)
     : Grain, IBackupGrain, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _ending = new();
     private Stream? _download;
@@ -28,7 +28,8 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _calledAt = time.GetTimestamp();
-        this.RegisterGrainTimer(() => time.GetElapsedTime(_calledAt) > Patience ? EndAsync() : Task.CompletedTask, Patience, Patience / 6);
+        this.RegisterGrainTimer(
+            () => time.GetElapsedTime(_calledAt) > IdleTimeout ? EndAsync() : Task.CompletedTask, IdleTimeout, IdleTimeout / 6);
         return Task.CompletedTask;
     }
 
@@ -90,7 +91,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     public void Dispose() => _ending.Dispose();
 
     private static ClusterException Interrupted() => new(
-        $"The transfer was interrupted: its silo has ended, or received nothing for {Patience.TotalSeconds:0} s. Try again.");
+        $"The transfer was interrupted: its silo has ended, or received nothing for {IdleTimeout.TotalSeconds:0} s. Try again.");
 
     /// <summary>The pipe applies back-pressure from the client, and propagates the writer's failure.</summary>
     private Stream BeginBackup()

@@ -11,7 +11,7 @@ internal sealed class BackupSource(
     TimeProvider time)
 {
     /// <summary>How long a backup waits for shards that are changing their replicas.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -38,10 +38,10 @@ internal sealed class BackupSource(
 
             await Task.Delay(Pause, time, cancellationToken);
         }
-        while (time.GetElapsedTime(began) < Patience);
+        while (time.GetElapsedTime(began) < RetryTimeout);
 
         throw new ClusterException(
-            $"For {Patience.TotalSeconds:0} s there was no moment at which grain storage and a majority of each register's replicas "
+            $"For {RetryTimeout.TotalSeconds:0} s there was no moment at which grain storage and a majority of each register's replicas "
             + "answered. No backup was written. See 'cluster status'; where disks are lost for good, run 'cluster recover'.");
     }
 

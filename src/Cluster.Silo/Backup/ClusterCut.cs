@@ -7,7 +7,7 @@ namespace Cluster.Silo.Backup;
 /// </summary>
 internal sealed class ClusterCut : IAsyncDisposable
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Guid _id = Guid.NewGuid();
     private readonly IReadOnlyList<BackupSilo> _silos;
@@ -69,7 +69,7 @@ internal sealed class ClusterCut : IAsyncDisposable
     {
         while (true)
         {
-            await Task.Delay(Pace, time, _ending.Token);
+            await Task.Delay(PollInterval, time, _ending.Token);
 
             // Ignore failures: the call that needs the lease detects that it has expired.
             Task renewal = KeepAsync(_isHeld ? FrozenReplicas.HoldFor : TimeSpan.Zero);

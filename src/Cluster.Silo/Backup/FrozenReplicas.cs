@@ -94,7 +94,7 @@ internal sealed class FrozenReplicas(
     /// <summary>
     /// Fails all held and future acknowledgments when the silo stops for a recovery, because the new state may lack those writes.
     /// </summary>
-    public void RefuseForGood()
+    public void RejectPermanently()
     {
         var refusal = new IOException("The silo stops for a recovery.");
         lock (_gate)

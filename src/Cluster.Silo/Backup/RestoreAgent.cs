@@ -29,7 +29,7 @@ internal sealed partial class RestoreAgent(
     /// <summary>EX_TEMPFAIL from sysexits.h. Supervisors restart a process that exits with a nonzero code.</summary>
     public const int RestartExitCode = 75;
 
-    private static readonly TimeSpan WaitingPace = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WaitingInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Allows time for the response to reach the client that ordered the restore.</summary>
     private static readonly TimeSpan StopAfter = TimeSpan.FromMilliseconds(500);
@@ -66,7 +66,7 @@ internal sealed partial class RestoreAgent(
         _stopsFor = order.Id;
         LogStopping(logger);
         if (order.IsRecovery)
-            frozen.RefuseForGood();
+            frozen.RejectPermanently();
         await Task.Delay(StopAfter, time, stopping);
         Environment.ExitCode = RestartExitCode;
         lifetime.StopApplication();
@@ -104,7 +104,7 @@ internal sealed partial class RestoreAgent(
                 continue;
             if (awaited != told)
                 LogWaiting(logger, told = awaited);
-            await Task.Delay(WaitingPace, time, cancellationToken);
+            await Task.Delay(WaitingInterval, time, cancellationToken);
         }
 
         _startedAfter = order?.Applied ?? 0;

@@ -20,7 +20,7 @@ internal sealed class RestoreSeed(
     TimeProvider time)
 {
     /// <summary>A full silo exceeds its quota somewhat, because internal writes continue. Its backup must still be restorable.</summary>
-    private const double MostOfQuota = 1.5;
+    private const double MaxOfQuota = 1.5;
 
     /// <summary>Silos that miss the notification find the order by polling well within this time.</summary>
     private static readonly TimeSpan HoldUntilStopped = TimeSpan.FromSeconds(25);
@@ -162,7 +162,7 @@ internal sealed class RestoreSeed(
             local.Name, floor, copies => LockEpochs.Raise(copies, present, now - asOf, now - founded, tokensAbove), cancellationToken);
 
         // A seed that ran out of memory would do so after the old state was replaced, and at each start.
-        return staged.Bytes <= space.Quota * MostOfQuota ? floor : throw new ClusterException(string.Create(
+        return staged.Bytes <= space.Quota * MaxOfQuota ? floor : throw new ClusterException(string.Create(
             CultureInfo.InvariantCulture,
             $"The registers take {staged.Bytes / 1048576.0:N0} MiB. Silo {local.Name} has to hold them all at first, and its quota is "
             + $"{space.Quota / 1048576.0:N0} MiB. Nothing was changed. "

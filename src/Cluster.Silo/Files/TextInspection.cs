@@ -5,7 +5,7 @@ namespace Cluster.Silo.Files;
 /// <summary>Samples listed files before they are read, to detect their formats and reject those that are not text.</summary>
 internal static class TextInspection
 {
-    private const int MostNamed = 3;
+    private const int MaxNamed = 3;
 
     /// <summary>
     /// Returns the files with their formats. Unsplittable files come last. Silos of version 0.1 would split them, and this order keeps the
@@ -46,9 +46,9 @@ internal static class TextInspection
         if (refused.Count > 0)
         {
             var all = string.Join(
-                " ", refused.Take(MostNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
+                " ", refused.Take(MaxNamed).Select(file => $"The input file {file.File.Path} is {file.Name}. {file.Remedy}"));
             throw new InputException(
-                refused.Count > MostNamed ? $"{all} {refused.Count - MostNamed:N0} more files are not text either." : all);
+                refused.Count > MaxNamed ? $"{all} {refused.Count - MaxNamed:N0} more files are not text either." : all);
         }
 
         return [.. inspected.OrderBy(file => file.Format is { CanSplit: false })];

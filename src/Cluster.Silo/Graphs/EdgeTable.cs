@@ -16,10 +16,10 @@ namespace Cluster.Silo.Graphs;
 internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, int To, int? Weight, bool IsUndirected)
 {
     /// <summary>The most rows of a part, and the most edges into a vertex. Either must fit into one array.</summary>
-    public const int MostTogether = 50_000_000;
+    public const int MaxTogether = 50_000_000;
 
-    private const int MostRows = 1_000_000_000;
-    private const int MostChunks = 64;
+    private const int MaxRows = 1_000_000_000;
+    private const int MaxChunks = 64;
 
     private static readonly string[] UsualFrom = ["source", "src", "from", "FromNodeId", "SrcNId"];
     private static readonly string[] UsualTo = ["target", "dst", "to", "ToNodeId", "DstNId"];
@@ -30,7 +30,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
     public DeclaredGraph? Declared { get; init; }
 
     /// <summary>The usual size of a chunk. The sizes of blocks and of small graphs follow from it.</summary>
-    public static int ChunkRows(LearningServices services) => Math.Min(services.Options.BlockBytes, MostRows / MostChunks);
+    public static int ChunkRows(LearningServices services) => Math.Min(services.Options.BlockBytes, MaxRows / MaxChunks);
 
     public static async Task<EdgeTable> FindAsync(
         ReadGraphTask task, LearningServices services, TrainingWorkers workers, CancellationToken cancellationToken)
@@ -38,13 +38,13 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         services.Files.CheckInputs(task.Paths, cancellationToken);
         var options = task.Options;
         var source = await TableSource.FindAsync(new(task.Paths, options.Format), services, workers, isEdgeList: true, cancellationToken);
-        if (source.Rows > MostRows)
-            throw new TableException($"The table has {source.Rows:N0} rows, and a graph can have {MostRows:N0} edges. Filter it first.");
-        if (source.Parts.MaxBy(part => part.Range.Rows) is { Range.Rows: > MostTogether } large)
+        if (source.Rows > MaxRows)
+            throw new TableException($"The table has {source.Rows:N0} rows, and a graph can have {MaxRows:N0} edges. Filter it first.");
+        if (source.Parts.MaxBy(part => part.Range.Rows) is { Range.Rows: > MaxTogether } large)
         {
             throw new TableException(
                 $"{source.Files[large.File].File.Path} has {large.Range.Rows:N0} rows that can only be read together, and the limit is "
-                + $"{MostTogether:N0}. Split the file, or write it as uncompressed CSV.");
+                + $"{MaxTogether:N0}. Split the file, or write it as uncompressed CSV.");
         }
 
         var file = source.Files[0];
@@ -55,7 +55,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
 
         // Each silo gets equally many chunks.
         var (count, silos) = ((source.Rows - 1) / ChunkRows(services) + 1, Math.Max(1, services.Hosts.Active.Count));
-        count = count <= silos ? count : (Math.Min(count, MostChunks) + silos - 1) / silos * silos;
+        count = count <= silos ? count : (Math.Min(count, MaxChunks) + silos - 1) / silos * silos;
         var rows = source.Rows / count + 1;
         var chunks = source.Parts.Index().GroupBy(part => part.Item.FirstRow / rows, part => part.Index).Select(chunk => chunk.ToArray());
         var declared = DeclaredGraph.Of(source);

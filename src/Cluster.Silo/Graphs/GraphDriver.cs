@@ -17,7 +17,7 @@ internal sealed class GraphDriver(
     /// <summary>A round with fewer senders takes less time than waking the worker threads.</summary>
     private const int FewSenders = 256;
 
-    private const int MostSentBytes = 32 << 20;
+    private const int MaxSentBytes = 32 << 20;
 
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
@@ -134,7 +134,7 @@ internal sealed class GraphDriver(
 
     private async Task<Partial?> DeliverAsync(GraphRun run, Frontier senders, bool isHere)
     {
-        if (isHere || senders.Bytes <= Math.Min(MostSentBytes, _services.Messages.WholeBytes / 2))
+        if (isHere || senders.Bytes <= Math.Min(MaxSentBytes, _services.Messages.WholeBytes / 2))
             return await ComputeAsync(new DeliverWork(run, senders), run.Layout.Blocks, isHere);
         var name = $"values-{Guid.NewGuid():N}";
         _files.Write(name, senders);

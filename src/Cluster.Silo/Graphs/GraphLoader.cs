@@ -9,7 +9,7 @@ namespace Cluster.Silo.Graphs;
 internal sealed class GraphLoader(LearningServices services, TrainingWorkers workers, CancellationToken cancellationToken)
 {
     /// <summary>Bounds a round's answers, which must fit into one array.</summary>
-    public const long MostVertexBytes = 512 << 20;
+    public const long MaxVertexBytes = 512 << 20;
 
     /// <summary>Each block reads from each run, so a large graph gets larger blocks instead of more.</summary>
     private const int ManyBlocks = 256;
@@ -62,8 +62,8 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
         var stored = vertices.InDegrees.Sum();
         if (stored == 0)
             throw new TableException("No row has two vertices, and a graph needs at least one edge. Check the columns and the separator.");
-        if (Array.FindIndex(vertices.InDegrees, degree => degree > EdgeTable.MostTogether) is >= 0 and var hub)
-            throw new TableException($"More than {EdgeTable.MostTogether:N0} edges lead to '{vertices.IdOf(hub)}'. Merge repeated edges.");
+        if (Array.FindIndex(vertices.InDegrees, degree => degree > EdgeTable.MaxTogether) is >= 0 and var hub)
+            throw new TableException($"More than {EdgeTable.MaxTogether:N0} edges lead to '{vertices.IdOf(hub)}'. Merge repeated edges.");
         files.Write(GraphFiles.VerticesName, vertices);
 
         var starts = vertices.Cut(Math.Max(EdgeTable.ChunkRows(services) / 4, stored / ManyBlocks));
@@ -81,7 +81,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
 
     private async Task<VertexTable?> FindVerticesAsync(EdgeTable table)
     {
-        var work = new FindVerticesWork(table, Math.Min(MostVertexBytes, services.Options.MemoryBytes));
+        var work = new FindVerticesWork(table, Math.Min(MaxVertexBytes, services.Options.MemoryBytes));
         var found = ((FoundVertices)(await ComputeAsync(work, table.Chunks.Length))!).Vertices;
         return table.Declared is { } declared ? declared.Complete(found, work.MostBytes) : found;
     }

@@ -30,7 +30,7 @@ internal sealed record FoundVertices(VertexTable? Vertices, long MostBytes) : Pa
 
     public static TableException TooMany(long count, long maxBytes) => new(
         $"The graph has {count:N0} vertices or more, which exceed the limit of {maxBytes >> 20:N0} MiB "
-        + $"(Cluster:Learning:MemoryBytes, up to {GraphLoader.MostVertexBytes >> 20} MiB). Filter the edges, or use integers as IDs.");
+        + $"(Cluster:Learning:MemoryBytes, up to {GraphLoader.MaxVertexBytes >> 20} MiB). Filter the edges, or use integers as IDs.");
 
     public override Partial Merge(Partial other) =>
         Of(((FoundVertices)other).Vertices is { } more ? Vertices?.Union(more) : null, MostBytes);
@@ -48,7 +48,7 @@ internal sealed record ProfileWeightsWork(EdgeTable Table) : Work
 internal sealed record WriteRunsWork(EdgeTable Table, int[] Starts, SourceColumn? Weight) : ChunkWork(Table)
 {
     /// <summary>Sums of such weights cannot overflow.</summary>
-    private const double MostWeight = 1e200;
+    private const double MaxWeight = 1e200;
 
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
@@ -57,7 +57,7 @@ internal sealed record WriteRunsWork(EdgeTable Table, int[] Starts, SourceColumn
             || (files.Vertices.Find(rows.Vertices) is var numbers && Array.Exists(numbers, number => number < 0)))
             throw new TableException("A file has changed while it was read. Read it again.");
         var weights = Weight is null ? null : Table.ReadWeights(unit, Weight, cancellationToken);
-        if (FindWeight(weight => double.IsNaN(weight) || Math.Abs(weight) > MostWeight) is { } place)
+        if (FindWeight(weight => double.IsNaN(weight) || Math.Abs(weight) > MaxWeight) is { } place)
             throw new TableException($"The weight in {place} is missing, or beyond 1e200. Correct it, or remove the row.");
 
         var (bytes, offsets) = rows.Group(numbers, Starts, weights, Table.IsUndirected);

@@ -30,9 +30,9 @@ internal sealed partial class MembershipStoreWatch(
     ILogger<MembershipStoreWatch> logger) : BackgroundService
 {
     /// <summary>The silo exits after this many consecutive reads without its row. A store being restored may lack it briefly.</summary>
-    private const int MostMisses = 2;
+    private const int MaxMisses = 2;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
 
     private volatile Outage? _outage;
     private volatile int _misses;
@@ -97,7 +97,7 @@ internal sealed partial class MembershipStoreWatch(
             }
 
             var reason = failure is TimeoutException
-                ? $"The last question had no answer within {Patience.TotalSeconds:0} s."
+                ? $"The last question had no answer within {ReadTimeout.TotalSeconds:0} s."
                 : failure.Message;
             _outage = new Outage(_outage?.Since ?? time.GetTimestamp(), reason);
         }
@@ -111,19 +111,20 @@ internal sealed partial class MembershipStoreWatch(
     {
         try
         {
-            return await table.ReadRowAsync(local.SiloAddress, stoppingToken).WaitAsync(Patience, time, stoppingToken);
+            return await table.ReadRowAsync(local.SiloAddress, stoppingToken).WaitAsync(ReadTimeout, time, stoppingToken);
         }
         catch (Exception failure) when (failure is not (TimeoutException or OperationCanceledException))
         {
-            await table.InitializeMembershipTableAsync(tryInitTableVersion: true, stoppingToken).WaitAsync(Patience, time, stoppingToken);
-            return await table.ReadAllAsync(stoppingToken).WaitAsync(Patience, time, stoppingToken);
+            await table.InitializeMembershipTableAsync(tryInitTableVersion: true, stoppingToken)
+                .WaitAsync(ReadTimeout, time, stoppingToken);
+            return await table.ReadAllAsync(stoppingToken).WaitAsync(ReadTimeout, time, stoppingToken);
         }
     }
 
     private void Count(bool isMember)
     {
         _misses = isMember ? 0 : _misses + 1;
-        if (_misses == MostMisses)
+        if (_misses == MaxMisses)
         {
             fatal.OnFatalException(
                 this,

@@ -9,7 +9,7 @@ namespace Cluster.Silo.Health;
 /// </summary>
 internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, TimeProvider time) : IHealthCheck
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
@@ -18,7 +18,7 @@ internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, T
         {
             try
             {
-                await database.PingAsync(cancellationToken).WaitAsync(Patience, time, cancellationToken);
+                await database.PingAsync(cancellationToken).WaitAsync(PingTimeout, time, cancellationToken);
                 reached.Add($"{database.Name} ({database.Kind})");
             }
             catch (Exception failure) when (failure is not OperationCanceledException)

@@ -21,7 +21,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     /// <summary>A scan skips shards and clients that take longer. Their deadlocks are found once they respond again.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan CollectTimeout = TimeSpan.FromMilliseconds(300);
 
     private readonly DeadlockFinder _finder = new();
     private readonly SortedSet<int> _suspects = [];
@@ -69,7 +69,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
         {
             _pause = _isTold ? ShortestPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
             _isTold = false;
-            var items = Task.WhenAll(further.Select(waits => waits.CollectAsync(Patience)));
+            var items = Task.WhenAll(further.Select(waits => waits.CollectAsync(CollectTimeout)));
             var claims = await Task.WhenAll(_suspects.Select(CollectAsync));
             if (_finder.Look(
                 claims.OfType<ShardWaits>().SelectMany(GraphEntry.Of).Concat((await items).SelectMany(entries => entries))) is { } graph)
@@ -87,7 +87,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     {
         try
         {
-            var waits = await GrainFactory.GetGrain<ILockShardGrain>(shard).WaitsAsync(ofOwners: true).WaitAsync(Patience, time);
+            var waits = await GrainFactory.GetGrain<ILockShardGrain>(shard).WaitsAsync(ofOwners: true).WaitAsync(CollectTimeout, time);
             if (waits.Locks.Length == 0)
                 _suspects.Remove(shard);
             return waits;
@@ -103,7 +103,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     {
         var entries = graph.Entries.ToList();
         var attempts = entries.Select(entry => entry.Transaction).OfType<TransactionOrigin>().DistinctBy(origin => origin.Id).ToList();
-        var running = Task.WhenAll(further.Select(waits => waits.FindRunningAsync(attempts, Patience)));
+        var running = Task.WhenAll(further.Select(waits => waits.FindRunningAsync(attempts, CollectTimeout)));
         var standing = await Task.WhenAll(
             entries.OfType<ClaimEntry>().GroupBy(entry => (entry.Contender.Session, entry.Contender.Route)).Select(ConfirmAsync));
         var confirmed = DeadlockFinder.Confirmed(
@@ -123,7 +123,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
         try
         {
             var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route));
-            var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)]).WaitAsync(Patience, time);
+            var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)]).WaitAsync(CollectTimeout, time);
             return entries.Where((_, i) => answers[i]);
         }
         catch (Exception e) when (IsNoAnswer(e))

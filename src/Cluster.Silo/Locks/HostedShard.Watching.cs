@@ -23,7 +23,7 @@ internal sealed partial class HostedShard
     }
 
     /// <summary>Notifies watchers of changes. Runs after every step of the shard, and is free without watchers.</summary>
-    private void TellWatchers()
+    private void NotifyWatchers()
     {
         if (_watches.Count == 0 || _shard!.IsStopped)
             return;

@@ -73,7 +73,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             _outbox = outbox;
             shard.Receive(request, _host.Now);
             _outbox = null;
-            TellWatchers();
+            NotifyWatchers();
             Arm();
             return true;
         }
@@ -284,7 +284,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             _outbox = outbox;
             action(_shard!, _host.Now);
             _outbox = null;
-            TellWatchers();
+            NotifyWatchers();
             Arm();
         }
 

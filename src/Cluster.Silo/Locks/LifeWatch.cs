@@ -11,7 +11,7 @@ namespace Cluster.Silo.Locks;
 /// </summary>
 internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
 {
-    private static readonly TimeSpan TellAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan NotifyAgainAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Calls <paramref name="gone"/> once the lock is free, and retries until the call succeeds. Dispose the result to stop watching.
@@ -30,7 +30,7 @@ internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
             using (await session.ClaimAsync(new LockTerms(lifeLock, LockMode.Exclusive), "barrier", Timeout.InfiniteTimeSpan, end))
             {
                 while (!await TellAsync(lifeLock, gone))
-                    await Task.Delay(TellAgainAfter, session.Time, end);
+                    await Task.Delay(NotifyAgainAfter, session.Time, end);
             }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)

@@ -26,7 +26,7 @@ internal sealed class LockRecordKeeper(
     private const int FailuresUntilWarning = 3;
 
     private static readonly TimeSpan RoundInterval = Schedule.LockRecords.Interval;
-    private static readonly TimeSpan RowPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RowTimeout = TimeSpan.FromSeconds(2);
     private static readonly GrainType ShardType = GrainType.Create(LockShardGrain.TypeName);
 
     private readonly RegisterConfigurations? _configurations = services.GetService<RegisterConfigurations>();
@@ -56,7 +56,7 @@ internal sealed class LockRecordKeeper(
         await StoresOf(shard).FindAsync();
         var comparing = Task.Run(() => ReconcileAsync(shard, Wanted()));
         comparing.Ignore(); // the loop retries, and logs persistent failures
-        await ((Task)comparing).WaitAsync(RowPatience, host.Time)
+        await ((Task)comparing).WaitAsync(RowTimeout, host.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 

@@ -21,7 +21,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     public const string TypeName = "lockshard";
 
     /// <summary>How long activation is retried. Registers become available shortly after the silo starts.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
@@ -34,7 +34,7 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
         if ((uint)this.GetPrimaryKeyLong() >= LockShards.Count)
             throw new ArgumentOutOfRangeException(
                 nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
-        var end = host.Now + Patience;
+        var end = host.Now + WaitTimeout;
         while (_shard is null)
         {
             try

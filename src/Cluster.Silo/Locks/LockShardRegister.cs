@@ -16,9 +16,9 @@ namespace Cluster.Silo.Locks;
 internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterConfigurations configurations, int shard) : IRecordStore
 {
     /// <summary>A larger hand-over (some 20,000 claims) is written without its claims, and the clients reclaim them.</summary>
-    private const int MostBytes = 512 << 10;
+    private const int MaxBytes = 512 << 10;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan OperationTimeout = TimeSpan.FromSeconds(2);
 
     private readonly string _name = NameOf(shard);
 
@@ -42,7 +42,7 @@ internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterC
     public async Task<StoredRecord?> TryWriteAsync(StoredRecord over, LockShardRecord document)
     {
         var value = Encode(document);
-        if (value.Length > MostBytes && document.Claims is not null)
+        if (value.Length > MaxBytes && document.Claims is not null)
             value = Encode(document = document with { Claims = null });
         var reply = await ExecuteAsync(Op(RegisterOpKind.CompareAndSet) with { Value = value, Expected = (RegisterVersion)over.Version! });
         return reply.Kind == RegisterReplyKind.Done ? new StoredRecord(RecordHome.Register, document, reply.Version) : null;
@@ -57,7 +57,7 @@ internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterC
     }
 
     private RegisterOp Op(RegisterOpKind kind) =>
-        new() { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = _name, Kind = kind, Timeout = Patience };
+        new() { Id = new RegisterOpId(Guid.NewGuid(), 1), Name = _name, Kind = kind, Timeout = OperationTimeout };
 
     private async Task<RegisterReply> ExecuteAsync(RegisterOp op)
     {

@@ -3,7 +3,7 @@ namespace Cluster.Silo.Membership;
 /// <summary>Defaults that a silo derives from its container's host name and memory limit.</summary>
 internal static class ContainerDefaults
 {
-    private const long MostForData = 1L << 30;
+    private const long MaxForData = 1L << 30;
     private const long LeastForData = 16L << 20;
 
     /// <summary>
@@ -16,5 +16,5 @@ internal static class ContainerDefaults
     /// <summary>
     /// The memory budget for job data: 1 GiB, but at most a third of the process's memory, which training and grains also use.
     /// </summary>
-    public static long DataMemory(long available) => Math.Clamp(available / 3, LeastForData, MostForData);
+    public static long DataMemory(long available) => Math.Clamp(available / 3, LeastForData, MaxForData);
 }

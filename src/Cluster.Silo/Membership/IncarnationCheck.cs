@@ -12,7 +12,7 @@ namespace Cluster.Silo.Membership;
 internal sealed class IncarnationCheck(Serializer serializer)
 {
     /// <summary>Orleans' own limit.</summary>
-    private const int MostPreambleBytes = 1024;
+    private const int MaxPreambleBytes = 1024;
 
     /// <summary>Must come after TLS in the middleware of outbound connections.</summary>
     public void Enforce(IConnectionBuilder builder) => builder.Use(Before);
@@ -52,7 +52,7 @@ internal sealed class IncarnationCheck(Serializer serializer)
                 var reader = new SequenceReader<byte>(read.Buffer);
                 if (!reader.TryReadLittleEndian(out int length))
                     continue;
-                if (length is < 0 or > MostPreambleBytes)
+                if (length is < 0 or > MaxPreambleBytes)
                     throw new ConnectionAbortedException($"{connection.RemoteEndPoint} does not answer as an Orleans silo.");
                 isWhole = reader.TryReadExact(length, out var preamble);
                 if (isWhole)

@@ -52,7 +52,7 @@ internal sealed partial class PeerWatch(
         }
     }
 
-    private TimeSpan Pace => options.Value.ProbeTimeout * 2 / 3;
+    private TimeSpan PingInterval => options.Value.ProbeTimeout * 2 / 3;
 
     private TimeSpan LateAfter => options.Value.ProbeTimeout / 3;
 
@@ -143,7 +143,7 @@ internal sealed partial class PeerWatch(
     {
         while (true)
         {
-            await clock.NextTick(Pace).WaitAsync(stopping);
+            await clock.NextTick(PingInterval).WaitAsync(stopping);
             StartRound();
         }
     }
@@ -178,7 +178,7 @@ internal sealed partial class PeerWatch(
     {
         for (var refusals = 0; IsWatched(silo); (isSuspect, warns) = (false, false))
         {
-            var (next, answer) = (clock.NextTick(Pace), PingAsync(silo));
+            var (next, answer) = (clock.NextTick(PingInterval), PingAsync(silo));
 
             // Connecting early makes up for the time that the warning took.
             var early = isSuspect && !await ArrivesAsync(answer, LateAfter / 5, stopping) ? ConnectAsync(silo.Endpoint, stopping) : null;

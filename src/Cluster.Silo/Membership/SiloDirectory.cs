@@ -9,7 +9,7 @@ namespace Cluster.Silo.Membership;
 internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloFiguresClient figures, TimeProvider time)
     : Grain, ISiloDirectory
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<IReadOnlyList<SiloInfo>> ListAsync(bool includeDead, CancellationToken cancellationToken)
     {
@@ -41,7 +41,7 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
     {
         try
         {
-            return await figures.MeasureAsync(member.SiloAddress).WaitAsync(Patience, time, cancellationToken);
+            return await figures.MeasureAsync(member.SiloAddress).WaitAsync(ResponseTimeout, time, cancellationToken);
         }
         catch (Exception failure) when (failure is TimeoutException or OrleansException)
         {

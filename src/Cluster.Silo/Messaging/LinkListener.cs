@@ -27,7 +27,7 @@ internal sealed partial class LinkListener(
     : ILifecycleParticipant<ISiloLifecycle>, IDisposable
 {
     /// <summary>Each link has a thread. Further processes use grain calls.</summary>
-    private const int MostTaken = 256;
+    private const int MaxTaken = 256;
 
     private static readonly TimeSpan AcceptAgainAfter = TimeSpan.FromMilliseconds(100);
 
@@ -148,7 +148,7 @@ internal sealed partial class LinkListener(
 
     private void Take(Socket socket)
     {
-        if (Volatile.Read(ref _taken) >= MostTaken)
+        if (Volatile.Read(ref _taken) >= MaxTaken)
         {
             socket.Dispose();
             return;

@@ -25,7 +25,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
     private static readonly TimeSpan LongWait = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(10);
 
     private readonly Queue<(DateTimeOffset At, double Processor)> _window = new();
     private int _active;
@@ -61,7 +61,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         var processor = _window.Average(sample => sample.Processor);
         var memory = known.Average(silo => silo.MemoryPercent);
         var wait = known.Max(silo => silo.TaskWait);
-        if (_active < Wanted && at - _changedAt < Patience)
+        if (_active < Wanted && at - _changedAt < SettleTime)
         {
             _calmSince = at;
             return Advise(Text($"Silos that are not there yet: {Wanted - _active} of {Wanted}."));
@@ -95,12 +95,12 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
             return Advise(Text($"Processors are {processor:0} % busy, memory is {memory:0} % full."));
         }
 
-        if (at - _calmSince < Patience)
+        if (at - _calmSince < SettleTime)
         {
             return Advise(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{_active - 1} silos would do since {(at - _calmSince).TotalMinutes:0} min; "
-                + $"after {Patience.TotalMinutes:0} min one may go."));
+                + $"after {SettleTime.TotalMinutes:0} min one may go."));
         }
 
         Wanted--;

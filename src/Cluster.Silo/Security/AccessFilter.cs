@@ -22,7 +22,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     /// <summary>The ID prefix of Orleans' hosted client, which runs in a silo's process.</summary>
     private const string OfASilo = "hosted-";
 
-    private const int MostTickets = 10_000;
+    private const int MaxTickets = 10_000;
 
     private readonly ConcurrentDictionary<string, (string? Program, DateTimeOffset End)> _tickets = new(StringComparer.Ordinal);
 
@@ -188,7 +188,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         var program = TlsCertificate.IsForSilo(owner, credentials.Settings.SiloName)
             ? null
             : owner.GetNameInfo(X509NameType.DnsName, forIssuer: false);
-        if (_tickets.Count >= MostTickets)
+        if (_tickets.Count >= MaxTickets)
         {
             _tickets.Clear();
         }

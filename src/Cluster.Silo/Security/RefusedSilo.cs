@@ -15,7 +15,7 @@ internal sealed partial class RefusedSilo(
     : IFatalErrorHandler, ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>A single refusal proves nothing, because a stopping silo also closes its connections.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Once this silo has joined, a refusal indicates a problem with the other silo.</summary>
     private volatile bool _isMember;
@@ -76,7 +76,7 @@ internal sealed partial class RefusedSilo(
     {
         var refusedFor = TimeSpan.Zero;
         var period = TimeSpan.FromSeconds(1);
-        while (!_isMember && !tls.WasAccepted && refusedFor < Patience)
+        while (!_isMember && !tls.WasAccepted && refusedFor < RefusalTimeout)
         {
             await Task.Delay(period, time).ConfigureAwait(false);
             refusedFor = tls.Refusal is null ? TimeSpan.Zero : refusedFor + period;

@@ -20,10 +20,10 @@ internal sealed class QueryRunner(
     QueryWorkers workers, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, IOptions<ClusterSqlOptions> options, ILocalSiloDetails silo,
     TimeProvider time, Func<QueryBinder> newBinder, SplitChooser chooser)
 {
-    private const int MostShown = 300;
+    private const int MaxShown = 300;
 
     /// <summary>Each part's message has the list of all the query's files in stores.</summary>
-    private const int MostInputBytes = 32 << 20;
+    private const int MaxInputBytes = 32 << 20;
 
     private const string Whole = "One silo ran the query: ";
 
@@ -113,7 +113,7 @@ internal sealed class QueryRunner(
 
             // Fall back to the original query, which either succeeds or reports its own error.
             var error = obstacle!.Split('\n')[0];
-            obstacle = $"its parts gave no answer ({(error.Length > MostShown ? $"{error[..MostShown]}..." : error)})";
+            obstacle = $"its parts gave no answer ({(error.Length > MaxShown ? $"{error[..MaxShown]}..." : error)})";
         }
         else if (split is not null)
         {
@@ -193,7 +193,7 @@ internal sealed class QueryRunner(
             return (long.MaxValue, "all run on the same machine");
         }
 
-        if (question.Inputs?.ToBytes().Length > MostInputBytes)
+        if (question.Inputs?.ToBytes().Length > MaxInputBytes)
         {
             return (long.MaxValue, "the list of its files is too long to send to other silos");
         }

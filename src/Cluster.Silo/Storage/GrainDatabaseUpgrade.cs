@@ -11,7 +11,7 @@ internal sealed partial class GrainDatabaseUpgrade(
     /// <summary>Leaves one stage free for applying a restore before the register log opens.</summary>
     public const int Stage = ServiceLifecycleStage.RuntimeStorageServices - 2;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     public void Participate(ISiloLifecycle observer) =>
@@ -36,7 +36,7 @@ internal sealed partial class GrainDatabaseUpgrade(
                 LogReady(logger, database.Name, database.Kind);
                 return;
             }
-            catch (DbException failure) when (database.IsTransient(failure) && time.GetElapsedTime(start) < Patience)
+            catch (DbException failure) when (database.IsTransient(failure) && time.GetElapsedTime(start) < RetryTimeout)
             {
                 LogRetrying(logger, database.Name, database.Kind, failure.Message);
                 await Task.Delay(Pause, time, cancellationToken);

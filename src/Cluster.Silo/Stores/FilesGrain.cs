@@ -11,7 +11,7 @@ namespace Cluster.Silo.Stores;
 [GrainType(IFilesGrain.GrainName)]
 internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuard targets) : Grain, IFilesGrain
 {
-    private const int MostEntries = 200_000;
+    private const int MaxEntries = 200_000;
 
     private readonly Guid _activation = Guid.NewGuid();
 
@@ -32,10 +32,10 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
                 files = await store.MatchAsync(key, cancellationToken);
             }
 
-            return files.Count <= MostEntries
+            return files.Count <= MaxEntries
                 ? files.Select(file => EntryOf(store, file)).ToArray()
                 : throw new FileStoreException(
-                    FileStoreError.Refused, $"'{path}' has more than {MostEntries:N0} entries. Name a subfolder, or use a glob.");
+                    FileStoreError.Refused, $"'{path}' has more than {MaxEntries:N0} entries. Name a subfolder, or use a glob.");
         });
 
     public Task<FileEntry?> FindAsync(string path, CancellationToken cancellationToken) => UseAsync(path, async (store, key) =>

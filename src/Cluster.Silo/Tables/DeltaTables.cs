@@ -11,7 +11,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     public const int CheckpointInterval = 100;
     private const int CachedTables = 256;
     private const int CachedActions = 200_000;
-    private const int MostAttempts = 1000;
+    private const int MaxAttempts = 1000;
     private readonly ConcurrentDictionary<string, (TableSnapshot Snapshot, long Used)> _newest = [];
     private long _uses;
 
@@ -49,7 +49,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     public async Task<TableSnapshot> CommitAsync(
         DeltaLog log, Func<TableSnapshot?, IReadOnlyList<LogAction>?> plan, CancellationToken cancellationToken)
     {
-        for (var attempt = 0; attempt < MostAttempts; attempt++)
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             var table = await FindAsync(log, cancellationToken);
             if (plan(table) is not { } actions)
@@ -75,7 +75,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
             }
         }
 
-        throw new TableException($"Other writers were first {MostAttempts} times at {log.Location}. Nothing was committed: try again.");
+        throw new TableException($"Other writers were first {MaxAttempts} times at {log.Location}. Nothing was committed: try again.");
     }
 
     public async Task CheckpointAsync(TableSnapshot table, CancellationToken cancellationToken)

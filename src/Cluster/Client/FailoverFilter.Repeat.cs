@@ -31,7 +31,7 @@ internal sealed partial class FailoverFilter
         for (var attempts = 1; ; attempts++)
         {
             running.Add(Attempt.StartAsync(_runtime.Value, call.Context, call.Request));
-            var nextAttempt = Earlier(time.GetElapsedTime(call.Start) + Patience(attempts), call.Deadline);
+            var nextAttempt = Earlier(time.GetElapsedTime(call.Start) + TimeoutOf(attempts), call.Deadline);
             while (running.Count > 0
                 && await FirstEndedAsync(running, nextAttempt - time.GetElapsedTime(call.Start)).ConfigureAwait(false) is { } ended)
             {
@@ -70,7 +70,7 @@ internal sealed partial class FailoverFilter
     }
 
     /// <summary>How long to wait for an attempt, numbered from 1, before starting the next.</summary>
-    private TimeSpan Patience(int attempt) => _options.AttemptTimeout * Math.Pow(2, Math.Clamp(attempt - SteadyAttempts, 0, 16));
+    private TimeSpan TimeoutOf(int attempt) => _options.AttemptTimeout * Math.Pow(2, Math.Clamp(attempt - SteadyAttempts, 0, 16));
 
     private async Task<Task<Response>?> FirstEndedAsync(List<Task<Response>> running, TimeSpan patience)
     {

@@ -9,9 +9,9 @@ namespace Cluster.Files;
 /// </summary>
 internal sealed class FileCalls(IGrainFactory grains)
 {
-    private const int MostAttempts = 4;
+    private const int MaxAttempts = 4;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly Guid _key = Guid.NewGuid();
 
@@ -37,12 +37,12 @@ internal sealed class FileCalls(IGrainFactory grains)
             }
             catch (Exception e) when (e is OutcomeUnknownException or TimeoutException or OrleansMessageRejectionException)
             {
-                if (attempt == MostAttempts)
+                if (attempt == MaxAttempts)
                 {
-                    throw new ClusterUnreachableException($"No silo responded in {MostAttempts} attempts. {e.Message}", e);
+                    throw new ClusterUnreachableException($"No silo responded in {MaxAttempts} attempts. {e.Message}", e);
                 }
 
-                await Task.Delay(Pace * (attempt - 1), cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PollInterval * (attempt - 1), cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -75,7 +75,7 @@ internal sealed class FileCalls(IGrainFactory grains)
         OwnCalls.Forget(response);
         while (true)
         {
-            await ((Task)response).WaitAsync(Pace, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)response).WaitAsync(PollInterval, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (response.IsCompleted)
             {
                 return await response.ConfigureAwait(false);

@@ -8,7 +8,7 @@ namespace Cluster.Graphs;
 /// </summary>
 public sealed class Graph : IAsyncDisposable
 {
-    private const double MostDamping = 0.999;
+    private const double MaxDamping = 0.999;
 
     private readonly ReadGraphResult _stored;
     private bool _isDisposed;
@@ -34,7 +34,7 @@ public sealed class Graph : IAsyncDisposable
     /// <param name="weighted">Whether a vertex divides its rank in proportion to the weights of its edges, instead of equally.</param>
     public GraphQuery<double> PageRank(double damping = 0.85, int? rounds = null, bool weighted = false)
     {
-        if (damping is not (>= 0 and <= MostDamping))
+        if (damping is not (>= 0 and <= MaxDamping))
             throw new ArgumentOutOfRangeException(nameof(damping), damping, "The damping must be between 0 and 0.999.");
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(rounds ?? 1, nameof(rounds));
         return new(this, new(GraphAlgorithmKind.PageRank) { Damping = damping, Rounds = rounds, Weighted = weighted });

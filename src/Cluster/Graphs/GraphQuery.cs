@@ -11,7 +11,7 @@ namespace Cluster.Graphs;
 public sealed class GraphQuery<T>
     where T : struct
 {
-    private const int MostTop = 100_000;
+    private const int MaxTop = 100_000;
 
     private readonly Graph _graph;
     private readonly GraphAlgorithm _algorithm;
@@ -58,7 +58,7 @@ public sealed class GraphQuery<T>
         CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(top);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(top, MostTop);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(top, MaxTop);
         var code = await new Uploader(_graph.Graphs.Grains).ShipAsync(_assemblies, cancellationToken).ConfigureAwait(false);
         var algorithm = JsonSerializer.Serialize(_algorithm with { Assembly = code.Assembly });
         var task = new RunGraphTask(_graph.Id, algorithm, top, output, format, escapeFormulas);

@@ -18,7 +18,7 @@ namespace Cluster.Learning;
 public sealed class ClusterModels
 {
     /// <summary>The most rows of one call.</summary>
-    private const int MostRows = 100_000;
+    private const int MaxRows = 100_000;
 
     private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };
 
@@ -107,10 +107,10 @@ public sealed class ClusterModels
         ModelNames.ThrowIfInvalid(name);
         ArgumentNullException.ThrowIfNull(rows);
         var all = rows.ToArray();
-        return all.Length <= MostRows
+        return all.Length <= MaxRows
             ? await _grains.GetGrain<IModelServerGrain>(name)
                 .PredictAsync(JsonSerializer.SerializeToUtf8Bytes(all, Options), cancellationToken).ConfigureAwait(false)
-            : throw new ArgumentException($"There are {all.Length:N0} rows; one call predicts up to {MostRows:N0}.", nameof(rows));
+            : throw new ArgumentException($"There are {all.Length:N0} rows; one call predicts up to {MaxRows:N0}.", nameof(rows));
     }
 
     /// <summary>

@@ -9,10 +9,10 @@ namespace Cluster.Learning;
 /// <summary>Has the silos carry out tasks, and begins a task anew on another silo when its own has died.</summary>
 internal sealed class LearningWork(IGrainFactory grains)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long silos may fail to answer before the task does: longer than the others need to declare a silo dead.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
 
     public ModelFiles Files => new(grains);
 
@@ -46,7 +46,7 @@ internal sealed class LearningWork(IGrainFactory grains)
             try
             {
                 var told = isKnown ? null : await SendAsync().ConfigureAwait(false);
-                var answer = await grain.RunAsync(told, seen, Pace, cancellationToken).ConfigureAwait(false);
+                var answer = await grain.RunAsync(told, seen, PollInterval, cancellationToken).ConfigureAwait(false);
                 answered = TimeProvider.System.GetTimestamp();
                 if (answer.Result is { } found && await ReceiveAsync(found).ConfigureAwait(false) is { } result)
                 {
@@ -67,16 +67,17 @@ internal sealed class LearningWork(IGrainFactory grains)
                 (seen, isKnown) = (answer.IsUnknown ? seen : answer.Version, !answer.IsUnknown);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
-                && TimeProvider.System.GetElapsedTime(answered) < Patience)
+                && TimeProvider.System.GetElapsedTime(answered) < RetryTimeout)
             {
                 // The silo is gone or not to be reached. The next call finds the task's new silo, which is told the task when it asks for
                 // it.
-                await Task.Delay(Pace, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException)
             {
                 throw new ClusterUnreachableException(
-                    $"No silo has answered for {Patience.TotalSeconds:0} s. The training can be run again when the cluster is healthy.", e);
+                    $"No silo has answered for {RetryTimeout.TotalSeconds:0} s. The training can be run again when the cluster is healthy.",
+                    e);
             }
         }
 

@@ -105,23 +105,23 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             _questions.Add(number, asked);
         }
 
-        if (TrySay(kind, number, question))
+        if (TryWriteFrame(kind, number, question))
             return asked.Task;
         TryTake(number);
         return Task.FromResult<byte[]?>(null);
     }
 
     /// <summary>Sends a response. If it cannot be sent, it is dropped; requesters tolerate lost responses.</summary>
-    public void Answer(int number, ReadOnlySpan<byte> answer) => TrySay(AnswerKind, number, answer);
+    public void Answer(int number, ReadOnlySpan<byte> answer) => TryWriteFrame(AnswerKind, number, answer);
 
     /// <summary>Reports that a request was not handled and will not be.</summary>
-    public void Refuse(int number) => TrySay(RefusalKind, number, []);
+    public void Refuse(int number) => TryWriteFrame(RefusalKind, number, []);
 
     /// <summary>Reports that a request failed, possibly after it had an effect.</summary>
-    public void Fail(int number) => TrySay(FailureKind, number, []);
+    public void Fail(int number) => TryWriteFrame(FailureKind, number, []);
 
     /// <summary>Sends a one-way message. Returns false if it was not sent.</summary>
-    public bool TryTell(byte kind, ReadOnlySpan<byte> message) => TrySay(kind, 0, message);
+    public bool TryNotify(byte kind, ReadOnlySpan<byte> message) => TryWriteFrame(kind, 0, message);
 
     /// <summary>Reads until the connection closes. Needs a dedicated thread.</summary>
     public void Read()
@@ -201,7 +201,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         {
             foreach (var (number, question) in _questions)
             {
-                if (time.GetElapsedTime(question.At) < question.Patience)
+                if (time.GetElapsedTime(question.At) < question.ResponseTimeout)
                     continue;
                 (late ??= []).Add(question);
                 _questions.Remove(number);
@@ -246,7 +246,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             question.SetException(new IOException("The link has ended."));
     }
 
-    private bool TrySay(byte kind, int number, ReadOnlySpan<byte> body)
+    private bool TryWriteFrame(byte kind, int number, ReadOnlySpan<byte> body)
     {
         lock (_gate)
         {
@@ -343,6 +343,6 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     {
         public long At => at;
 
-        public TimeSpan Patience => patience;
+        public TimeSpan ResponseTimeout => patience;
     }
 }

@@ -8,7 +8,7 @@ namespace Cluster.Sagas;
 public sealed class SagaHandle
 {
     // The long-poll interval. It is well below the delay after which a client hedges a call with a second attempt.
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private readonly ClusterSagas _sagas;
     private readonly IGrainFactory _grains;
 
@@ -199,7 +199,8 @@ public sealed class SagaHandle
     }
 
     private async Task<SagaStatus> GetStatusAsync(string? known, CancellationToken cancellationToken) =>
-        await Grain.GetStatusAsync(known, known is null ? TimeSpan.Zero : Pace, cancellationToken).ConfigureAwait(false) ?? throw Unknown();
+        await Grain.GetStatusAsync(known, known is null ? TimeSpan.Zero : PollInterval, cancellationToken).ConfigureAwait(false)
+            ?? throw Unknown();
 
     private SagaNotFoundException Unknown() =>
         new($"The cluster knows no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");

@@ -16,10 +16,10 @@ namespace Cluster.Sql;
 /// </summary>
 public sealed class ClusterSql
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long silos may fail to answer before the query does: longer than the others need to declare a silo dead.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly IGrainFactory _grains;
     private long _queries;
@@ -202,7 +202,7 @@ public sealed class ClusterSql
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await ask(Pace).ConfigureAwait(false) is { } answer)
+                if (await ask(PollInterval).ConfigureAwait(false) is { } answer)
                 {
                     return answer;
                 }
@@ -210,15 +210,15 @@ public sealed class ClusterSql
                 answered = TimeProvider.System.GetTimestamp();
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
-                && TimeProvider.System.GetElapsedTime(answered) < Patience)
+                && TimeProvider.System.GetElapsedTime(answered) < RetryTimeout)
             {
                 // The silo is gone or not to be reached. The next call finds the query's new silo.
-                await Task.Delay(Pace, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException)
             {
                 throw new ClusterUnreachableException(
-                    $"No silo has answered the query for {Patience.TotalSeconds:0} s. Run it again when the cluster is healthy.", e);
+                    $"No silo has answered the query for {RetryTimeout.TotalSeconds:0} s. Run it again when the cluster is healthy.", e);
             }
         }
     }

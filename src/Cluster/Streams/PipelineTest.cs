@@ -22,8 +22,8 @@ namespace Cluster.Streams;
 /// </summary>
 public static class PipelineTest
 {
-    private const int MostTroubles = 4;
-    private const int MostStepsPerTrouble = 5_000;
+    private const int MaxTroubles = 4;
+    private const int MaxStepsPerTrouble = 5_000;
 
     /// <summary>
     /// Runs a pipeline over the given events repeatedly, each time under a different simulated schedule: silos die and join, drivers are
@@ -80,12 +80,12 @@ public static class PipelineTest
         {
             var simulated = new SimulatedEvents { Services = services };
             simulated.Add(all);
-            var troubles = 1 + ((seed - 1) % MostTroubles);
+            var troubles = 1 + ((seed - 1) % MaxTroubles);
 #pragma warning disable CA5394 // The numbers are to be the same each time.
             var simulation = new StreamSimulation(
                 StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard)
             {
-                StepsPerTrouble = Math.Clamp((steps ?? 0) / (troubles + 1), 60, MostStepsPerTrouble),
+                StepsPerTrouble = Math.Clamp((steps ?? 0) / (troubles + 1), 60, MaxStepsPerTrouble),
                 TroublesTheEnd = seed % 2 == 0,
             };
 #pragma warning restore CA5394

@@ -6,7 +6,7 @@ namespace Cluster.Streams;
 /// <summary>A handle to a stream. The handle holds no resources; the stream lives in the cluster.</summary>
 public sealed class StreamJob
 {
-    private const int MostPushedBytes = 16 << 20;
+    private const int MaxPushedBytes = 16 << 20;
     private readonly IGrainFactory _grains;
 
     internal StreamJob(IGrainFactory grains, string name)
@@ -46,10 +46,10 @@ public sealed class StreamJob
         foreach (var item in events)
         {
             contents.Add(JsonSerializer.SerializeToUtf8Bytes(item, EventJson.Shared));
-            if ((bytes += contents[^1].Length) > MostPushedBytes)
+            if ((bytes += contents[^1].Length) > MaxPushedBytes)
             {
                 throw new ArgumentException(
-                    $"The events have more than {MostPushedBytes >> 20} MiB. Push them in several calls.", nameof(events));
+                    $"The events have more than {MaxPushedBytes >> 20} MiB. Push them in several calls.", nameof(events));
             }
         }
 

@@ -12,7 +12,7 @@ internal static class QueryTree
     public const int MaxDepth = 10_000;
 
     /// <summary>Deeper trees are not analyzed, because a recursive traversal could overflow the stack.</summary>
-    private const int MostAnalysed = 500;
+    private const int MaxAnalyzed = 500;
 
     /// <summary>Returns the root of the only query in the output of <c>json_serialize_sql</c>.</summary>
     public static JsonObject Root(string statements) =>
@@ -24,7 +24,7 @@ internal static class QueryTree
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(statements), new JsonReaderOptions { MaxDepth = MaxDepth });
         while (reader.Read())
         {
-            if (reader.CurrentDepth > MostAnalysed)
+            if (reader.CurrentDepth > MaxAnalyzed)
             {
                 return false;
             }

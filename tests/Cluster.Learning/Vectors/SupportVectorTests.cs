@@ -115,7 +115,7 @@ public sealed class SupportVectorTests
     public void Next_AfterTooManyRounds_SaysWhatToChange()
     {
         var change = new SupportChange([], [], [], []);
-        var problem = new SupportProblem([], 2) { Changes = [.. Enumerable.Repeat(change, SupportProblem.MostRounds)] };
+        var problem = new SupportProblem([], 2) { Changes = [.. Enumerable.Repeat(change, SupportProblem.MaxRounds)] };
         var row = new SupportRow(0, [1], 1, 0, 1, 0, 0);
         var candidates = new SupportCandidates(1, [new SupportCandidate(1, row)], [new SupportCandidate(1, row)], []);
         var failure = Assert.Throws<InvalidOperationException>(() => problem.Next(candidates, new SupportConditions(default, 0, 0.001)));

@@ -102,7 +102,7 @@ public sealed class LockScaleTests
 
         public bool TryExchange(TimeSpan now)
         {
-            if (Link.Take(now, inCompany: true) is not { } request)
+            if (Link.Take(now, piggyback: true) is not { } request)
                 return false;
             _shard.Receive(request, now);
             while (_due.TryDequeue(out var action))

@@ -131,7 +131,7 @@ internal static class PlantedFaults
 
     private sealed class PlacesBesideRival : LockRules
     {
-        public override bool MayTellPlace(bool isAlone) => true;
+        public override bool MayConfirmPosition(bool isAlone) => true;
     }
 
     private sealed class NoRecovery : LockRules

@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Sagas;
 /// <summary>One activation of a saga: carries out what its driver wants.</summary>
 internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node, SimulatedSaga saga)
 {
-    private const int MostAttempts = 3;
+    private const int MaxAttempts = 3;
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromMilliseconds(40);
     private readonly Dictionary<int, StepRun> _runs = [];
     private readonly HashSet<string> _delivering = [];
@@ -212,7 +212,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             }
 
             run.HadUnknown |= answer == StepAnswer.Error;
-            if (run.Withdrawn || (run.Count >= MostAttempts && !mustSucceed))
+            if (run.Withdrawn || (run.Count >= MaxAttempts && !mustSucceed))
                 End(step, "no answer");
             else
                 Pause(step, run, "no answer");
@@ -227,7 +227,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
     private void Pause(int step, StepRun run, string error)
     {
         run.Waits = true;
-        if (run.Count >= MostAttempts)
+        if (run.Count >= MaxAttempts)
             _driver!.Stuck(step, error);
         node.After(world.World.Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(50)), () =>
         {

@@ -66,6 +66,6 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
 
     private sealed class Forgetful : StreamRules
     {
-        public override bool PublishesAnew => false;
+        public override bool RepublishesLastEpoch => false;
     }
 }

@@ -126,7 +126,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                     _world.World.Network.Send(
                         _node, _world.Directory.Locate(ask.Participant), new RequestMessage(ask.Participant, ask.Request, name));
                     break;
-                case TellEffect tell:
+                case NotifyEffect tell:
                     _world.Count("told");
                     _world.World.Network.Send(
                         _node, _world.Directory.Locate(tell.Participant), new RequestMessage(tell.Participant, tell.Request, null));

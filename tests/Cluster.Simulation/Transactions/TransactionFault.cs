@@ -97,12 +97,12 @@ internal sealed record TransactionFault
 
     private sealed class TellsEarly : ParticipantRules
     {
-        public override bool TellsWhenDurable => false;
+        public override bool NotifiesWhenDurable => false;
     }
 
     private sealed class CountsAlone : ParticipantRules
     {
-        public override bool LeavesCountingToWhoKnowsAll => false;
+        public override bool RequiresFullWriterList => false;
     }
 
     private sealed class CountsUnbound : ParticipantRules
@@ -127,7 +127,7 @@ internal sealed record TransactionFault
 
     private sealed class WaitsForNothing : ParticipantRules
     {
-        public override bool WaitsForWhatItSaw => false;
+        public override bool WaitsForDependencies => false;
     }
 
     private sealed class InquiryWithoutEnd : ParticipantRules

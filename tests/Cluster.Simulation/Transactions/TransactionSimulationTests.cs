@@ -18,7 +18,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         nameof(OperationRequest), nameof(ValidateRequest), nameof(PrepareRequest), nameof(CommitRequest), nameof(AbortRequest),
         nameof(SetDecisionEffect),
         nameof(OutcomeEffect), nameof(OperationReply), nameof(VoteReply), nameof(AppliedReply), nameof(InquiryReply), nameof(AskEffect),
-        nameof(TellEffect), nameof(SyncEffect), nameof(AbortDecisionEffect),
+        nameof(NotifyEffect), nameof(SyncEffect), nameof(AbortDecisionEffect),
         "sequencer's OperationRequest", "sequencer's PrepareRequest", "sequencer's CommitRequest",
     ];
 

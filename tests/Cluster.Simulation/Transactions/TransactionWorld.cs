@@ -47,7 +47,7 @@ internal sealed class TransactionWorld : IPromiseWorld
             ConfirmAfter = TimeSpan.FromMilliseconds(random.Pick([20, 100, 500])),
             RememberedBeforeHurry = random.Pick([0, 2, 16]),
             RememberFor = TimeSpan.FromMilliseconds(800),
-            SyncPatience = TimeSpan.FromMilliseconds(random.Pick([10, 40])),
+            SyncTimeout = TimeSpan.FromMilliseconds(random.Pick([10, 40])),
         };
         CoordinatorSettings = new CoordinatorSettings
         {

@@ -55,7 +55,7 @@ public sealed class TransferScaleTests(ITestOutputHelper output)
 
         private readonly CopysetRing _ring = new(Enumerable.Range(1, silos).Select(number => new ReplicaCandidate($"silo-{number}")));
         private readonly Dictionary<string, Account> _accounts = [];
-        private readonly Dictionary<string, NoticeQueues<TellEffect>> _notices = [];
+        private readonly Dictionary<string, NoticeQueues<NotifyEffect>> _notices = [];
         private readonly HashSet<(string From, string To)> _messages = [];
         private readonly Queue<Action> _next = new();
         private TimeSpan _now;
@@ -146,7 +146,7 @@ public sealed class TransferScaleTests(ITestOutputHelper output)
                             _messages.UnionWith([(account.Silo, $"replica on {replica}"), ($"replica on {replica}", account.Silo)]);
                         _next.Enqueue(() => Do(account, participant => participant.Synced(sync.Attempt, sync.Record.Stamp, _now)));
                         break;
-                    case TellEffect tell when _accounts[tell.Participant].Silo is var silo && silo != account.Silo:
+                    case NotifyEffect tell when _accounts[tell.Participant].Silo is var silo && silo != account.Silo:
                         _notices[account.Silo].Add(silo, tell);
                         break;
                 }

@@ -83,7 +83,7 @@ public sealed class SagaRunsTests
         var record = End(End(Full(100, 10), 0, SagaStepState.Done, "short", null), 1, SagaStepState.Done, "short", null);
         Assert.Same(record, record.Fitted());
 
-        record = End(record, 2, SagaStepState.Done, new string('x', SagaRuns.MostBytes), null).Fitted();
+        record = End(record, 2, SagaStepState.Done, new string('x', SagaRuns.MaxBytes), null).Fitted();
 
         Assert.Equal([false, false, true], record.Runs.Select(run => run.HasLostChange));
         var history = HistoryView.Of(record, """{"text":"last"}""", _ => SagaOperation.Run, _ => null);

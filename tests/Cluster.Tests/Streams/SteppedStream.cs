@@ -125,5 +125,5 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public Task LeftAsync(IReadOnlyList<string> silos) => new TaskCompletionSource().Task;
 
-    public Task PaceAsync() => (_pace = new()).Task;
+    public Task WaitForEpochAsync() => (_pace = new()).Task;
 }

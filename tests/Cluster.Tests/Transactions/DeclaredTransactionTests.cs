@@ -91,7 +91,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
         };
         var toParticipant = toSequencer with { Vote = null, Standing = Standing.Committed, Asker = "b" };
 
-        var left = silo.GetRequiredService<TransactionRunner>().Messenger.HeardBySequencer!([toSequencer, toParticipant]);
+        var left = silo.GetRequiredService<TransactionRunner>().Messenger.DispatchToSequencers!([toSequencer, toParticipant]);
 
         services.Remove(sequencer);
         Assert.Equal([toParticipant], left);

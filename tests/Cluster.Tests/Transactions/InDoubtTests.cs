@@ -79,7 +79,7 @@ public sealed class InDoubtTests : IParticipantWatch
         {
             _participant.Tick(now);
             Assert.Single(_participant.TakeEffects().OfType<SyncEffect>());
-            Assert.Equal(now + new ParticipantSettings().SyncPatience, _participant.TickAt);
+            Assert.Equal(now + new ParticipantSettings().SyncTimeout, _participant.TickAt);
         }
 
         Assert.Equal(0, _participant.PromisesInDoubt);

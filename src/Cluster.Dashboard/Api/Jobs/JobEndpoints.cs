@@ -8,7 +8,7 @@ namespace Cluster.Dashboard.Api;
 /// <summary>The HTTP endpoints for jobs. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class JobEndpoints
 {
-    private const int MostListed = 1000;
+    private const int MaxListed = 1000;
 
     public static void MapJobs(this IEndpointRouteBuilder api)
     {
@@ -49,9 +49,9 @@ internal static class JobEndpoints
         [Description("Only jobs that were accepted before this time.")] DateTimeOffset? to = null,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MostListed)
+        if (limit is < 1 or > MaxListed)
         {
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MostListed}.");
+            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
         }
 
         var filter = new JobFilter { Text = search, State = state, Kind = kind, From = from, To = to };

@@ -10,7 +10,7 @@ namespace Cluster.Dashboard.Api;
 /// <summary>The HTTP endpoints for locks. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class LockEndpoints
 {
-    private const int MostListed = 10_000;
+    private const int MaxListed = 10_000;
     private const string Path = Urls.Api + "/locks/";
     private const string NameIs = "The lock, percent-encoded: a slash in a name is %2F.";
     private const string SemaphoreIs = "Means the semaphore of this name, not the lock.";
@@ -92,9 +92,9 @@ internal static class LockEndpoints
         [Description("Only locks that somebody waits for (true) or that nobody waits for (false).")] bool? contended = null,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MostListed)
+        if (limit is < 1 or > MaxListed)
         {
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MostListed}.");
+            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
         }
 
         var locks = (search, semaphore, contended) == default

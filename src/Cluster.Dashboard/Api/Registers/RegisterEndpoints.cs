@@ -15,7 +15,7 @@ internal static partial class RegisterEndpoints
     public const string SessionHeader = "Register-Session";
     public const string LevelHeader = "Register-Level";
 
-    private const int MostListed = 10_000;
+    private const int MaxListed = 10_000;
     private const string Path = Urls.Api + "/registers/";
     private const string NameIs = "The register, percent-encoded: a slash in a name is %2F.";
 
@@ -68,9 +68,9 @@ internal static partial class RegisterEndpoints
         [Description("At most how many, 1 to 10,000.")] int limit = 1000,
         CancellationToken cancellationToken = default)
     {
-        if (limit is < 1 or > MostListed)
+        if (limit is < 1 or > MaxListed)
         {
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MostListed}.");
+            throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
         }
 
         var registers = await cluster.Client.Registers.ListAsync(prefix, limit, cancellationToken);

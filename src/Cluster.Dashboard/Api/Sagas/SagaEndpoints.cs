@@ -10,7 +10,7 @@ namespace Cluster.Dashboard.Api;
 /// <summary>The HTTP endpoints for sagas. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class SagaEndpoints
 {
-    private const int MostListed = 1000;
+    private const int MaxListed = 1000;
     private const string Nobody = "http";
 
     public static void MapSagas(this IEndpointRouteBuilder api)
@@ -54,7 +54,7 @@ internal static class SagaEndpoints
         [Description("At most how many, 1 to 1,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
-        ListParameters.CheckLimit(limit, MostListed);
+        ListParameters.CheckLimit(limit, MaxListed);
         var filter = new SagaFilter { Text = search, Kind = kind, State = state, NeedsAttention = attention, From = from, To = to };
         var found = await cluster.Client.Sagas.FindAsync(filter, limit, cancellationToken);
         response.Headers[ListParameters.TotalCount] = ListParameters.Text(found.Total);

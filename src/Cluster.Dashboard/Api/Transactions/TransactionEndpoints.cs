@@ -8,7 +8,7 @@ namespace Cluster.Dashboard.Api;
 /// <summary>The HTTP endpoints for transactions. <see cref="ProblemHandler"/> reports errors.</summary>
 internal static class TransactionEndpoints
 {
-    private const int MostListed = 10_000;
+    private const int MaxListed = 10_000;
     private const string NameIs = "The attempt's name, as shown in the list, in exceptions and by the CLI.";
 
     public static void MapTransactions(this IEndpointRouteBuilder api)
@@ -41,7 +41,7 @@ internal static class TransactionEndpoints
         [Description("At most how many, 1 to 10,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
-        ListParameters.CheckLimit(limit, MostListed);
+        ListParameters.CheckLimit(limit, MaxListed);
         var filter = new TransactionFilter { Text = search, Kind = kind, State = state, From = from, To = to };
         var found = await cluster.Client.Transactions.FindAsync(filter, limit, cancellationToken);
         response.Headers[ListParameters.TotalCount] = ListParameters.Text(found.Total);

@@ -5,11 +5,11 @@ internal sealed class LockWatch(ClusterConnection cluster, LiveState live, TimeP
     : PollingWatch<LockPicture>(cluster, live.Locks, LockHistory.Capacity, time, logger)
 {
     /// <summary>The maximum number of locks in a reading.</summary>
-    public const int MostListed = 1000;
+    public const int MaxListed = 1000;
 
     protected override async Task<LockPicture> ReadAsync(ClusterClient client, CancellationToken cancellationToken)
     {
-        var listed = client.Locks.ListAsync(limit: MostListed, cancellationToken: cancellationToken);
+        var listed = client.Locks.ListAsync(limit: MaxListed, cancellationToken: cancellationToken);
         var counted = client.Locks.StatisticsAsync(cancellationToken);
         var waits = client.Locks.WaitsAsync(cancellationToken: cancellationToken);
         var broken = client.Locks.BreaksAsync(cancellationToken);

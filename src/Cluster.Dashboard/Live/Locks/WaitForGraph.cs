@@ -8,7 +8,7 @@ namespace Cluster.Dashboard.Live;
 /// <param name="LeftOut">The number of contended locks omitted to keep the graph readable.</param>
 public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IReadOnlyList<WaitForGraph.Wait> Waits, int LeftOut)
 {
-    private const int MostParties = 16;
+    private const int MaxParties = 16;
 
     /// <summary>Builds the graph of the locks with the most waiters.</summary>
     public static WaitForGraph Of(IReadOnlyList<LockWait> waits)
@@ -20,7 +20,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
         {
             var own = contended.SelectMany(EdgesOf).GroupBy(e => e).Select(same => same.Key with { Count = same.Count() }).ToList();
             var added = own.SelectMany(e => new[] { e.Waiter, e.Holder }).Distinct().Count(party => !parties.Contains(party));
-            if (parties.Count > 0 && parties.Count + added > MostParties)
+            if (parties.Count > 0 && parties.Count + added > MaxParties)
             {
                 leftOut++;
                 continue;

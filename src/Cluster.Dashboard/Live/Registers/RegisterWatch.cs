@@ -7,7 +7,7 @@ internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, T
     : PollingWatch<RegisterPicture>(cluster, live.Registers, RegisterHistory.Capacity, time, logger)
 {
     /// <summary>The maximum number of registers in a reading.</summary>
-    public const int MostListed = 500;
+    public const int MaxListed = 500;
 
     private readonly DrillFollower _drill = new();
     private readonly RegisterProbe _probe = new();
@@ -28,7 +28,7 @@ internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, T
             _probing = _probe.RunAsync(registers, cancellationToken);
         }
 
-        var listed = registers.ListAsync(limit: MostListed, cancellationToken: cancellationToken);
+        var listed = registers.ListAsync(limit: MaxListed, cancellationToken: cancellationToken);
         var counted = registers.StatisticsAsync(cancellationToken);
         var allows = registers.AllowsDrillsAsync(cancellationToken);
         var drill = _drill.ReadAsync(registers, cancellationToken);

@@ -7,7 +7,7 @@ internal sealed partial class SiloWatch(
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     /// <summary>Pages report an unresponsive cluster well before the call itself would time out.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -22,7 +22,8 @@ internal sealed partial class SiloWatch(
         {
             try
             {
-                var silos = await cluster.Client.Silos.ListAsync(includeDead: true, stoppingToken).WaitAsync(Patience, time, stoppingToken);
+                var silos = await cluster.Client.Silos.ListAsync(includeDead: true, stoppingToken)
+                    .WaitAsync(ResponseTimeout, time, stoppingToken);
                 live.SiloHistory.Add(time.GetUtcNow(), silos);
                 live.Silos.Set(silos);
             }
@@ -34,7 +35,7 @@ internal sealed partial class SiloWatch(
                     LogLost(e);
                 }
 
-                live.Silos.Fail(e is TimeoutException ? $"No silo has answered within {Patience.TotalSeconds:0} s." : e.Message);
+                live.Silos.Fail(e is TimeoutException ? $"No silo has answered within {ResponseTimeout.TotalSeconds:0} s." : e.Message);
             }
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Data.Blocks;
 /// <summary>The shared memory budget of a silo's blocks. Thread-safe.</summary>
 internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
 {
-    private const long MostGarbage = 192 << 20;
+    private const long MaxGarbage = 192 << 20;
     private readonly long _limit = options.Value.MemoryBytes;
     private long _used;
     private long _leastHeap;
@@ -29,13 +29,13 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
     /// </summary>
     public void LimitGarbage()
     {
-        if (Used < MostGarbage)
+        if (Used < MaxGarbage)
         {
             return;
         }
 
         var (heap, least) = (GC.GetTotalMemory(forceFullCollection: false), Interlocked.Read(ref _leastHeap));
-        if ((heap < least || heap > least + MostGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least
+        if ((heap < least || heap > least + MaxGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least
             && heap > least)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);

@@ -16,7 +16,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(15);
 
     /// <summary>A job is dropped if its driver does not call for this long. If the driver returns, the outputs are recomputed.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
     private readonly Dictionary<string, HostedJob> _jobs = [];
 
@@ -158,9 +158,9 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
 
     private void DropForgotten()
     {
-        foreach (var (jobId, job) in _jobs.Where(job => services.Time.GetElapsedTime(job.Value.LastCall) > Patience).ToList())
+        foreach (var (jobId, job) in _jobs.Where(job => services.Time.GetElapsedTime(job.Value.LastCall) > IdleTimeout).ToList())
         {
-            services.Logger.JobDropped(jobId, Patience.TotalMinutes);
+            services.Logger.JobDropped(jobId, IdleTimeout.TotalMinutes);
             _jobs.Remove(jobId);
             job.Dispose();
         }

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Data.Jobs;
 [GrainType("jobcheck")]
 internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Grain, IJobCheckGrain
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
 
     public async Task<JobProblem?> CheckAsync(JobOptions options, CancellationToken cancellationToken)
     {
@@ -19,7 +19,7 @@ internal sealed class JobCheckGrain(JobPlanner planner, TimeProvider time) : Gra
         try
         {
             // File access and user constructors may be slow, so they must run off the grain scheduler.
-            return await Task.Run(() => planner.CheckAsync(spec, token), token).WaitAsync(Patience, time, cancellationToken);
+            return await Task.Run(() => planner.CheckAsync(spec, token), token).WaitAsync(CheckTimeout, time, cancellationToken);
         }
         catch (TimeoutException)
         {

@@ -15,7 +15,7 @@ internal sealed class JobPlanner(
     IOptions<ClusterDataOptions> options, FileGuard guard, OutputGuard outputs, FileStores stores, PipelineTables tables,
     SiloUploads uploads)
 {
-    private const int MostPartitions = 1024;
+    private const int MaxPartitions = 1024;
     private const int AssumedCompression = 8;
 
     /// <exception cref="InputException">An input is missing, unreadable, or not text.</exception>
@@ -39,7 +39,7 @@ internal sealed class JobPlanner(
             Files = files,
             Tables = planned,
             SplitBytes = SplitPlanner.EffectiveSize(spec.SplitBytes, files.Sum(file => file.Length), silos * options.Value.Workers),
-            Partitions = spec.Partitions ?? Math.Clamp(silos * JobPlan.PartitionsPerSilo, 1, MostPartitions),
+            Partitions = spec.Partitions ?? Math.Clamp(silos * JobPlan.PartitionsPerSilo, 1, MaxPartitions),
             Shuffles = code.Shuffles,
         };
     }

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Data.Pairs;
 internal sealed class KeyTablePool
 {
     private const int SmallCapacity = 1 << 16;
-    private const int MostWaste = 16;
+    private const int MaxWaste = 16;
     private readonly ConcurrentBag<KeyTable> _free = [];
 
     public KeyTable Rent() => _free.TryTake(out var table) ? table : new KeyTable();
@@ -18,7 +18,7 @@ internal sealed class KeyTablePool
     /// </summary>
     public void Return(KeyTable table, int entries)
     {
-        if (table.Capacity <= SmallCapacity || entries >= table.Capacity / MostWaste)
+        if (table.Capacity <= SmallCapacity || entries >= table.Capacity / MaxWaste)
         {
             table.Clear();
             _free.Add(table);

@@ -77,7 +77,7 @@ internal sealed class ParquetOutput<T, TMember, TStored>(DataField described, Fu
 internal sealed class DecimalRange
 {
     /// <summary>The maximum scale. Values with more decimal places are rounded.</summary>
-    public const int MostPlaces = 18;
+    public const int MaxPlaces = 18;
 
     /// <summary>The highest precision that readers support.</summary>
     private const int Precision = 38;
@@ -124,7 +124,7 @@ internal static class ParquetOutputs
             _ when type.IsEnum => Make(Field(typeof(string)), (Enum value) => value.ToString().AsMemory()),
             TypeCode.String => Make(Field(typeof(string)), (string value) => value.AsMemory()),
             TypeCode.Char => Make(Field(typeof(string)), (char value) => value.ToString().AsMemory()),
-            TypeCode.Decimal => Make(Field(type), (decimal value) => Math.Round(value, DecimalRange.MostPlaces)),
+            TypeCode.Decimal => Make(Field(type), (decimal value) => Math.Round(value, DecimalRange.MaxPlaces)),
             TypeCode.DateTime => Make(Moment(isUtc: false), (DateTime value) => WithoutZone(value)),
             _ when type == typeof(DateTimeOffset) => Make(Moment(isUtc: true), (DateTimeOffset value) => value.UtcDateTime),
             _ when type == typeof(TimeOnly) => Make(

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// </summary>
 internal sealed class PipelineCode
 {
-    private const int MostOrigins = 250;
+    private const int MaxOrigins = 250;
     private readonly Dictionary<Node, Channel> _channels = new(ReferenceEqualityComparer.Instance);
     private readonly List<Node> _sources = [];
     private readonly Dictionary<Node, byte> _origins = new(ReferenceEqualityComparer.Instance);
@@ -108,10 +108,10 @@ internal sealed class PipelineCode
             return stages;
         }
 
-        if (_origins.Count == MostOrigins)
+        if (_origins.Count == MaxOrigins)
         {
             throw new InvalidOperationException(
-                $"It has more than {MostOrigins} sources and shuffles. Write an intermediate result to a file, and continue from there.");
+                $"It has more than {MaxOrigins} sources and shuffles. Write an intermediate result to a file, and continue from there.");
         }
 
         _origins.Add(node, (byte)_origins.Count);

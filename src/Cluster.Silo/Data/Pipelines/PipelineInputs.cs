@@ -7,7 +7,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// <summary>Finds out which files a pipeline reads, and which of its sources read each.</summary>
 internal static class PipelineInputs
 {
-    private const int MostSources = 32;
+    private const int MaxSources = 32;
 
     // Names of operators in plans.
     private const string Text = "text";
@@ -19,10 +19,10 @@ internal static class PipelineInputs
         PipelinePlan plan, Dictionary<int, InputFile[]> tables, int maxLineBytes, StoreInputs stores, CancellationToken cancellationToken)
     {
         var sources = plan.Root.Sources().ToList();
-        if (sources.Count > MostSources)
+        if (sources.Count > MaxSources)
         {
             throw new InputException(
-                $"The pipeline reads {sources.Count} times; it may do so at most {MostSources} times. "
+                $"The pipeline reads {sources.Count} times; it may do so at most {MaxSources} times. "
                 + $"Name several files by one path, as a folder or a glob.");
         }
 

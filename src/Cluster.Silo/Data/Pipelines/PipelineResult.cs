@@ -96,7 +96,7 @@ internal sealed class FileResult(string? format, ResultFile file, BlockStore blo
 /// <summary>Collects the items for the client. Their size is limited, because they are sent and stored with the job's status.</summary>
 internal sealed class RowsResult : PipelineResult
 {
-    private const int MostBytes = 4 << 20;
+    private const int MaxBytes = 4 << 20;
     private readonly MemoryStream _compressed = new();
     private readonly BrotliStream _rows;
 
@@ -125,10 +125,10 @@ internal sealed class RowsResult : PipelineResult
 
     private void ThrowIfLarge()
     {
-        if (_compressed.Length > MostBytes)
+        if (_compressed.Length > MaxBytes)
         {
             throw new ResultException(
-                $"The pipeline yields more than {MostBytes >> 20} MiB, compressed, to the program that runs it. "
+                $"The pipeline yields more than {MaxBytes >> 20} MiB, compressed, to the program that runs it. "
                 + "Read it with ToAsyncEnumerable, ask for fewer items with Take or TopAsync, or write them to a file: "
                 + "WriteParquetAsync, WriteCsvAsync, WriteJsonAsync.");
         }

@@ -66,7 +66,7 @@ internal sealed partial class JobTracker
         // Notify running reduce tasks of outputs that replace lost ones.
         foreach (var host in _hosts.Values.Where(host => host.Reduces[shuffle] > 0))
         {
-            TellAll(host, before);
+            NotifyAll(host, before);
         }
 
         foreach (var reduce in ReducesOf(shuffle))
@@ -81,7 +81,7 @@ internal sealed partial class JobTracker
                 return;
             }
 
-            TellAll(host, before);
+            NotifyAll(host, before);
             Start(reduce, host);
         }
     }
@@ -90,7 +90,7 @@ internal sealed partial class JobTracker
     private void ScheduleWrite()
     {
         var host = _hosts.Values.MaxBy(host => _reduces.Where(reduce => reduce.Host == host.Key).Sum(reduce => reduce.OutputBytes))!;
-        TellAll(host, _reduces);
+        NotifyAll(host, _reduces);
         Start(_write, host);
     }
 
@@ -124,7 +124,7 @@ internal sealed partial class JobTracker
         int Rank(TrackedHost host) => task.Failures > 0 && host.Key == task.Host ? int.MinValue : free(host);
     }
 
-    private static void TellAll(TrackedHost host, IEnumerable<TrackedTask> tasks)
+    private static void NotifyAll(TrackedHost host, IEnumerable<TrackedTask> tasks)
     {
         foreach (var task in tasks)
         {

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Data.Planning;
 /// <summary>Collects warnings about a successful job's result.</summary>
 internal sealed partial class JobTracker
 {
-    private const int MostWarnings = 20;
+    private const int MaxWarnings = 20;
 
     /// <summary>A file gets a warning if more than one tenth of it is garbled.</summary>
     private const int GarbledShare = 10;
@@ -19,10 +19,10 @@ internal sealed partial class JobTracker
         var warnings = _plan.Files.Select(file => WarningOf(file, garbled.GetValueOrDefault(file.Path))).OfType<string>()
             .Concat(_maps.SelectMany(map => map.Warnings ?? []).Distinct())
             .ToArray();
-        var more = warnings.Length - MostWarnings;
+        var more = warnings.Length - MaxWarnings;
         return more <= 0
             ? warnings
-            : warnings.Take(MostWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
+            : warnings.Take(MaxWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
     }
 
     private static string? WarningOf(InputFile file, long garbledBytes)

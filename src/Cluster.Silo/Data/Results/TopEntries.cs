@@ -9,7 +9,7 @@ namespace Cluster.Silo.Data.Results;
 internal sealed class TopEntries(int limit)
 {
     /// <summary>The maximum total size of the keys.</summary>
-    public const int MostKeyBytes = 4 << 20;
+    public const int MaxKeyBytes = 4 << 20;
 
     private readonly List<JobEntry> _entries = [];
     private long _keyBytes;
@@ -18,7 +18,7 @@ internal sealed class TopEntries(int limit)
 
     public void Add(ReadOnlySpan<byte> key, long value)
     {
-        if (_entries.Count < limit && !key.IsEmpty && (_keyBytes += key.Length) <= MostKeyBytes)
+        if (_entries.Count < limit && !key.IsEmpty && (_keyBytes += key.Length) <= MaxKeyBytes)
         {
             _entries.Add(new JobEntry(Encoding.UTF8.GetString(key), value));
         }

@@ -33,9 +33,9 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     public async Task<Dictionary<string, int>> BeginAsync(BuildFile[] files, int largestPiece)
     {
         if (files.Length == 0 || largestPiece < 1024 || files.Any(file => file.Length <= 0)
-            || files.Sum(file => (long)file.Length) > Builds.MostBytes)
+            || files.Sum(file => (long)file.Length) > Builds.MaxBytes)
         {
-            throw new ArgumentException($"A build has 1 byte to {Builds.MostBytes >> 20} MiB, in pieces of at least 1 KiB.");
+            throw new ArgumentException($"A build has 1 byte to {Builds.MaxBytes >> 20} MiB, in pieces of at least 1 KiB.");
         }
 
         var name = Builds.NameOf(files);

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Files.Records;
 /// <param name="Skipped">The number of rows before the first record: the header and any rows above it.</param>
 internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles, int Skipped)
 {
-    private const int MostRowsAbove = 20;
+    private const int MaxRowsAbove = 20;
     private static readonly char[] Separators = [',', ';', '\t', '|'];
 
     /// <summary>The minimum number of fields in a row. Some programs end only the header with a separator.</summary>
@@ -30,7 +30,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         foreach (var separator in options.Separator is { } given ? [given] : Separators)
         {
             using var reader = Open(text, separator);
-            for (var row = 0; row < MostRowsAbove && reader.MoveNext(); row++)
+            for (var row = 0; row < MaxRowsAbove && reader.MoveNext(); row++)
             {
                 var values = ValuesOf(reader.Current);
                 if (!options.HasTitles && values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase))

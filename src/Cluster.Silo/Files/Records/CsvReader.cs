@@ -16,7 +16,7 @@ internal sealed class CsvReader<T> : RecordReader
     private const int HeadBytes = 64 * 1024;
 
     /// <summary>Sep refuses longer rows.</summary>
-    private const int MostOpenBytes = 1 << 24;
+    private const int MaxOpenBytes = 1 << 24;
     private readonly Receiver<T> _next;
     private readonly CsvOptions _options;
     private readonly int _maxLineBytes;
@@ -89,7 +89,7 @@ internal sealed class CsvReader<T> : RecordReader
             ReadRows(_length - lines.Length + open);
         }
 
-        if (_length >= Math.Min(_maxLineBytes, MostOpenBytes))
+        if (_length >= Math.Min(_maxLineBytes, MaxOpenBytes))
         {
             throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(1)));
         }

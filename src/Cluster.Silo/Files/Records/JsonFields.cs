@@ -17,7 +17,7 @@ namespace Cluster.Silo.Files.Records;
 /// <param name="isStrict">Whether a missing field, or two that match equally well, is an error.</param>
 internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool isStrict)
 {
-    private const int MostOnStack = 64;
+    private const int MaxOnStack = 64;
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
 
     /// <summary>The value with its fields named as their properties.</summary>
@@ -100,7 +100,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         ref Utf8JsonReader reader, ReadOnlySpan<byte> json, Shape shape, Lazy<byte[]>?[]? fallbacks, ref List<Edit>? edits)
     {
         var properties = shape.Properties;
-        var chosen = properties.Length <= MostOnStack ? stackalloc Field[properties.Length] : new Field[properties.Length];
+        var chosen = properties.Length <= MaxOnStack ? stackalloc Field[properties.Length] : new Field[properties.Length];
         var isEmpty = true;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -178,7 +178,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
     /// <summary>The properties of a type, with a cache that maps field names to them.</summary>
     private sealed class Shape
     {
-        private const int MostKnown = 4096;
+        private const int MaxKnown = 4096;
         private const int LongestOnStack = 128;
         private readonly ConcurrentDictionary<string, (int, NameMatch)> _known = new(StringComparer.Ordinal);
         private readonly ConcurrentDictionary<string, (int, NameMatch)>.AlternateLookup<ReadOnlySpan<char>> _lookup;
@@ -222,7 +222,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
             }
 
             found = Best(key.Contains('\\') ? JsonSerializer.Deserialize<string>($"\"{key}\"")! : key.ToString());
-            if (_count < MostKnown && _lookup.TryAdd(key, found))
+            if (_count < MaxKnown && _lookup.TryAdd(key, found))
             {
                 Interlocked.Increment(ref _count);
             }

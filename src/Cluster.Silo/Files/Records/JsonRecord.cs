@@ -23,7 +23,7 @@ internal enum JsonOrigin
 internal sealed class JsonRecord
 {
     /// <summary>The maximum number of rebuilds of the one-pass options. After that, every value is matched first.</summary>
-    private const int MostLessons = 4;
+    private const int MaxLessons = 4;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
     private readonly JsonFields _fields;
@@ -81,7 +81,7 @@ internal sealed class JsonRecord
         if (onePass is not null)
         {
             // A value that needed no renaming only had new fields to skip, and the next values will have them, too.
-            _onePass = matched == json && ++_lessons <= MostLessons ? OnePass() : null;
+            _onePass = matched == json && ++_lessons <= MaxLessons ? OnePass() : null;
         }
 
         return record;

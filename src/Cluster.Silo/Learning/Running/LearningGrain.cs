@@ -105,7 +105,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             await using var journal = _journal = new Journal(services, this.GetPrimaryKey());
             if (isRepeated)
                 await journal.RestoreAsync();
-            var learner = new Learner(services, journal, TellProgress, _stop.Token);
+            var learner = new Learner(services, journal, ReportProgress, _stop.Token);
             var result = await learner.RunAsync(task);
             services.Trainings.End(id, null);
             if (result is FitResult fitted && fitted.Model.Length > services.Messages.WholeBytes)
@@ -128,7 +128,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             _journal = null;
         }
 
-        void TellProgress(TrainingProgress progress)
+        void ReportProgress(TrainingProgress progress)
         {
             services.Trainings.Add(id, progress);
             Tell(new LearningAnswer(0, progress));

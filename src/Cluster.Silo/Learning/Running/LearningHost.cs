@@ -14,7 +14,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(30);
 
     /// <summary>A training is dropped if its driver makes no call for this long. A returning driver resends everything.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>How long unused blocks stay cached.</summary>
     private static readonly TimeSpan KeepBlocks = TimeSpan.FromMinutes(10);
@@ -31,7 +31,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
         RegisterGrainTimer(
             _ =>
             {
-                foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > Patience)
+                foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > IdleTimeout)
                     .ToList())
                     Forget(training);
                 foreach (var (task, _) in _notes
@@ -143,7 +143,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
     private sealed class HostedTraining(Guid id, LearningServices services) : IDisposable
     {
         /// <summary>The driver holds the result in one array.</summary>
-        private const int MostBytes = 1 << 30;
+        private const int MaxBytes = 1 << 30;
 
         /// <summary>A relay gives up early, because the driver then calls the silo itself.</summary>
         private static readonly CallRetries Retries = new() { MaxAttempts = 1 };
@@ -183,11 +183,11 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
                 var (result, undone, _) = await new WorkTree(services.Hosts, Retries, stop)
                     .GatherAsync(order, services.ComputeAsync(work, order.Units, _memory, stop));
                 var packed = result is null ? null : LearningServices.Packer.ToBytes(result);
-                return packed?.Length > MostBytes
+                return packed?.Length > MaxBytes
                     ? new WorkAnswer(
                         WorkState.Failed,
                         Error: $"The table is too large for this estimator: the share of one silo takes {packed.Length >> 20} MB, and "
-                            + $"{MostBytes >> 20} MB can be sent. Use fewer rows or more silos.")
+                            + $"{MaxBytes >> 20} MB can be sent. Use fewer rows or more silos.")
                     : new WorkAnswer(WorkState.Done, packed) { Undone = [.. undone] };
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)

@@ -80,7 +80,7 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
     public override string PlaceOf(RowRange range, long row) => $"row {range.Line + row} of {File.Path}";
 
     private static HashSet<string>? Few(IEnumerable<string> distinct) =>
-        distinct.Take(ColumnProfile.MostCategories + 1).ToHashSet() is { Count: <= ColumnProfile.MostCategories } few ? few : null;
+        distinct.Take(ColumnProfile.MaxCategories + 1).ToHashSet() is { Count: <= ColumnProfile.MaxCategories } few ? few : null;
 
     private static bool IsDate(Field field) => field is DataField { IsArray: false } column
         && (column.ClrType == typeof(DateOnly) || column.ClrType == typeof(DateTime));

@@ -29,7 +29,7 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
             var columns = await texts.FitAsync(all, own);
             if (OfKind(columns, SourceColumnKind.Text) is [var text, ..])
                 throw new TableException(
-                    $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different "
+                    $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different "
                     + "strings, and cannot be a feature. Drop this column. To learn from its words, "
                     + (source.Columns[text].IsFreeText ? "add a TfidfVectorizer." : "declare it as text (TableOptions.Texts, --text)."));
             if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)

@@ -67,13 +67,13 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
             ? index
             : throw new TableException(
                 source.Columns[index].Warning
-                ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MostCategories:N0} different strings in this table.");
+                ?? $"Column '{name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different strings in this table.");
     }
 
     private static int FindCategories(TableSource source, string name) =>
         source.Columns[FindAny(source, name)] is { Kind: SourceColumnKind.Text, Distinct: null }
             ? throw new TableException(
-                $"The model takes categories from column '{name}', which has more than {ColumnProfile.MostCategories:N0} different values "
+                $"The model takes categories from column '{name}', which has more than {ColumnProfile.MaxCategories:N0} different values "
                 + "in this table. Split the table, or use Predict in a pipeline, which has no such limit.")
             : Find(source, name);
 

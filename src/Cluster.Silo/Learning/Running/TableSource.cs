@@ -15,7 +15,7 @@ namespace Cluster.Learning.Running;
 /// <param name="Columns">The columns. Empty until all rows have been profiled.</param>
 internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts, CsvSettings Settings, SourceColumn[] Columns)
 {
-    private const int MostWarnings = 10;
+    private const int MaxWarnings = 10;
 
     /// <summary>The images or sounds that are the rows, instead of <see cref="Files"/>; null for other tables.</summary>
     public MediaFolder? Media { get; init; }
@@ -83,8 +83,8 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
         if (rows == 0)
             throw new TableException($"{files[0].File.Path} has no rows below the names of its columns.");
-        if (warnings.Count - MostWarnings is > 0 and var more)
-            warnings = [.. warnings[..MostWarnings], $"And {more:N0} more warnings."];
+        if (warnings.Count - MaxWarnings is > 0 and var more)
+            warnings = [.. warnings[..MaxWarnings], $"And {more:N0} more warnings."];
         var source = new TableSource(Guid.NewGuid(), [.. files], [.. parts], settings, [])
         {
             Partitions = PartitionsOf(files, task.Paths),

@@ -5,8 +5,8 @@ namespace Cluster.Learning.Running;
 /// <summary>The status of the current and recent trainings that this silo has driven.</summary>
 internal sealed class TrainingLog(TimeProvider time)
 {
-    private const int MostTrainings = 50;
-    private const int MostRounds = 500;
+    private const int MaxTrainings = 50;
+    private const int MaxRounds = 500;
 
     private readonly Lock _gate = new();
     private readonly List<TrainingStatus> _trainings = [];
@@ -23,7 +23,7 @@ internal sealed class TrainingLog(TimeProvider time)
         var estimator = task.Estimator is Pipeline pipeline ? pipeline.Steps[^1] : task.Estimator;
         lock (_gate)
         {
-            if (_trainings.Count == MostTrainings)
+            if (_trainings.Count == MaxTrainings)
                 _trainings.RemoveAt(0);
             _trainings.Add(new TrainingStatus
             {
@@ -37,7 +37,7 @@ internal sealed class TrainingLog(TimeProvider time)
     }
 
     public void Add(string id, TrainingProgress progress) =>
-        Change(id, training => training with { Rounds = [.. training.Rounds.TakeLast(MostRounds - 1), progress] });
+        Change(id, training => training with { Rounds = [.. training.Rounds.TakeLast(MaxRounds - 1), progress] });
 
     public void End(string id, string? error) => Change(id, training => training with { Ended = time.GetUtcNow(), Error = error });
 

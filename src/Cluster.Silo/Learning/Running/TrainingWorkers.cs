@@ -11,10 +11,10 @@ namespace Cluster.Learning.Running;
 internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposable
 {
     /// <summary>Larger work runs on the driver's silo instead of being sent.</summary>
-    private const int MostBytes = 64 << 20;
+    private const int MaxBytes = 64 << 20;
 
     /// <summary>How often all silos may be lost before the training fails.</summary>
-    private const int MostGatherings = 3;
+    private const int MaxGatherings = 3;
 
     /// <summary>After relays have missed a healthy silo this often, the driver calls every silo itself.</summary>
     private const int MaxRelayFailures = 3;
@@ -87,7 +87,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     // Adjacent units go to the same silo. A lost silo's units go to the least loaded silos.
     private List<WorkShare> Share(List<int> open, int units, int wanted)
     {
-        if (_silos.Count == 0 && _gathered++ < MostGatherings)
+        if (_silos.Count == 0 && _gathered++ < MaxGatherings)
             _silos.AddRange(services.Hosts.Active);
         if (_silos.Count == 0)
             throw new TableException("No silo is left that takes part in the training. Run it again when the cluster is healthy.");
@@ -114,7 +114,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
         var packed = others.Length == 0
             ? null
             : LearningServices.Packer.ToBytes(work, _kept, others.Min(share => _known.GetValueOrDefault(share.Silo)));
-        if (packed is null || packed.Length > Math.Min(MostBytes, services.Messages.WholeBytes))
+        if (packed is null || packed.Length > Math.Min(MaxBytes, services.Messages.WholeBytes))
             return new(await ComputeHereAsync(work, [.. shares.SelectMany(share => share.Units)], cancellationToken), [], []);
 
         _used.UnionWith(others.Select(share => share.Silo));

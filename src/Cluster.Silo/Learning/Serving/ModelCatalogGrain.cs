@@ -13,7 +13,7 @@ internal sealed partial class ModelCatalogGrain(
         : Grain, IModelCatalogGrain
 {
     /// <summary>An upload that is still unpublished after this long counts as abandoned.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromDays(1);
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromDays(1);
 
     private CatalogRecord _catalog = new();
 
@@ -32,7 +32,7 @@ internal sealed partial class ModelCatalogGrain(
                     [.. catalog.Unpublished.Where(other => other.File.Id != upload.Id), new UnpublishedFile(upload, time.GetUtcNow())],
             },
             cancellationToken);
-        var abandoned = _catalog.Unpublished.Where(file => time.GetUtcNow() - file.Begun > Patience).ToList();
+        var abandoned = _catalog.Unpublished.Where(file => time.GetUtcNow() - file.Begun > UploadTimeout).ToList();
         if (abandoned.Count > 0)
             await DeleteFilesAsync([.. abandoned.Select(file => file.File)], cancellationToken);
     }

@@ -56,7 +56,7 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
     public bool Waits => Waiting is not null || Queue.Upgrading == this;
 
     /// <summary>Whether the holder has been notified of a waiter.</summary>
-    public bool WasToldWanted { get; set; }
+    public bool WasNotifiedOfWaiter { get; set; }
 
     /// <summary>The link on which the client last reclaimed this claim.</summary>
     public int ConfirmedOn { get; set; }

@@ -54,7 +54,7 @@ internal abstract class LockRules
     /// Whether the shard may confirm a waiter's queue position. It must not while an earlier activation can still grant, because a later
     /// request to that activation could overtake the waiter.
     /// </summary>
-    public virtual bool MayTellPlace(bool isAlone) => isAlone;
+    public virtual bool MayConfirmPosition(bool isAlone) => isAlone;
 
     /// <summary>Whether an operation on a link is a duplicate.</summary>
     public virtual bool WasApplied(long number, long appliedThrough) => number <= appliedThrough;

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Locks.Protocol;
 /// <summary>Creates, grants and ends claims.</summary>
 internal sealed partial class LockShard
 {
-    private const int MostTokensAtOnce = 1 << 22;
+    private const int MaxTokensAtOnce = 1 << 22;
 
     /// <summary>The activation retires when its epoch has this many tokens left, which is ample for the handover.</summary>
     private const long CountersSpared = 1L << 32;
@@ -58,7 +58,7 @@ internal sealed partial class LockShard
                 GrantNext(claim.Queue, now);
                 break;
             case LockOpKind.MoreTokens when claim.Holds && claim.Mode == LockMode.Exclusive && op.Tokens > 0:
-                var more = Math.Min(op.Tokens, MostTokensAtOnce);
+                var more = Math.Min(op.Tokens, MaxTokensAtOnce);
                 Tell(claim, new LockEvent { Kind = LockEventKind.Tokens, Claim = claim.Id, Token = TakeTokens(more), Tokens = more });
                 break;
             default:
@@ -101,7 +101,7 @@ internal sealed partial class LockShard
             OwnerName = op.OwnerName,
             Transaction = op.Transaction,
             TellWanted = op.TellWanted,
-            TokensWanted = Math.Clamp(op.Tokens, 1, MostTokensAtOnce),
+            TokensWanted = Math.Clamp(op.Tokens, 1, MaxTokensAtOnce),
             Since = now,
         };
         session.Claims[op.Claim] = claim;
@@ -113,7 +113,7 @@ internal sealed partial class LockShard
     {
         claim.Queue.Enqueue(claim);
         BeganToWait(claim, now);
-        TellPlace(claim, known, now);
+        ConfirmPosition(claim, known, now);
         TellWanted(claim.Queue);
     }
 
@@ -122,14 +122,14 @@ internal sealed partial class LockShard
     /// was replaced, its clients can overtake waiters here, so new tickets are withheld. Meanwhile, a waiter that lost its earlier position
     /// receives ticket 0.
     /// </summary>
-    private void TellPlace(LockClaim claim, long known, TimeSpan now)
+    private void ConfirmPosition(LockClaim claim, long known, TimeSpan now)
     {
-        claim.KnowsPlace = _rules.MayTellPlace(isAlone: now >= _aloneAt || claim.Ticket == known);
+        claim.KnowsPlace = _rules.MayConfirmPosition(isAlone: now >= _aloneAt || claim.Ticket == known);
         if (claim.KnowsPlace || known != 0)
-            TellQueued(claim, claim.KnowsPlace ? claim.Ticket : 0);
+            NotifyQueued(claim, claim.KnowsPlace ? claim.Ticket : 0);
     }
 
-    private void TellQueued(LockClaim claim, long ticket) =>
+    private void NotifyQueued(LockClaim claim, long ticket) =>
         Tell(claim, new LockEvent { Kind = LockEventKind.Queued, Claim = claim.Id, Ticket = ticket });
 
     private void Grant(LockClaim claim, TimeSpan now)
@@ -141,12 +141,12 @@ internal sealed partial class LockShard
         _grants++;
         if (claim.Ticket != 0)
             _handOffs++;
-        TellGranted(claim, count, upgrade: false);
+        NotifyGranted(claim, count, upgrade: false);
         if (queue.Waiters.Count > 0)
             TellWanted(queue);
     }
 
-    private void TellGranted(LockClaim claim, int count, bool upgrade) => Tell(claim, new LockEvent
+    private void NotifyGranted(LockClaim claim, int count, bool upgrade) => Tell(claim, new LockEvent
     {
         Kind = LockEventKind.Granted,
         Claim = claim.Id,
@@ -163,7 +163,7 @@ internal sealed partial class LockShard
             if (next == queue.Upgrading)
             {
                 queue.Grant(next, _rules.Token(queue, next, TakeTokens(1)));
-                TellGranted(next, 1, upgrade: true);
+                NotifyGranted(next, 1, upgrade: true);
             }
             else
             {
@@ -200,7 +200,7 @@ internal sealed partial class LockShard
             _queues.Remove(queue.Key);
     }
 
-    private static bool WantsToKnow(LockClaim holder) => holder is { TellWanted: true, WasToldWanted: false };
+    private static bool WantsToKnow(LockClaim holder) => holder is { TellWanted: true, WasNotifiedOfWaiter: false };
 
     private void TellWanted(LockQueue queue)
     {
@@ -208,7 +208,7 @@ internal sealed partial class LockShard
         {
             if (holder == queue.Upgrading || !WantsToKnow(holder))
                 continue;
-            holder.WasToldWanted = true;
+            holder.WasNotifiedOfWaiter = true;
             Tell(holder, new LockEvent { Kind = LockEventKind.Wanted, Claim = holder.Id });
         }
     }

@@ -18,7 +18,7 @@ internal sealed partial class LockShard
         IEnumerable<LockQueue> queues = _queues.Values.Where(q => q.Waiters.Count > 0 || q.Upgrading is not null);
         if (ofOwners)
         {
-            ForgetWhoWaitsNoLonger();
+            PruneWaitingOwners();
             queues = _ownersWaiting.Select(claim => claim.Queue).Distinct();
         }
 
@@ -101,7 +101,7 @@ internal sealed partial class LockShard
         }
 
         _suspectAt = TimeSpan.MaxValue;
-        ForgetWhoWaitsNoLonger();
+        PruneWaitingOwners();
         if (_ownersWaiting.Count == 0)
             return;
         var began = _ownersWaiting.Select(BeganToWaitAt).ToList();
@@ -127,5 +127,5 @@ internal sealed partial class LockShard
 
     private static TimeSpan Later(TimeSpan a, TimeSpan b) => a > b ? a : b;
 
-    private void ForgetWhoWaitsNoLonger() => _ownersWaiting.RemoveWhere(claim => !claim.Waits);
+    private void PruneWaitingOwners() => _ownersWaiting.RemoveWhere(claim => !claim.Waits);
 }

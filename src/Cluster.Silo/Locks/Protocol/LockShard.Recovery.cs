@@ -90,10 +90,10 @@ internal sealed partial class LockShard
                 known.Queue.CancelUpgrade(known); // the client resends the upgrade if it still wants it
             known.KnowsPlace = op.Ticket == known.Ticket;
             if (op.Token == 0 && known.Ticket != 0 && !known.KnowsPlace)
-                TellPlace(known, op.Ticket, now); // it lost its position before the handover, and was not notified
+                ConfirmPosition(known, op.Ticket, now); // it lost its position before the handover, and was not notified
             if (op.Token == 0 && known.Holds)
-                TellGranted(known, 1, upgrade: false);
-            known.WasToldWanted = false;
+                NotifyGranted(known, 1, upgrade: false);
+            known.WasNotifiedOfWaiter = false;
             if (known.Queue.Waiters.Count > 0)
                 TellWanted(known.Queue);
             return;
@@ -120,7 +120,7 @@ internal sealed partial class LockShard
         {
             var claim = NewClaim(op, session, now);
             claim.ConfirmedOn = session.Link;
-            if (!_rules.Admits(claim.Queue, claim) && !PutOutOlder(claim, op.Token))
+            if (!_rules.Admits(claim.Queue, claim) && !EvictOlderHolders(claim, op.Token))
                 return;
             claim.Queue.Grant(claim, op.Token);
             if (claim.Mode == LockMode.Exclusive)
@@ -133,7 +133,7 @@ internal sealed partial class LockShard
     /// <summary>
     /// Resolves conflicting reclaims, which occur only if the lock was broken shortly before the crash. The newer token wins.
     /// </summary>
-    private bool PutOutOlder(LockClaim claim, long token)
+    private bool EvictOlderHolders(LockClaim claim, long token)
     {
         if (claim.Queue.Holders.Any(h => h.Token > token))
         {
@@ -216,7 +216,7 @@ internal sealed partial class LockShard
 
         _aloneAt = TimeSpan.MinValue;
         foreach (var claim in _queues.Values.SelectMany(queue => queue.Waiters).Where(claim => !claim.KnowsPlace))
-            TellPlace(claim, 0, now);
+            ConfirmPosition(claim, 0, now);
     }
 
     private void Sweep(TimeSpan now)

@@ -52,7 +52,7 @@ internal sealed partial class LockShard
         if (!_sessions.TryGetValue(request.Session, out var session) || session.Key != request.Key)
         {
             if (session is null || request.Link >= session.Link)
-                TellUnknown(request);
+                NotifyUnknown(request);
             return;
         }
 
@@ -84,7 +84,7 @@ internal sealed partial class LockShard
         MarkDirty(session);
     }
 
-    private void TellUnknown(LockRequest request) => _host.Send(request.Route, new LockReply
+    private void NotifyUnknown(LockRequest request) => _host.Send(request.Route, new LockReply
     {
         Shard = Index,
         Session = request.Session,

@@ -132,7 +132,7 @@ internal sealed partial class LockShard
     }
 
     /// <summary>Notes an epoch that a client reports. Ignores the upper half of the range, so no client can exhaust it.</summary>
-    private void HearOf(long epoch, TimeSpan now)
+    private void ObserveEpoch(long epoch, TimeSpan now)
     {
         if (epoch > _heardEpoch && epoch <= LockToken.MaxEpoch / 2 && !IsOutdated)
             (_heardEpoch, _heardAt) = (epoch, now);

@@ -132,7 +132,7 @@ internal sealed partial class LockShard
         if (request.Epoch > Epoch)
         {
             // The client has seen a successor. Check storage instead of replying.
-            HearOf(request.Epoch, now);
+            ObserveEpoch(request.Epoch, now);
             AskForCheck();
             return;
         }

@@ -13,7 +13,7 @@ internal sealed class RegisterHandOver(
     TimeProvider time,
     ILogger<RegisterHandOver> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // The last stage is stopped first, while the silo is still a full member.
     public void Participate(ISiloLifecycle lifecycle) =>
@@ -33,7 +33,7 @@ internal sealed class RegisterHandOver(
 
             if (!await IsSomebodyStayingAsync())
                 return;
-            await Task.Delay(Pace, time, CancellationToken.None);
+            await Task.Delay(PollInterval, time, CancellationToken.None);
         }
     }
 

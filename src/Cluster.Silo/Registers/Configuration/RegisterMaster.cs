@@ -27,7 +27,7 @@ internal sealed partial class RegisterMaster(
     IFatalErrorHandler fatal,
     ILogger<RegisterMaster> logger) : SiloLoop(fatal)
 {
-    private static readonly TimeSpan BusyPace = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Limits concurrent reconfigurations, because a shard accepts no writes while its members change.</summary>
     private const int ShardsAtOnce = 16;
@@ -74,7 +74,7 @@ internal sealed partial class RegisterMaster(
             while (true)
             {
                 var isBusy = await LookAsync();
-                await _wake.WaitAsync(isBusy ? BusyPace : clock.IntervalOf(Schedule.RegisterMap), stopping);
+                await _wake.WaitAsync(isBusy ? BusyInterval : clock.IntervalOf(Schedule.RegisterMap), stopping);
             }
         }
         finally

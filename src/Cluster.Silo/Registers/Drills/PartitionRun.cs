@@ -22,10 +22,10 @@ internal sealed class PartitionRun(
     /// <inheritdoc cref="StrongName"/>
     public const string EventualName = "partition drill/eventual";
 
-    private const int MostSamples = 20_000;
+    private const int MaxSamples = 20_000;
     private const int CutAttempts = 10;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan OperationInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan OpTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WholeFor = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(20);
@@ -149,7 +149,7 @@ internal sealed class PartitionRun(
                 var silent = string.Join(", ", cuts.Where(cut => cut.Value.IsFaulted).Select(cut => cut.Key));
                 if (attempt == CutAttempts)
                     throw new TimeoutException($"{silent} did not answer. Start the drill again when all silos are healthy.", failure);
-                await Task.Delay(Pace, time, stopping);
+                await Task.Delay(OperationInterval, time, stopping);
             }
         }
     }
@@ -177,7 +177,7 @@ internal sealed class PartitionRun(
             if (Now - _healedAt > AgreeWithin)
                 throw new TimeoutException(
                     $"The silos did not converge within {AgreeWithin.TotalSeconds:0} s of the healing.");
-            await Task.Delay(Pace / 5, time, stopping);
+            await Task.Delay(OperationInterval / 5, time, stopping);
         }
     }
 
@@ -206,7 +206,7 @@ internal sealed class PartitionRun(
 
     private async Task CallAsync(string silo, SiloRoute route, ConsistencyKind level, bool isRead, CancellationToken end)
     {
-        using var timer = new PeriodicTimer(Pace, time);
+        using var timer = new PeriodicTimer(OperationInterval, time);
         while (await TickAsync(timer, end))
         {
             if (level == ConsistencyKind.Eventual && !isRead && MayNotWrite(silo))
@@ -260,7 +260,7 @@ internal sealed class PartitionRun(
     {
         lock (_gate)
         {
-            if (_samples.Count < MostSamples)
+            if (_samples.Count < MaxSamples)
                 _samples.Add(sample);
             if (sample is { Level: ConsistencyKind.Eventual, IsRead: true, Outcome: PartitionOutcome.Done })
                 _lastRead[sample.Silo] = (sample.At, sample.Value);

@@ -48,6 +48,6 @@ internal sealed class PromisedRegister(PromiseRules rules)
     /// <param name="current">The register's current value.</param>
     /// <param name="met">The content that blocked the operation.</param>
     /// <param name="isKept">True for commit, false for abort.</param>
-    public RegisterChange? SettleMet(Versioned current, RegisterContent met, bool isKept) =>
+    public RegisterChange? SettleBlocking(Versioned current, RegisterContent met, bool isKept) =>
         rules.LooksBeforeItSettles ? Settle(current, met.Pending!.Promise, isKept) : new RegisterChange(met.Settled(isKept));
 }

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Registers.Watching;
 internal sealed class PrefixFeeds : IDisposable
 {
     /// <summary>The maximum number of watched prefixes per durability.</summary>
-    public const int MostPrefixes = 10_000;
+    public const int MaxPrefixes = 10_000;
 
     /// <summary>The long-poll timeout. A watcher treats a longer silence as a lost silo.</summary>
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
@@ -76,8 +76,8 @@ internal sealed class PrefixFeeds : IDisposable
             var feeds = FeedsOf(first);
             if (feeds.TryGetValue(prefix, out var known))
                 return known;
-            if (feeds.Count >= MostPrefixes)
-                throw new ClusterException($"A silo serves watches of at most {MostPrefixes} prefixes. Watch fewer, shorter ones.");
+            if (feeds.Count >= MaxPrefixes)
+                throw new ClusterException($"A silo serves watches of at most {MaxPrefixes} prefixes. Watch fewer, shorter ones.");
             var replicas = _storage.Replicas;
             replicas.Touched ??= Touch;
             _lengths = [.. _lengths.Union([prefix.Length])];

@@ -17,7 +17,7 @@ internal sealed class RegisterInspector(
     TimeProvider time, ILogger<RegisterInspector> logger) : Grain, IRegisterInspector
 {
     /// <summary>How long to wait for a new silo to learn the map, or for a replica of every shard to respond.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(3);
 
     public async Task<RegisterStatus[]> ListAsync(string prefix, int limit)
     {
@@ -57,7 +57,7 @@ internal sealed class RegisterInspector(
     private async Task WaitUntilServedAsync()
     {
         if (!configurations.Serving.IsCompleted)
-            await Task.WhenAny(configurations.Serving, Task.Delay(Patience, time));
+            await Task.WhenAny(configurations.Serving, Task.Delay(WaitTimeout, time));
         if (!configurations.Serving.IsCompleted)
         {
             throw new QuorumUnreachableException(
@@ -144,7 +144,7 @@ internal sealed class RegisterInspector(
                 .FirstOrDefault(members => !answers.Any(silo => members.Contains(silo.Name)));
             if (silent is null)
                 return answers;
-            if (time.GetElapsedTime(start) >= Patience)
+            if (time.GetElapsedTime(start) >= WaitTimeout)
             {
                 throw new QuorumUnreachableException(
                     $"Registers cannot be listed: some are held only by silos that did not answer ({string.Join(", ", silent)}). "
@@ -152,7 +152,7 @@ internal sealed class RegisterInspector(
                     mayHaveTakenEffect: false);
             }
 
-            await Task.Delay(Patience / 6, time);
+            await Task.Delay(WaitTimeout / 6, time);
         }
     }
 

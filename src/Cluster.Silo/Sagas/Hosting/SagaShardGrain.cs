@@ -15,7 +15,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipService membership, ILogger<SagaGrain> logger)
     : Grain, ISagaShardGrain, IDisposable
 {
-    private const int ResumedAtOnce = 32;
+    private const int MaxConcurrentResumes = 32;
     private const int Tries = 5;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
@@ -194,7 +194,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
                     _index = null;
                 var unsettled = (await LoadAsync(_stopping.Token)).Unsettled.Select(entry => entry.Id);
                 var version = MembershipVersion;
-                foreach (var some in _sleepers.ToResume(unsettled, version).Chunk(ResumedAtOnce))
+                foreach (var some in _sleepers.ToResume(unsettled, version).Chunk(MaxConcurrentResumes))
                 {
                     // "|=" would overwrite a check that is requested during the calls.
                     if ((await Task.WhenAll(some.Select(id => ResumeAsync(id, version)))).Contains(false))

@@ -7,10 +7,10 @@ namespace Cluster.Silo.Sagas.Protocol;
 internal static class SagaRuns
 {
     /// <summary>The maximum size of the history.</summary>
-    public const int MostBytes = 16 << 10;
+    public const int MaxBytes = 16 << 10;
 
     /// <summary>The maximum size of a record with its history: 2 KiB below a register's limit.</summary>
-    private const int MostRecordBytes = 62 << 10;
+    private const int MaxRecordBytes = 62 << 10;
 
     /// <summary>An upper bound on the serialized size of an object, excluding its strings.</summary>
     private const int PartBytes = 48;
@@ -61,9 +61,9 @@ internal static class SagaRuns
     /// </summary>
     public static SagaRecord Fitted(this SagaRecord record)
     {
-        if (BytesWithoutRuns(record) > MostRecordBytes)
+        if (BytesWithoutRuns(record) > MaxRecordBytes)
             record = WithShorterTexts(record);
-        var room = Math.Min(MostBytes, MostRecordBytes - BytesWithoutRuns(record));
+        var room = Math.Min(MaxBytes, MaxRecordBytes - BytesWithoutRuns(record));
         var bytes = record.Runs.Sum(Bytes);
         if (bytes <= room || record.Runs.Count == 0)
             return record;
@@ -90,9 +90,9 @@ internal static class SagaRuns
     /// <summary>A record that is too large even without runs could not be written, not even to terminate the saga.</summary>
     private static SagaRecord WithShorterTexts(SagaRecord record)
     {
-        for (var step = 0; step < record.Steps.Count && BytesWithoutRuns(record) > MostRecordBytes; step++)
+        for (var step = 0; step < record.Steps.Count && BytesWithoutRuns(record) > MaxRecordBytes; step++)
             record = record.With(step, old => old.Error is { Length: > 30 } error ? old with { Error = $"{error[..27]}..." } : old);
-        while (record.Interventions.Count > 1 && BytesWithoutRuns(record) > MostRecordBytes)
+        while (record.Interventions.Count > 1 && BytesWithoutRuns(record) > MaxRecordBytes)
             record = record with { Interventions = [.. record.Interventions.Skip(1)] };
         return record;
     }

@@ -22,10 +22,10 @@ internal sealed record BoundQuery(
 /// </summary>
 internal sealed class QueryBinder
 {
-    private const int MostViewDepth = 32;
+    private const int MaxViewDepth = 32;
 
     /// <summary>Views that each name the next one twice double the text at every level.</summary>
-    private const int MostViewUses = 1000;
+    private const int MaxViewUses = 1000;
 
     private readonly QueryInputs _inputs = new();
     private readonly Dictionary<string, NamedTable?> _streamViews = new(StringComparer.OrdinalIgnoreCase);
@@ -183,10 +183,10 @@ internal sealed class QueryBinder
             throw new TableException($"The view {view.Name} reads itself ({string.Join(" -> ", scope.Views)}). Replace one of them.");
         }
 
-        if (scope.Views.Length > MostViewDepth || ++_viewUses > MostViewUses)
+        if (scope.Views.Length > MaxViewDepth || ++_viewUses > MaxViewUses)
         {
             throw new TableException(
-                $"A query may nest views {MostViewDepth} deep and use them {MostViewUses} times. Store some of them as tables.");
+                $"A query may nest views {MaxViewDepth} deep and use them {MaxViewUses} times. Store some of them as tables.");
         }
 
         var question = new SqlQuestion(view.ViewSql!, new byte[sizeof(int)], view.ViewFolder ?? "", 0);

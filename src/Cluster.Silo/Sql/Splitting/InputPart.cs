@@ -8,10 +8,10 @@ namespace Cluster.Silo.Sql.Splitting;
 internal sealed record InputPart(IReadOnlyList<string> Files)
 {
     /// <summary>The approximate maximum input of a part. It limits the work to redo when a silo is lost or slow.</summary>
-    private const long MostBytes = 1L << 30;
+    private const long MaxBytes = 1L << 30;
 
     /// <summary>The maximum number of partial results to merge.</summary>
-    private const int MostParts = 256;
+    private const int MaxParts = 256;
 
     /// <summary>Whether the rows are those of all files but <see cref="Files"/>.</summary>
     public bool IsRest { get; init; }
@@ -28,7 +28,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     public bool HasRows => FromRow is not null || ToRow is not null;
 
     /// <summary>How many parts an input of this length should have: the same number for each silo.</summary>
-    public static int Count(long bytes, int silos) => silos * (int)Math.Clamp(bytes / silos / MostBytes, 1, Math.Max(1, MostParts / silos));
+    public static int Count(long bytes, int silos) => silos * (int)Math.Clamp(bytes / silos / MaxBytes, 1, Math.Max(1, MaxParts / silos));
 
     /// <summary>
     /// Divides a table so that each of its rows is in exactly one part, in their order. Where parts filter the table, the last has all rows

@@ -13,7 +13,7 @@ internal static class KeyShares
     public const int FewSilos = 4;
 
     /// <summary>Each part reads the table, so further parts would add more reading than they save.</summary>
-    private const int MostParts = 8;
+    private const int MaxParts = 8;
 
     /// <summary>Splits a query by its keys; null when silos might not compute the same key for a row.</summary>
     /// <param name="query">The query.</param>
@@ -31,7 +31,7 @@ internal static class KeyShares
             return null;
         }
 
-        var count = Math.Min(sharing.Silos, MostParts);
+        var count = Math.Min(sharing.Silos, MaxParts);
         var parts = Enumerable.Range(0, count).Select(share =>
         {
             var part = rows.Part.DeepClone().AsObject();

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Sql.Workers;
 internal static class ParquetPieces
 {
     private const int TailBytes = 8;
-    private const int MostFooterBytes = 16 << 20;
+    private const int MaxFooterBytes = 16 << 20;
 
     /// <summary>The least average size of a chunk for which a request of its own pays.</summary>
     private const int LeastChunkBytes = 32 << 10;
@@ -20,7 +20,7 @@ internal static class ParquetPieces
     {
         var tail = await ReadEndAsync(TailBytes).ConfigureAwait(false);
         var length = BinaryPrimitives.ReadUInt32LittleEndian(tail) + (long)TailBytes;
-        if (length > Math.Min(MostFooterBytes, file.Length))
+        if (length > Math.Min(MaxFooterBytes, file.Length))
         {
             return [];
         }

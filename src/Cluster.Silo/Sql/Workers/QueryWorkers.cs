@@ -16,7 +16,7 @@ internal sealed class QueryWorkers(
     : IDisposable
 {
     /// <summary>Orleans sends messages of up to 100 MB.</summary>
-    private const int MostInOneMessage = 64 << 20;
+    private const int MaxInOneMessage = 64 << 20;
 
     private static readonly TimeSpan LongestIdle = TimeSpan.FromMinutes(2);
 
@@ -133,7 +133,7 @@ internal sealed class QueryWorkers(
         Output = question.Output ?? "",
         DecimalColumns = question.DecimalColumns ?? [],
         MaxRows = question.MaxRows,
-        MaxResultBytes = question.TakesPieces ? _options.MaxResultBytes : Math.Min(_options.MaxResultBytes, MostInOneMessage),
+        MaxResultBytes = question.TakesPieces ? _options.MaxResultBytes : Math.Min(_options.MaxResultBytes, MaxInOneMessage),
         MemoryBytes = _options.MemoryBytes,
         SpillBytes = _options.SpillBytes,
         CopyBytes = _options.CopyBytes,

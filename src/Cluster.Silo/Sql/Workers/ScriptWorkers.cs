@@ -12,7 +12,7 @@ namespace Cluster.Silo.Sql.Workers;
 /// </summary>
 internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimeProvider time) : IDisposable
 {
-    private const int MostAttempts = 3;
+    private const int MaxAttempts = 3;
 
     private readonly QueryWorkers _workers = new(options, time);
 
@@ -33,7 +33,7 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
                 return;
             }
 
-            if (isAnswer || attempt == MostAttempts)
+            if (isAnswer || attempt == MaxAttempts)
             {
                 throw new SqlFailedException(error);
             }
@@ -53,7 +53,7 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
             await RandomAccess.WriteAsync(file, content, 0, stop).ConfigureAwait(false);
         }
 
-        var answer = await worker.AskAsync(request with { IsScript = true, Threads = 1, StoreBytes = script.MostBytes }, stop)
+        var answer = await worker.AskAsync(request with { IsScript = true, Threads = 1, StoreBytes = script.MaxBytes }, stop)
             .ConfigureAwait(false);
         var error = answer.Kind == WorkerFrameKind.Failure ? Encoding.UTF8.GetString(answer.Content) : null;
         foreach (var (result, number) in script.Results.Zip(error is null ? JsonSerializer.Deserialize<long?[]>(answer.Content)! : []))

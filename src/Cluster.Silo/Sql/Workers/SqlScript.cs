@@ -6,7 +6,7 @@ namespace Cluster.Silo.Sql.Workers;
 /// <param name="mostBytes">How much its steps may write.</param>
 internal sealed class SqlScript(long mostBytes)
 {
-    public long MostBytes { get; } = mostBytes;
+    public long MaxBytes { get; } = mostBytes;
 
     public Dictionary<string, ReadOnlyMemory<byte>> Inputs { get; } = [];
 

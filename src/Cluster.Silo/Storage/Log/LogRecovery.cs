@@ -29,7 +29,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         _last = _snapshot;
         _segments.AddRange(names.Select(LogFileNames.SegmentFirst).OfType<long>().Order());
         DropCoveredSegments();
-        DropUnbornSegment();
+        DropIncompleteSegment();
         if (_segments.Count == 0)
             return _snapshot == 0 && _identity is null ? Create() : throw Missing(_snapshot + 1);
         if (_segments[0] > _snapshot + 1)
@@ -85,7 +85,7 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
     /// <summary>
     /// Deletes a last segment whose creation was interrupted. It never held records, because the header is synced before the first batch.
     /// </summary>
-    private void DropUnbornSegment()
+    private void DropIncompleteSegment()
     {
         if (_segments.Count == 0)
             return;

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Storage.Log;
 internal sealed partial class WriteAheadLog
 {
     /// <summary>The maximum delay before a deferred record is written.</summary>
-    private static readonly TimeSpan AtMostWaits = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxFlushDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Whether the flushing thread is waiting indefinitely, as it does after an idle second. Only then must a deferred append wake it.
@@ -70,7 +70,7 @@ internal sealed partial class WriteAheadLog
                 if (!wait || _stopping)
                     return null;
                 _isAsleep = hasWaited;
-                hasWaited = !Monitor.Wait(_gate, _isAsleep ? Timeout.InfiniteTimeSpan : AtMostWaits);
+                hasWaited = !Monitor.Wait(_gate, _isAsleep ? Timeout.InfiniteTimeSpan : MaxFlushDelay);
                 _isAsleep = false;
             }
         }

@@ -13,7 +13,7 @@ internal sealed class StreamSilos(
         : IStreamSilos
 {
     /// <summary>An epoch's length.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan EpochInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -151,14 +151,14 @@ internal sealed class StreamSilos(
         return _left = WatchAsync(silos);
     }
 
-    public async Task PaceAsync()
+    public async Task WaitForEpochAsync()
     {
         _losses.Note(Record);
         _graph!.EndEpoch(Reports);
         EpochTime = _isNewRun || _ending == 0 ? EpochTime : services.Time.GetElapsedTime(_ending);
 
         // The first epoch of a run is short, so that results resume quickly after a crash.
-        var pause = Task.Delay(Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause : Pace, services.Time, stopping);
+        var pause = Task.Delay(Active.Count == 0 || (_isNewRun && Record.Failures == 0) ? Pause : EpochInterval, services.Time, stopping);
 
         // A silo's departure ends the wait early, unless no silo is left: the driver would then spin.
         await (Active.Count == 0 ? pause : Task.WhenAny(_stop.Task, _left, pause));

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Streams.Hosting;
 internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(20);
     private readonly ConcurrentDictionary<string, string> _streamsOfViews = new(StringComparer.OrdinalIgnoreCase);
 
     public Task<IReadOnlyList<string>> ListAsync(CancellationToken cancellationToken) =>
@@ -56,7 +56,7 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
             {
                 return await call();
             }
-            catch (Exception e) when (e is OrleansException or TimeoutException && time.GetElapsedTime(began) < Patience)
+            catch (Exception e) when (e is OrleansException or TimeoutException && time.GetElapsedTime(began) < RetryTimeout)
             {
                 // The grain's silo is gone; a later call activates the grain on another.
             }

@@ -10,7 +10,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>How long to wait for silos that are starting a new run, before falling back to the storage.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The rows of a view; null when there is no such view.</summary>
     public async Task<ViewRows?> ReadAsync(string name, CancellationToken cancellationToken)
@@ -19,7 +19,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         while (await finder.FindViewAsync(name, cancellationToken) is var (stream, view))
         {
             var parts = await AskSilosAsync(stream, view).WaitAsync(cancellationToken);
-            if (parts is null && (stream.Silos.Length == 0 || services.Time.GetElapsedTime(began) > Patience))
+            if (parts is null && (stream.Silos.Length == 0 || services.Time.GetElapsedTime(began) > RetryTimeout))
             {
                 parts = await ReadStoredAsync(stream, view, cancellationToken);
             }

@@ -15,7 +15,7 @@ namespace Cluster.Silo.Streams.Outputs;
 internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput output, IConfiguration configuration, SqlField[]? fields = null)
     : IKeyedSink<T>
 {
-    private const int RowsAStatement = 10_000;
+    private const int RowsPerStatement = 10_000;
 
     private const string Savepoint = "items";
 
@@ -129,7 +129,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         foreach (var some in keys.Where(key => key.IsText).GroupBy(key => key.Values.Contains(null)))
         {
             // A unique index lets no item replace a row with NULL in its key. A key that its column cannot hold has no row.
-            foreach (var chunk in some.Where(key => some.Key || !kept.Contains(key.Key)).Chunk(RowsAStatement))
+            foreach (var chunk in some.Where(key => some.Key || !kept.Contains(key.Key)).Chunk(RowsPerStatement))
             {
                 await RunAsync(transaction, statements.Delete(some.Key), chunk, e => e.SqlState is ['2', '2', ..], cancellationToken);
             }
@@ -138,7 +138,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var refusal = $"The table {table.Table} does not take the row:";
         var refused = new SortedDictionary<int, string>(rows.Where(row => !row.IsText)
             .ToDictionary(row => row.Index, _ => $"{refusal} text cannot hold NUL or half a surrogate pair."));
-        foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsAStatement))
+        foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsPerStatement))
         {
             foreach (var (index, error) in await RunAsync(transaction, statements.Insert(), chunk, IsRowsFault, cancellationToken))
             {

@@ -19,7 +19,7 @@ namespace Cluster.Silo.Streams.Outputs;
 internal sealed class PublishedFile(string path, StreamOutput output, FileGuard? guard, ILogger? logger = null)
 {
     private const string Suffix = ".published";
-    private const int MostRecentBytes = 4 << 20;
+    private const int MaxRecentBytes = 4 << 20;
     private readonly string _folder = Path.GetDirectoryName(path) ?? "";
     private readonly string _name = $".{Path.GetFileName(path)}.";
 
@@ -197,7 +197,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     private void Remember(ReadOnlySpan<byte> items)
     {
         _recent.Enqueue(items.ToArray());
-        for (_recentBytes += items.Length; _recentBytes - _recent.Peek().Length > MostRecentBytes;)
+        for (_recentBytes += items.Length; _recentBytes - _recent.Peek().Length > MaxRecentBytes;)
         {
             _recentBytes -= _recent.Dequeue().Length;
         }

@@ -7,7 +7,7 @@ namespace Cluster.Silo.Streams.Outputs;
 internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     /// <summary>This many files of a similar size are merged, so a row is copied once for each power of ten.</summary>
-    private const int FilesAMerge = 10;
+    private const int FilesPerMerge = 10;
 
     private const long SmallBytes = 8 << 20;
     private static readonly TimeSpan VacuumInterval = TimeSpan.FromHours(6);
@@ -25,7 +25,7 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
     /// <summary>Call it after each commit.</summary>
     public void Start(TableWrite write, TableSnapshot table)
     {
-        if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= FilesAMerge)
+        if (_merging.IsCompleted && Math.Abs(table.Version - _mergedVersion) >= FilesPerMerge)
         {
             _mergedVersion = table.Version;
             _merging = RunAsync(write.Name, token => maintenance.MergeAsync(table, GroupsOf(table), DataFileWriter.MergeAsync, token));
@@ -51,7 +51,7 @@ internal sealed partial class TableUpkeep(TableMaintenance maintenance, TimeProv
         .Where(file => file.Length < SmallBytes && TablePartitions.StemOf(file.Path) == TablePartitions.StreamStem)
         .GroupBy(file => (TablePartitions.KeyOf(file.PartitionValues.Values), Size: (int)Math.Log10(file.Rows ?? 1)))
         .Select(similar => similar.ToArray())
-        .Where(similar => similar.Length >= FilesAMerge);
+        .Where(similar => similar.Length >= FilesPerMerge);
 
     private async Task RunAsync(string table, Func<CancellationToken, Task> work)
     {

@@ -22,11 +22,11 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     public const long Ahead = TimeSpan.TicksPerDay;
 
     /// <summary>A block travels in one message.</summary>
-    private const long MostBlockBytes = 16 << 20;
+    private const long MaxBlockBytes = 16 << 20;
 
-    private const long MostMergedBytes = 256 << 20;
-    private const long MostStateBytes = 128 << 20;
-    private const int MostSegments = 16;
+    private const long MaxMergedBytes = 256 << 20;
+    private const long MaxStateBytes = 128 << 20;
+    private const int MaxSegments = 16;
     private const string Parts = ContinuousPlan.PartsTable, End = $"\"{ContinuousPlan.WindowEnd}\"";
 
     private readonly KeptRows _kept = new(settings, hasSink);
@@ -55,7 +55,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             try
             {
                 using var file = named.Cut(lines.Span, count);
-                var narrow = Script(MostBlockBytes, plan.Partial + plan.Used);
+                var narrow = Script(MaxBlockBytes, plan.Partial + plan.Used);
                 narrow.View(ContinuousPlan.SourceTable, named.Select(() => narrow.Input(file.Complete()), count));
                 return await PartialAsync(narrow, count, now, cancellationToken);
             }
@@ -65,7 +65,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             }
         }
 
-        var script = Script(MostBlockBytes, plan.Partial + plan.Used);
+        var script = Script(MaxBlockBytes, plan.Partial + plan.Used);
         var events = $"FROM read_json('{script.Input(lines)}', format = 'newline_delimited', records = true, hive_partitioning = false, "
             + $"compression = 'uncompressed', columns = {source.ReadJsonColumns})";
         Action<string, string> define = plan is { Used: null, Windows: null } ? script.View : script.Table;
@@ -92,7 +92,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         var state = Array.FindAll(epoch.State, segment => !moving.Contains(segment));
         if (own.Contains(SegmentKind.Partial))
         {
-            var script = Script(MostMergedBytes, "");
+            var script = Script(MaxMergedBytes, "");
             Define(script, Parts, own[SegmentKind.Partial]);
             state = [.. await CombineAsync(script, cancellationToken), .. state];
         }
@@ -161,13 +161,13 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private static int Untouched(SqlSegment[] state, long added)
     {
         var count = state.Length;
-        if (count is 0 or > MostSegments
-            || added + state.Sum(segment => (long)segment.Bytes.Length) >= Math.Min(2L * state[0].Bytes.Length, MostStateBytes))
+        if (count is 0 or > MaxSegments
+            || added + state.Sum(segment => (long)segment.Bytes.Length) >= Math.Min(2L * state[0].Bytes.Length, MaxStateBytes))
         {
             return 0;
         }
 
-        while (state.Length == MostSegments && count > 1 && (count == MostSegments || state[count - 1].Bytes.Length <= 2 * added))
+        while (state.Length == MaxSegments && count > 1 && (count == MaxSegments || state[count - 1].Bytes.Length <= 2 * added))
         {
             added += state[--count].Bytes.Length;
         }
@@ -246,7 +246,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private async Task<(SqlSegment[] State, long Late)> AddAsync(SqlSegment[] state, SqlEpoch epoch, CancellationToken cancellationToken)
     {
         var untouched = Untouched(state, epoch.Blocks.Sum(block => (long)block.Length));
-        var script = Script(MostMergedBytes, "");
+        var script = Script(MaxMergedBytes, "");
         Define(script, "cluster all", state[untouched..].Select(segment => segment.Bytes).Concat(epoch.Blocks));
         var isOpen = plan.Windows is null ? "true" : Invariant($"{End} > {MicrosOf(epoch.Closed)}");
         var late = plan.Windows is null
@@ -265,7 +265,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
             return (state, []);
         }
 
-        var script = Script(MostMergedBytes, _result);
+        var script = Script(MaxMergedBytes, _result);
         Define(script, "cluster all", state.Select(segment => segment.Bytes));
         script.View(Parts, Invariant($"FROM \"cluster all\" WHERE {End} <= {watermark}"));
         var closed = epoch.Shuffle is not null && plan.Spread?.Share is { } share ? script.Rows(share) : script.Lines(_result);
@@ -282,9 +282,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         var count = script.Number("SELECT count(*) FROM \"cluster combined\"");
         var firstEnd = plan.Windows is null ? null : script.Number($"SELECT min({End}) FROM \"cluster combined\"");
         await workers.RunAsync(script, cancellationToken);
-        if (rows.Bytes.Length > MostStateBytes)
+        if (rows.Bytes.Length > MaxStateBytes)
         {
-            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MostStateBytes >> 20} MiB on one silo. "
+            throw new ClusterException($"The state of the stream {settings.Stream} has more than {MaxStateBytes >> 20} MiB on one silo. "
                 + (KeyShuffle.HashOf(plan) is null ? "Group" : $"Add silos and run ALTER STREAM {settings.Stream} START. Or group")
                 + " by fewer keys, or use windows with a lateness, which leave the state when they close.");
         }
@@ -296,7 +296,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private async Task<(byte[] Before, byte[] After)> TouchedRowsAsync(
         SqlSegment[] state, IReadOnlyList<byte[]> blocks, CancellationToken cancellationToken)
     {
-        var script = Script(MostMergedBytes, _result);
+        var script = Script(MaxMergedBytes, _result);
         Define(script, "cluster old", state.Select(segment => segment.Bytes));
         Define(script, "cluster new", blocks);
         var same = plan.StateKeys.Select(SqlText.Identifier).Select(key => $"a.{key} IS NOT DISTINCT FROM b.{key}");
@@ -311,7 +311,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     private async Task<byte[]> FinalAsync(SqlSegment[] state, bool isShare, CancellationToken cancellationToken)
     {
-        var script = Script(MostMergedBytes, _result);
+        var script = Script(MaxMergedBytes, _result);
         Define(script, Parts, state.Select(segment => segment.Bytes));
         var rows = isShare ? script.Rows(plan.Spread!.Share!) : script.Lines(_result);
         await workers.RunAsync(script, cancellationToken);
@@ -320,7 +320,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
     private async Task<byte[]> FinishAsync(IEnumerable<byte[]> shares, CancellationToken cancellationToken)
     {
-        var script = Script(MostMergedBytes, _result);
+        var script = Script(MaxMergedBytes, _result);
         Define(script, Parts, shares);
         var rows = script.Lines(ResultLines.Select(plan.Spread!.Finish!, plan.Columns));
         await workers.RunAsync(script, cancellationToken);

@@ -17,7 +17,7 @@ internal sealed class NamedColumns
     public const string Unnamed = "cluster column not named";
 
     /// <summary>Each key of an event is compared with each column.</summary>
-    private const int MostColumns = 16;
+    private const int MaxColumns = 16;
 
     private readonly byte[][] _named;
     private readonly string _select;
@@ -36,7 +36,7 @@ internal sealed class NamedColumns
         var named = Array.FindAll(columns, column => Regex.IsMatch(
             query, $@"(?<!\w){Regex.Escape(SqlText.Identifier(column.Name)[1..^1])}(?!\w)", RegexOptions.IgnoreCase));
         var areFlat = Array.TrueForAll(named, column => new SqlType(column.Type) is { Text: not "JSON", Children: [] });
-        return areFlat && named.Length <= MostColumns ? new(columns, named) : null;
+        return areFlat && named.Length <= MaxColumns ? new(columns, named) : null;
     }
 
     /// <summary>The query that gives the source's columns.</summary>

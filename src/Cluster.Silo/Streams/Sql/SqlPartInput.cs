@@ -18,7 +18,7 @@ internal sealed partial class SqlPartInput(
 {
     private const int BatchBytes = 14 << 20;
     private const int ReadBytes = 1 << 20;
-    private const int MostLetters = 1024;
+    private const int MaxLetters = 1024;
 
     /// <summary>The pause that lets events accumulate at low rates. A step takes milliseconds even for a few events.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(250);
@@ -121,7 +121,7 @@ internal sealed partial class SqlPartInput(
             hasMore = await reader.ReadAsync(batch, Math.Min(limit, _fitting), cancellationToken);
             _fitting = batch.Count == 0 ? _fitting : Math.Max(1, ReadBytes / ((batch.Length - before) / batch.Count));
         }
-        while (_suspect == 0 && limit > 1 && batch.Length < BatchBytes && _letters.Count < MostLetters
+        while (_suspect == 0 && limit > 1 && batch.Length < BatchBytes && _letters.Count < MaxLetters
             && (reader.Bad is { } bad ? policy.Allows(bad) && PassBad() > 0 : hasMore && batch.Count > 0));
 
         var unreadable = _letters.Count;

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Tables;
 /// <summary>The values of a table's column in the row group that is being written, and their range in the file so far.</summary>
 internal abstract class ColumnBuffer(TableColumn column, DataField described)
 {
-    private const int MostDecimalPlaces = 28;
+    private const int MaxDecimalPlaces = 28;
 
     public TableColumn Column => column;
 
@@ -30,7 +30,7 @@ internal abstract class ColumnBuffer(TableColumn column, DataField described)
             "string" => Of<ReadOnlyMemory<char>>(new DataField(column.Name, typeof(string), isNullable: true)),
             "timestamp" or "timestamp_ntz" => Of<DateTime>(
                 new DateTimeDataField(column.Name, DateTimeFormat.Timestamp, column.Type == "timestamp", DateTimeTimeUnit.Micros, true)),
-            _ when TableTypes.AsDecimal(column.Type) is (var precision, <= MostDecimalPlaces and var scale) =>
+            _ when TableTypes.AsDecimal(column.Type) is (var precision, <= MaxDecimalPlaces and var scale) =>
                 Of<decimal>(new DecimalDataField(column.Name, precision, scale, isNullable: true)),
             _ => null,
         };

@@ -8,8 +8,8 @@ namespace Cluster.Silo.Tables;
 /// <remarks>The records of a partitioned table wait in a scratch file, so that their order does not affect the number of files.</remarks>
 internal sealed class TableWriter<T> : IDisposable
 {
-    public const int MostPartitions = 10_000;
-    private const long MostHeldBytes = 16 << 20;
+    public const int MaxPartitions = 10_000;
+    private const long MaxHeldBytes = 16 << 20;
     private readonly Dictionary<string, Partition> _partitions = [];
     private readonly RecordColumns<T> _columns;
     private readonly DataFileWriter _files;
@@ -43,14 +43,14 @@ internal sealed class TableWriter<T> : IDisposable
         var key = values is [var only] ? only ?? "" : TablePartitions.KeyOf(values);
         if (!_partitions.TryGetValue(key, out var partition))
         {
-            _partitions[key] = partition = _partitions.Count < MostPartitions ? new Partition(values) : throw new TableException(
-                $"The rows have more than {MostPartitions:N0} partitions. Partition by columns with fewer values, such as a day.");
+            _partitions[key] = partition = _partitions.Count < MaxPartitions ? new Partition(values) : throw new TableException(
+                $"The rows have more than {MaxPartitions:N0} partitions. Partition by columns with fewer values, such as a day.");
         }
 
         _heldBytes -= partition.Held.Length;
         Codec.Write(partition.Held, item);
         _heldBytes += partition.Held.Length;
-        if (_heldBytes > MostHeldBytes)
+        if (_heldBytes > MaxHeldBytes)
         {
             Spill();
         }

@@ -273,7 +273,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
                 case AskEffect ask:
                     services.Runner.Messenger.Send(ask.Participant, null, ask.Request, asker: name);
                     break;
-                case TellEffect tell:
+                case NotifyEffect tell:
                     services.Tells.Send(ParticipantCall.Of(tell.Participant, tell.Request, asker: null));
                     break;
                 case SyncEffect sync:

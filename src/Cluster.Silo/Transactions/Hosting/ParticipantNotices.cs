@@ -16,15 +16,15 @@ internal sealed class ParticipantNotices(
     : SiloLoop(fatal)
 {
     /// <summary>The location cache is cleared above this size. Notices for unknown locations are dropped.</summary>
-    private const int MostPlaces = 100_000;
+    private const int MaxPlaces = 100_000;
 
     private const int CallsPerMessage = 1024;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(40);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, string> _places = new(StringComparer.Ordinal);
-    private readonly LoopPause _pause = new(Pace, time);
+    private readonly LoopPause _pause = new(SendInterval, time);
     private readonly Lock _gate = new();
     private readonly NoticeQueues<ParticipantCall> _queues = new();
     private Outbox<ParticipantCall>? _outbox;
@@ -79,7 +79,7 @@ internal sealed class ParticipantNotices(
             await _pause.WaitAsync(LongestPause, stopping);
             Outbox.Flush();
             SendRound();
-            if (_places.Count > MostPlaces)
+            if (_places.Count > MaxPlaces)
                 _places.Clear();
         }
     }

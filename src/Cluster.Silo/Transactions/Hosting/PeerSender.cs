@@ -14,7 +14,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
 {
     /// <summary>The peer cache is cleared at this size, so that processes that have exited do not accumulate.</summary>
-    private const int MostPeers = 1024;
+    private const int MaxPeers = 1024;
 
     private readonly ConcurrentDictionary<string, Peer> _peers = new(StringComparer.Ordinal);
     private readonly Outbox<(string Route, ParticipantAnswer Answer)> _answers;
@@ -61,7 +61,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
         foreach (var group in all.GroupBy(item => item.Route, item => item.Answer))
         {
             var (peer, answers) = (PeerAt(group.Key), group.ToArray());
-            if (!_links.TryTell(peer.Back, LinkKind.ParticipantAnswers, answers))
+            if (!_links.TryNotify(peer.Back, LinkKind.ParticipantAnswers, answers))
                 peer.Observer.HearAsync(answers).Ignore();
         }
     }
@@ -81,7 +81,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
     {
         if (_peers.TryGetValue(route, out var peer))
             return peer;
-        if (_peers.Count >= MostPeers)
+        if (_peers.Count >= MaxPeers)
             _peers.Clear();
         return _peers.GetOrAdd(route, new Peer(_grains.GetGrain<ITransactionPeer>(GrainId.Parse(route)), _links));
     }
@@ -103,7 +103,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
             set => (field, _heardAt) = (value, links.Time.GetTimestamp());
         }
 
-        public void Send(RoutedCalls calls) => _route.AskAsync(LinkKind.ParticipantRequests, calls, RoutedCalls.Patience, async sent =>
+        public void Send(RoutedCalls calls) => _route.AskAsync(LinkKind.ParticipantRequests, calls, RoutedCalls.CallTimeout, async sent =>
         {
             await observer.DeliverAsync(sent.Route, sent.Calls);
             return string.Empty;

@@ -16,14 +16,14 @@ internal sealed class PromiseWatch : SiloLoop
 {
     private const int WokenAtOnce = 512;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// How long a live silo's record may stay unchanged beyond the lazy write delay. After that, the participant is assumed to have left
     /// the silo without completing its last write.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1.5);
 
     /// <summary>How long the other replicas' silos wait before they act as a fallback for the record's home.</summary>
     private static readonly TimeSpan LaterBy = TimeSpan.FromMilliseconds(800);
@@ -48,8 +48,8 @@ internal sealed class PromiseWatch : SiloLoop
         : base(fatal)
     {
         (_hosts, _homes, _grains, _membership, _time) = (hosts, homes, grains, membership, time);
-        _patience = options.Value.LazyWrite + Patience;
-        _pause = new LoopPause(Pace, time);
+        _patience = options.Value.LazyWrite + GracePeriod;
+        _pause = new LoopPause(CheckInterval, time);
         replicas.Learned += Learn;
     }
 
@@ -81,7 +81,7 @@ internal sealed class PromiseWatch : SiloLoop
         await _pause.WaitForFirstUseAsync(stopping);
         while (true)
         {
-            await _pause.WaitAsync(IsIdle ? IdlePause : Pace, stopping);
+            await _pause.WaitAsync(IsIdle ? IdlePause : CheckInterval, stopping);
             if (!IsIdle)
                 Wake();
         }

@@ -19,7 +19,7 @@ internal sealed class UndecidedTransactions(
 {
     private const int AskedAtOnce = 64;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Lists the undecided transactions of at least the given age, from all silos that respond.</summary>
     public async Task<UndecidedTransaction[]> OlderThanAsync(TimeSpan age)
@@ -75,7 +75,7 @@ internal sealed class UndecidedTransactions(
             try
             {
                 return (member.SiloAddress, Undecided: (UndecidedTransaction[]?)await ask(silos.On(member.SiloAddress))
-                    .WaitAsync(Patience, time));
+                    .WaitAsync(ResponseTimeout, time));
             }
             catch (Exception failure) when (failure is TimeoutException or OrleansException)
             {

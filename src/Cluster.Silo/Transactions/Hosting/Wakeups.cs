@@ -5,13 +5,13 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// <summary>A shared timer that ticks each participant at the time it requested. Thread-safe.</summary>
 internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     private readonly long _began = time.GetTimestamp();
     private readonly Lock _gate = new();
     private readonly PriorityQueue<ParticipantHost, TimeSpan> _queue = new();
-    private readonly LoopPause _pause = new(Pace, time);
+    private readonly LoopPause _pause = new(TickInterval, time);
     private TimeSpan _next = TimeSpan.MaxValue;
 
     /// <summary>The silo's monotonic clock.</summary>

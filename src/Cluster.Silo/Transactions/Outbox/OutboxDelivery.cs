@@ -17,7 +17,7 @@ namespace Cluster.Silo.Transactions.Outbox;
 /// </summary>
 internal sealed class OutboxDelivery : SiloLoop
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long silos other than the home wait before they deliver.</summary>
     private static readonly TimeSpan LaterBy = TimeSpan.FromSeconds(2);
@@ -42,7 +42,7 @@ internal sealed class OutboxDelivery : SiloLoop
         : base(fatal)
     {
         (_hosts, _homes, _registers, _routes, _time, _logger, _pause) =
-            (hosts, homes, registers, routes, time, logger, new LoopPause(Pace, time));
+            (hosts, homes, registers, routes, time, logger, new LoopPause(TickInterval, time));
         replicas.Learned += Learn;
     }
 
@@ -54,7 +54,7 @@ internal sealed class OutboxDelivery : SiloLoop
         await _pause.WaitForFirstUseAsync(stopping);
         while (true)
         {
-            await _pause.WaitAsync(IsIdle ? IdlePause : Pace, stopping);
+            await _pause.WaitAsync(IsIdle ? IdlePause : TickInterval, stopping);
             if (IsIdle)
                 continue;
             var homes = _homes.All();

@@ -51,7 +51,7 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
     }
 
     /// <summary>The transactions that block the owner: the item's holders, and the waiters ahead of it in the queue.</summary>
-    public IReadOnlyList<TransactionId> WhoKeeps(LockOwner owner, string item) => _locks.TryGetValue(item, out var found)
+    public IReadOnlyList<TransactionId> BlockersOf(LockOwner owner, string item) => _locks.TryGetValue(item, out var found)
         ? [.. found.Holders.Keys.Concat(found.Waiters.TakeWhile(waiter => waiter.Owner != owner).Select(waiter => waiter.Owner))
             .Where(other => other != owner).Select(other => other.Transaction).Distinct()]
         : [];

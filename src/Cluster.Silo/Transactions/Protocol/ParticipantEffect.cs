@@ -17,7 +17,7 @@ internal sealed record ReplyEffect(object To, ParticipantReply Reply) : Particip
 internal sealed record AskEffect(string Participant, ParticipantRequest Request) : ParticipantEffect;
 
 /// <summary>Send a one-way notice to another participant. The notice may be delayed or lost.</summary>
-internal sealed record TellEffect(string Participant, AppliedRequest Request) : ParticipantEffect;
+internal sealed record NotifyEffect(string Participant, AppliedRequest Request) : ParticipantEffect;
 
 /// <summary>
 /// Write <paramref name="Record"/> durably to a quorum if the register still has the stamp <paramref name="Expected"/>. If the two stamps

@@ -17,7 +17,7 @@ internal abstract class ParticipantRules
     /// <summary>
     /// Whether a transaction that depends on an undecided promise delays its vote until the decision, and aborts if that promise aborts.
     /// </summary>
-    public virtual bool WaitsForWhatItSaw => true;
+    public virtual bool WaitsForDependencies => true;
 
     /// <summary>
     /// Whether a reply waits for a sync, which makes the reported state durable and proves that no other activation has taken over.
@@ -34,13 +34,13 @@ internal abstract class ParticipantRules
     public virtual bool RemembersCommits => true;
 
     /// <summary>Whether a writer notifies the others of an applied commit only after it is durable.</summary>
-    public virtual bool TellsWhenDurable => true;
+    public virtual bool NotifiesWhenDurable => true;
 
     /// <summary>Whether a commit must be durable here before it is forgotten.</summary>
     public virtual bool ForgetsWhenDurable => true;
 
     /// <summary>Whether only a participant with the full writer list may conclude that all writers have prepared.</summary>
-    public virtual bool LeavesCountingToWhoKnowsAll => true;
+    public virtual bool RequiresFullWriterList => true;
 
     /// <summary>Whether the other writers' votes count only after the dependencies of this participant's promise have committed.</summary>
     public virtual bool CountsWhenBinding => true;

@@ -47,5 +47,5 @@ internal sealed record ParticipantSettings
     public TimeSpan RecallAgainAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The timeout after which a sync of the record is retried.</summary>
-    public TimeSpan SyncPatience { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan SyncTimeout { get; init; } = TimeSpan.FromSeconds(1);
 }

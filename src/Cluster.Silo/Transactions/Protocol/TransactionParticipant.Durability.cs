@@ -46,7 +46,7 @@ internal sealed partial class TransactionParticipant
         _awaitingThis?.ForEach(say => say());
         _tellingThis?.ForEach(applied =>
         {
-            TellOthers(applied);
+            NotifyOtherWriters(applied);
             ForgetIfConfirmed(applied.Session);
         });
         (_awaitingThis, _tellingThis) = (null, null);
@@ -117,7 +117,7 @@ internal sealed partial class TransactionParticipant
 
     private void EmitSync()
     {
-        _retryAt = _now + _settings.SyncPatience;
+        _retryAt = _now + _settings.SyncTimeout;
         Emit(new SyncEffect(++_attempts, _held.Stamp, _syncing!));
     }
 }

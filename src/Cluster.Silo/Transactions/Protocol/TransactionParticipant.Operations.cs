@@ -38,7 +38,7 @@ internal sealed partial class TransactionParticipant
             return;
         BeganToWait();
         if (_watch is not null && session.WaitedFor.Add(request.Item))
-            _watch.Saw(request.Transaction, TransactionEventKind.Waits, request.Item, _locks.WhoKeeps(session.Owner, request.Item));
+            _watch.Saw(request.Transaction, TransactionEventKind.Waits, request.Item, _locks.BlockersOf(session.Owner, request.Item));
     }
 
     private Session? Find(object from, OperationRequest request)
@@ -63,7 +63,7 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        if (promised is not null && _rules.WaitsForWhatItSaw)
+        if (promised is not null && _rules.WaitsForDependencies)
             session.After.Add(promised.Session);
         if (request.Access == Access.Write)
             session.Writes = session.Writes.With(request.Item, request.Value);

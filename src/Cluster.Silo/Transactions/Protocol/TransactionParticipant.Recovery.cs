@@ -161,7 +161,7 @@ internal sealed partial class TransactionParticipant
         if (!_promises.ContainsKey(prepared.Session) || !_held.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0
             || promise.AlsoPrepared.Count < prepared.Writers.Count - 1)
             return;
-        if ((prepared.IsWhole || !_rules.LeavesCountingToWhoKnowsAll) && (promise.After.Count == 0 || !_rules.CountsWhenBinding))
+        if ((prepared.IsWhole || !_rules.RequiresFullWriterList) && (promise.After.Count == 0 || !_rules.CountsWhenBinding))
             Apply(promise);
     }
 
@@ -173,19 +173,19 @@ internal sealed partial class TransactionParticipant
             _confirmAt = confirmAt;
         if (committed.Writers.Count == 1)
             return;
-        if (_rules.TellsWhenDurable)
+        if (_rules.NotifiesWhenDurable)
             (_tellingNext ??= []).Add(committed);
         else
-            TellOthers(committed);
+            NotifyOtherWriters(committed);
     }
 
     /// <summary>Notifies the other writers that a commit is durable here, so this participant can never again be in doubt.</summary>
-    private void TellOthers(CommittedTransaction applied)
+    private void NotifyOtherWriters(CommittedTransaction applied)
     {
         var isKnown = applied.IsKnown || !_record.Committed.TryGetValue(applied.Session, out var remembered) || remembered.IsKnown;
         foreach (var other in Others(applied.Session, applied.Writers))
         {
-            Emit(new TellEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isKnown)
+            Emit(new NotifyEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isKnown)
             {
                 IsUrgent = applied.Writers.Count > 2 || _record.Committed.Count > _settings.RememberedBeforeHurry,
             }));
@@ -201,12 +201,12 @@ internal sealed partial class TransactionParticipant
         if (!_record.Committed.TryGetValue(request.Session, out var committed))
             return;
         if (request.IsKnown)
-            LearnThatKnown(request.Session);
+            MarkAcknowledged(request.Session);
         Confirm(committed, request.Writer);
     }
 
     /// <summary>Records that the coordinator knows of a commit and will not ask about it again.</summary>
-    private void LearnThatKnown(SessionId session)
+    private void MarkAcknowledged(SessionId session)
     {
         if (!_record.Committed.TryGetValue(session, out var committed) || committed.IsKnown)
             return;

@@ -107,7 +107,7 @@ internal sealed partial class TransactionParticipant
         if (_promises.TryGetValue(request.Session, out var promise))
             Apply(promise, isKnown: !request.IsAwaited);
         else if (!request.IsAwaited)
-            LearnThatKnown(request.Session);
+            MarkAcknowledged(request.Session);
         // The commit is applied but may not be durable yet. A newer activation replies for its own sessions.
         if (request.IsAwaited && request.Session.Epoch <= Epoch)
             AfterSync(request, () => Reply(from, new AppliedReply(request.Transaction, _name, request.Session)), isUrgent: false);
@@ -128,7 +128,7 @@ internal sealed partial class TransactionParticipant
         {
             // All other writers had prepared, so applying the last dependency has already committed this promise.
             if (isKnown)
-                LearnThatKnown(promise.Prepared.Session);
+                MarkAcknowledged(promise.Prepared.Session);
             return;
         }
 

@@ -14,9 +14,9 @@ internal sealed class TransactionInspector(
     ILogger<TransactionInspector> logger) : Grain, ITransactionInspector
 {
     /// <summary>The default capacity of a silo's journal.</summary>
-    private const int MostOfFirstRelease = 1000;
+    private const int MaxOfFirstRelease = 1000;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     public async Task<TransactionStatus[]> ListAsync(TransactionState? state, int limit) =>
         [.. (await FindAsync(new TransactionFilter { State = state }, limit)).Transactions];
@@ -79,7 +79,7 @@ internal sealed class TransactionInspector(
             // During a rolling upgrade, a silo of the first release lacks this method. List its journal and filter the entries here.
             return
             [
-                .. (await silo.ListAsync(null, MostOfFirstRelease))
+                .. (await silo.ListAsync(null, MaxOfFirstRelease))
                     .Where(status => !(status.StartedAt < filter.From) && !(status.StartedAt >= filter.To))
                     .Select(status => AttemptMark.Of(status.Name, status.Events, status.Participants, filter)),
             ];
@@ -100,7 +100,7 @@ internal sealed class TransactionInspector(
     {
         try
         {
-            return (true, await ask(silos.On(member.SiloAddress)).WaitAsync(Patience, time));
+            return (true, await ask(silos.On(member.SiloAddress)).WaitAsync(ResponseTimeout, time));
         }
         catch (Exception failure)
         {

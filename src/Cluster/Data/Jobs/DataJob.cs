@@ -5,7 +5,7 @@ namespace Cluster.Data;
 /// <summary>A handle to a job. The handle holds no resources; the job lives in the cluster.</summary>
 public sealed class DataJob
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private readonly IGrainFactory _grains;
 
     internal DataJob(IGrainFactory grains, string id)
@@ -43,7 +43,7 @@ public sealed class DataJob
         yield return status;
         while (!status.IsFinal)
         {
-            status = await GetStatusAsync(Pace, cancellationToken).ConfigureAwait(false);
+            status = await GetStatusAsync(PollInterval, cancellationToken).ConfigureAwait(false);
             yield return status;
         }
     }

@@ -6,10 +6,10 @@ namespace Cluster.Data;
 internal static class JobOptionsValidation
 {
     private const int LongestId = 64;
-    private const int MostEntries = 10_000;
+    private const int MaxEntries = 10_000;
     private const long SmallestSplit = 64L << 10;
     private const long LargestSplit = 1L << 30;
-    private const int MostPartitions = 1024;
+    private const int MaxPartitions = 1024;
 
     /// <exception cref="ArgumentException">The message names the option and its valid values.</exception>
     public static void ThrowIfInvalid(string jobId, JobOptions options)
@@ -43,15 +43,15 @@ internal static class JobOptionsValidation
 
         Check(Enum.IsDefined(options.Format), nameof(options.Format),
             $"The format must be {string.Join(" or ", Enum.GetNames<OutputFormat>())}.");
-        Check(options.Top is >= 0 and <= MostEntries, nameof(options.Top), $"Top is {options.Top}; it must be 0 to {MostEntries:N0}.");
+        Check(options.Top is >= 0 and <= MaxEntries, nameof(options.Top), $"Top is {options.Top}; it must be 0 to {MaxEntries:N0}.");
         Check(
             options.SplitBytes is >= SmallestSplit and <= LargestSplit,
             nameof(options.SplitBytes),
             $"SplitBytes is {options.SplitBytes:N0}; it must be {SmallestSplit:N0} (64 KiB) to {LargestSplit:N0} (1 GiB).");
         Check(
-            options.Partitions is null or (>= 1 and <= MostPartitions),
+            options.Partitions is null or (>= 1 and <= MaxPartitions),
             nameof(options.Partitions),
-            $"Partitions is {options.Partitions}; it must be 1 to {MostPartitions:N0}, or null for two a silo.");
+            $"Partitions is {options.Partitions}; it must be 1 to {MaxPartitions:N0}, or null for two a silo.");
         CheckEncoding(options.Encoding, nameof(options.Encoding));
         switch (options)
         {

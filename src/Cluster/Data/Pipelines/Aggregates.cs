@@ -57,10 +57,10 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     /// <summary>The aggregate index of a pair that lists an item's <see cref="CallHashes"/>, preceded by their version.</summary>
     public const byte CallList = 253;
 
-    private const int MostCalls = 250;
+    private const int MaxCalls = 250;
     private const byte NoCalls = 255;
     private readonly List<(Delegate? Function, int Number)> _functions = [];
-    private readonly ulong[] _asked = new ulong[MostCalls];
+    private readonly ulong[] _asked = new ulong[MaxCalls];
     private readonly LeastPairs _picks = new(output);
     private readonly RowWriter _word = new();
     private readonly RowReader _reader = new();
@@ -265,10 +265,10 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     {
         // The selector has run, so the hash also shows whether it keeps state between items, as x => seen.Add(x) does.
         var hash = hashes.AreNeeded ? hashes.Of(aggregate, function) + (ulong)pick : 0;
-        if (_calls == MostCalls)
+        if (_calls == MaxCalls)
         {
             HasFailed = _done == 0;
-            throw new InvalidOperationException($"The function given to Select asks a group for more than {MostCalls} aggregates.");
+            throw new InvalidOperationException($"The function given to Select asks a group for more than {MaxCalls} aggregates.");
         }
 
         Key.Length = _keyLength;

@@ -51,7 +51,7 @@ internal static class Builds
 {
     public const string GrainName = "cluster-upload";
 
-    public const int MostBytes = 256 << 20;
+    public const int MaxBytes = 256 << 20;
 
     public const string OldSilos = "Some silos are of a version that takes no uploads. Update them.";
 

@@ -53,10 +53,10 @@ internal sealed class Uploader(IGrainFactory grains)
 
         assemblies = assemblies.FindAll(assembly => !assembly.IsPackage || terms.Lacking.Contains(assembly.Name));
         var files = Reading(() => assemblies.Select(assembly => assembly.Describe()).ToArray());
-        if (files.Sum(file => (long)file.Length) > Builds.MostBytes)
+        if (files.Sum(file => (long)file.Length) > Builds.MaxBytes)
         {
             throw new UploadRefusedException(
-                $"{files[0].Name} and the assemblies that it references exceed {Builds.MostBytes >> 20} MiB. "
+                $"{files[0].Name} and the assemblies that it references exceed {Builds.MaxBytes >> 20} MiB. "
                 + "Move its functions into a project with fewer references.");
         }
 

@@ -6,9 +6,9 @@ namespace Cluster.Learning.Onnx;
 internal static class ExternalData
 {
     /// <summary>Protocol Buffers end at 2 GiB.</summary>
-    private const int MostBytes = 2000 << 20;
+    private const int MaxBytes = 2000 << 20;
 
-    private const int MostDepth = 100;
+    private const int MaxDepth = 100;
 
     // Fields of a tensor.
     private const int RawData = 9;
@@ -68,7 +68,7 @@ internal static class ExternalData
     // Null if the message has no external tensor.
     private static ProtoWriter? Rewrite(ReadOnlyMemory<byte> message, Part part, int depth, Func<Dictionary<string, string>, byte[]> read)
     {
-        if (depth > MostDepth)
+        if (depth > MaxDepth)
             throw new InvalidDataException("Its graphs are nested too deeply.");
         if (part == Part.Tensor)
             return RewriteTensor(message, read);
@@ -141,7 +141,7 @@ internal static class ExternalData
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
         : throw new InvalidDataException($"The {key} of a tensor is '{text}'.");
 
-    public static long CheckSize(long bytes) => bytes <= MostBytes
+    public static long CheckSize(long bytes) => bytes <= MaxBytes
         ? bytes
-        : throw new LearningFailedException($"The model has more than {MostBytes >> 20:N0} MB with its weights. Publish a smaller one.");
+        : throw new LearningFailedException($"The model has more than {MaxBytes >> 20:N0} MB with its weights. Publish a smaller one.");
 }

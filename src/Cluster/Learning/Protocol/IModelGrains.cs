@@ -81,15 +81,15 @@ internal sealed record ServedVersion([property: Id(0)] int Number, [property: Id
 /// <summary>The names that models can have.</summary>
 internal static class ModelNames
 {
-    private const int MostLetters = 100;
+    private const int MaxLetters = 100;
 
     public static void ThrowIfInvalid(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (name.Length > MostLetters || name.Any(letter => !char.IsAsciiLetterOrDigit(letter) && letter is not ('-' or '_' or '.')))
+        if (name.Length > MaxLetters || name.Any(letter => !char.IsAsciiLetterOrDigit(letter) && letter is not ('-' or '_' or '.')))
         {
             throw new ArgumentException(
-                $"'{name}' cannot be the name of a model. Use 1 to {MostLetters} letters, digits, -, _ or .", nameof(name));
+                $"'{name}' cannot be the name of a model. Use 1 to {MaxLetters} letters, digits, -, _ or .", nameof(name));
         }
     }
 }

@@ -18,7 +18,7 @@ internal sealed class FileLockClaim(
     /// <summary>
     /// How long an owner must show no heartbeat before its lease counts as expired. The margin covers two clocks that each drift by 1%.
     /// </summary>
-    public static TimeSpan Patience(TimeSpan lease) => lease * 1.03;
+    public static TimeSpan ExpiryTimeout(TimeSpan lease) => lease * 1.03;
 
     /// <summary>Tries once. Call it repeatedly: an expired lease is detected by comparing attempts.</summary>
     public FileLockGrant? Try()
@@ -51,7 +51,7 @@ internal sealed class FileLockClaim(
     {
         var text = folder.ReadOwner(state.Token);
         if (_seen == (state, text))
-            return asked - _seenSince > Patience(state.Lease!.Value);
+            return asked - _seenSince > ExpiryTimeout(state.Lease!.Value);
 
         _seen = (state, text);
         _seenSince = now();

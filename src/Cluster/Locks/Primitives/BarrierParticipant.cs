@@ -46,8 +46,8 @@ public sealed class BarrierParticipant : IAsyncDisposable
         var attempt = ++_attempt;
         try
         {
-            using var patience = new Patience(_session.Time, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
-            while (await patience.AskAsync(() => Grain.SignalAsync(_id, Phase, attempt)).ConfigureAwait(false) is { } news)
+            using var deadline = new WaitDeadline(_session.Time, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken);
+            while (await deadline.AskAsync(() => Grain.SignalAsync(_id, Phase, attempt)).ConfigureAwait(false) is { } news)
             {
                 if (Passed(news))
                     return Phase;

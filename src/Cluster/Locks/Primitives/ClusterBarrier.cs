@@ -88,7 +88,7 @@ public sealed class ClusterBarrier
         {
             await _session.Grains.GetGrain<IBarrierGrain>(Name).LeaveAsync(id).ConfigureAwait(false);
         }
-        catch (Exception e) when (Patience.IsNoAnswer(e))
+        catch (Exception e) when (WaitDeadline.IsNoAnswer(e))
         {
             _session.Logger.NotLeft(e, Name);
         }

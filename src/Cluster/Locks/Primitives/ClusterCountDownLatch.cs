@@ -57,12 +57,12 @@ public sealed class ClusterCountDownLatch
     {
         if (timeout == TimeSpan.Zero)
             return await GetCountAsync(cancellationToken).ConfigureAwait(false) == 0;
-        using var patience = new Patience(_session.Time, timeout, cancellationToken);
+        using var deadline = new WaitDeadline(_session.Time, timeout, cancellationToken);
         LatchNews? news = null;
         do
         {
             var round = news?.Round ?? 0;
-            news = await patience.AskAsync(() => Grain.WaitAsync(round)).ConfigureAwait(false);
+            news = await deadline.AskAsync(() => Grain.WaitAsync(round)).ConfigureAwait(false);
         }
         while (news is { IsOpen: false });
         return news is not null;

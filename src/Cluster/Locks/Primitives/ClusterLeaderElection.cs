@@ -58,11 +58,11 @@ public sealed class ClusterLeaderElection
     /// <summary>Gets the current leader, or null if there is none. The leader may have changed by the time the call returns.</summary>
     public async Task<Leader?> GetLeaderAsync(CancellationToken cancellationToken = default)
     {
-        using var patience = new Patience(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);
+        using var deadline = new WaitDeadline(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);
         while (true)
         {
             var change = _session.HolderChanges(_terms.Key);
-            if (await AskAsync(patience).ConfigureAwait(false) is { IsKnown: true } news)
+            if (await AskAsync(deadline).ConfigureAwait(false) is { IsKnown: true } news)
                 return news.ToLeader();
             await AnyAsync(change, cancellationToken).ConfigureAwait(false);
         }
@@ -78,13 +78,13 @@ public sealed class ClusterLeaderElection
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async IAsyncEnumerable<Leader?> ObserveAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        using var patience = new Patience(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);
+        using var deadline = new WaitDeadline(_session.Time, Timeout.InfiniteTimeSpan, cancellationToken);
         var known = default(long?);
         var newest = 0L;
         while (true)
         {
             var change = _session.HolderChanges(_terms.Key);
-            var news = await AskAsync(patience).ConfigureAwait(false);
+            var news = await AskAsync(deadline).ConfigureAwait(false);
 
             // A replaced shard activation that is still running may report an older leader.
             if (news.IsKnown && news.Token != known && (news.Token == 0 || news.Token > newest))
@@ -98,8 +98,8 @@ public sealed class ClusterLeaderElection
         }
     }
 
-    private async Task<HolderNews> AskAsync(Patience patience) =>
-        (await patience.AskAsync(() => _session.WatchHolderAsync(_terms.Key)).ConfigureAwait(false))!;
+    private async Task<HolderNews> AskAsync(WaitDeadline deadline) =>
+        (await deadline.AskAsync(() => _session.WatchHolderAsync(_terms.Key)).ConfigureAwait(false))!;
 
     /// <summary>Waits for a change notification, or until the watch needs renewing.</summary>
     private async Task AnyAsync(Task change, CancellationToken cancellationToken)

@@ -64,7 +64,7 @@ internal sealed class ClientShard
         using (Enter())
         {
             _isReady = _isNoted = false;
-            return Link.Take(_session.Now, inCompany: true);
+            return Link.Take(_session.Now, piggyback: true);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class ClientShard
             Sender.DetourIfStuck(now);
             due = now + _session.Settings.RetransmitAfter; // to see whether the sender is stuck
         }
-        else if (Link.HasLazyWords && !_isNoted)
+        else if (Link.HasDeferredOutput && !_isNoted)
         {
             (toAdd, _isNoted) = ((Sender, true), true);
         }

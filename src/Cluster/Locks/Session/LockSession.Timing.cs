@@ -33,7 +33,7 @@ internal sealed partial class LockSession
     {
         foreach (var pooled in shard.Pooled.Values.Where(p => p.IdleSince != TimeSpan.MaxValue && p.IdleSince + Options.StickyFor <= Now)
             .ToArray())
-            pooled.LetGoWhenIdle(Now);
+            pooled.ReleaseIfIdle(Now);
     }
 
     private void Tick()

@@ -14,7 +14,7 @@ namespace Cluster.Locks.Session;
 internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimListener, ILockOwner
 {
     private const int FirstTokens = 64;
-    private const int MostTokens = 1 << 22;
+    private const int MaxTokens = 1 << 22;
 
     private readonly LinkedList<LocalWaiter> _waiters = new();
     private Claim? _claim;
@@ -68,7 +68,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         Next(now);
     }
 
-    public void LetGoWhenIdle(TimeSpan now)
+    public void ReleaseIfIdle(TimeSpan now)
     {
         if (_holder is null && _waiters.Count == 0 && _claim is not null)
             LetGo(now);
@@ -91,7 +91,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     {
         _claim = null;
         if (reason == LockReason.Busy)
-            RefuseThoseWhoDoNotWait();
+            RefuseNoWaitCallers();
         shard.Later(Next);
     }
 
@@ -106,7 +106,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     void IClaimListener.Wanted(Claim claim)
     {
         _isWanted = true;
-        shard.Later(LetGoWhenIdle);
+        shard.Later(ReleaseIfIdle);
     }
 
     void IClaimListener.MoreTokens(Claim claim, long first, int count)
@@ -175,7 +175,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     private void AskForTokens(TimeSpan now)
     {
         _askedForTokens = true;
-        _tokensWanted = Math.Min(_tokensWanted * 4, MostTokens);
+        _tokensWanted = Math.Min(_tokensWanted * 4, MaxTokens);
         shard.Link.AskForTokens(_claim!, _tokensWanted, now);
     }
 
@@ -201,7 +201,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         Forget();
     }
 
-    private void RefuseThoseWhoDoNotWait()
+    private void RefuseNoWaitCallers()
     {
         for (var node = _waiters.First; node is not null;)
         {

@@ -7,7 +7,7 @@ namespace Cluster.Locks.SharedMemory;
 /// </summary>
 internal sealed class SharedLockPages(string folder, SharedMemorySession session) : IDisposable
 {
-    private const int MostUnused = 1024;
+    private const int MaxUnused = 1024;
 
     private readonly Dictionary<string, SharedLockPage> _pages = [];
     private readonly LinkedList<SharedLockPage> _unused = new();
@@ -45,7 +45,7 @@ internal sealed class SharedLockPages(string folder, SharedMemorySession session
             }
 
             _unused.AddLast(page.Unused);
-            if (_unused.Count > MostUnused)
+            if (_unused.Count > MaxUnused)
                 Unmap(_unused.First!.Value);
         }
     }

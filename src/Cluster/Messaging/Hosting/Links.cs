@@ -30,9 +30,9 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
 
     /// <summary>The interval between timeout checks while requests are pending.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan IdlePace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _encoded;
@@ -90,8 +90,8 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     }
 
     /// <summary>Sends a one-way message. Returns false if the caller must make a grain call instead.</summary>
-    public bool TryTell<TMessage>(Link? link, LinkKind kind, TMessage message) =>
-        link is { IsUsable: true } && link.TryTell((byte)kind, Encode(message));
+    public bool TryNotify<TMessage>(Link? link, LinkKind kind, TMessage message) =>
+        link is { IsUsable: true } && link.TryNotify((byte)kind, Encode(message));
 
     /// <summary>The bytes are valid until this thread encodes again.</summary>
     public ReadOnlySpan<byte> Encode<T>(T message)
@@ -225,7 +225,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (_isDisposed)
                 return;
             _links[link] = (other, idle);
-            _timer ??= time.CreateTimer(_ => HostWork.Run(Tick), null, IdlePace, IdlePace);
+            _timer ??= time.CreateTimer(_ => HostWork.Run(Tick), null, IdleInterval, IdleInterval);
         }
 
         LogOpened(logger, other);
@@ -270,7 +270,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         if (_timer is null || _isAtPace == isAtPace)
             return;
         _isAtPace = isAtPace;
-        _timer.Change(isAtPace ? Pace : IdlePace, isAtPace ? Pace : IdlePace);
+        _timer.Change(isAtPace ? TickInterval : IdleInterval, isAtPace ? TickInterval : IdleInterval);
     }
 
     [LoggerMessage(1, LogLevel.Debug, "A link with {Endpoint} is open")]

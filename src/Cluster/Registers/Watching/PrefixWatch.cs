@@ -20,7 +20,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Long enough for two consecutive polls to time out on a failed silo.</summary>
-    private static readonly TimeSpan LeastPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5);
 
     private readonly PrefixFollower _follower = new(prefix, durability);
     private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
             foreach (var (name, reply) in changes)
                 yield return Event(name, reply);
 
-            if (stuckFor >= registers.Timeout && stuckFor >= LeastPatience)
+            if (stuckFor >= registers.Timeout && stuckFor >= MinTimeout)
             {
                 if (!wasListed)
                     throw NotListed();
@@ -70,7 +70,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         if (left <= TimeSpan.Zero)
             return;
         Task answer = Task.WhenAny(_routes.Values.Select(route => route.Answer!));
-        await answer.WaitAsync(left < LeastPatience ? left.Value : LeastPatience, time, cancellationToken)
+        await answer.WaitAsync(left < MinTimeout ? left.Value : MinTimeout, time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }

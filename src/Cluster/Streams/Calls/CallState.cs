@@ -10,7 +10,7 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>The calls of an operator on one silo. It stores nothing, because an epoch ends only after all its calls.</summary>
 internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoch) : OperatorState(epoch)
 {
-    private const int MostSimulatedAttempts = 5;
+    private const int MaxSimulatedAttempts = 5;
     private readonly Queue<(ItemOrigin Origin, T Item)> _waiting = [];
     private readonly Queue<Call> _calls = [];
     private readonly Queue<ArraySegment<byte>> _stamps = [];
@@ -133,7 +133,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
                 {
                     return await AttemptAsync(Array.ConvertAll(call.Events, one => one.Item)).ConfigureAwait(false);
                 }
-                catch (Exception e) when (!run.Stopping.IsCancellationRequested && !(run.IsSimulated && attempt == MostSimulatedAttempts))
+                catch (Exception e) when (!run.Stopping.IsCancellationRequested && !(run.IsSimulated && attempt == MaxSimulatedAttempts))
                 {
                     if (!node.IsTransient(e))
                     {

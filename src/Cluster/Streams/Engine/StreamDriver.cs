@@ -37,7 +37,7 @@ internal interface IStreamSilos
     Task LeftAsync(IReadOnlyList<string> silos);
 
     /// <summary>Waits until the next epoch should end, a silo leaves or a stop is requested.</summary>
-    Task PaceAsync();
+    Task WaitForEpochAsync();
 }
 
 /// <summary>
@@ -48,7 +48,7 @@ internal interface IStreamSilos
 internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, StreamRules rules)
 {
     /// <summary>The stream fails after this many failed runs without sufficient progress.</summary>
-    public const int MostFailures = 4;
+    public const int MaxFailures = 4;
 
     /// <summary>A run that completes this many epochs resets the failure count.</summary>
     private const int EpochsOfSuccess = 10;
@@ -87,7 +87,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         string[] active = [.. silos.Active];
         if (active.Length == 0)
         {
-            await silos.PaceAsync().ConfigureAwait(false);
+            await silos.WaitForEpochAsync().ConfigureAwait(false);
             return Next.Run;
         }
 
@@ -101,7 +101,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         await silos.DeleteAsync(abandoned).ConfigureAwait(false);
 
         // The previous driver may have crashed between committing the epoch and publishing it.
-        if (rules.PublishesAnew && !await PublishAsync().ConfigureAwait(false))
+        if (rules.RepublishesLastEpoch && !await PublishAsync().ConfigureAwait(false))
         {
             return Next.End;
         }
@@ -160,7 +160,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
 
     private async Task<Next> EndEpochAsync()
     {
-        await silos.PaceAsync().ConfigureAwait(false);
+        await silos.WaitForEpochAsync().ConfigureAwait(false);
         var isStopping = silos.IsStopping;
         if (!silos.Active.SequenceEqual(Record.Silos))
         {
@@ -225,7 +225,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private async Task<Next> FailAsync(string error, HeldEvent? held = null)
     {
         var failures = Record.Failures + 1;
-        var isOver = failures >= MostFailures;
+        var isOver = failures >= MaxFailures;
         var phase = isOver ? StreamPhase.Failed : StreamPhase.Running;
         var next = Record with { Failures = failures, Error = error, Held = held, Results = [], Phase = phase };
         if (!await SaveAsync(next).ConfigureAwait(false) || isOver)
@@ -233,7 +233,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
             return Next.End;
         }
 
-        await silos.PaceAsync().ConfigureAwait(false);
+        await silos.WaitForEpochAsync().ConfigureAwait(false);
         return Next.Run;
     }
 

@@ -104,7 +104,7 @@ internal sealed class StreamMember(
         using (Enter())
         {
             if (_attempt is not { Worker: { } worker, Error: null } attempt || attempt.Share.Run != run
-                || (at is not null && !worker.States.All(state => state.CanGoBackTo(epoch))))
+                || (at is not null && !worker.States.All(state => state.CanRollBackTo(epoch))))
             {
                 return null;
             }
@@ -323,12 +323,12 @@ internal sealed class StreamMember(
 
         // If this silo missed a run, the same epoch number may refer to different state.
         var kept = before is { Worker: { } worker, Error: null } && before.Share.Run == share.Run - 1
-            && worker.States.All(state => state is not OperatorState && state.CanGoBackTo(share.Epoch))
+            && worker.States.All(state => state is not OperatorState && state.CanRollBackTo(share.Epoch))
             ? worker.States
             : null;
         foreach (var state in kept ?? [])
         {
-            state.GoBackTo(share.Epoch, IsKept);
+            state.RollBackTo(share.Epoch, IsKept);
         }
 
         var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => KeyedState.Of(code.NodeOf(task), share.Epoch))];

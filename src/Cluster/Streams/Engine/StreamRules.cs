@@ -15,7 +15,7 @@ internal partial class StreamRules
     public virtual bool CommitsFirst => true;
 
     /// <summary>Whether a driver that takes over republishes the last epoch.</summary>
-    public virtual bool PublishesAnew => true;
+    public virtual bool RepublishesLastEpoch => true;
 
     /// <summary>Whether views hide uncommitted changes.</summary>
     public virtual bool ViewsCommitted => true;

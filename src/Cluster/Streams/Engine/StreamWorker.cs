@@ -10,7 +10,7 @@ namespace Cluster.Streams.Protocol;
 internal sealed class StreamWorker
 {
     /// <summary>The number of queued messages at which a channel (one edge between two silos) applies back-pressure.</summary>
-    private const int MostHeld = 8;
+    private const int MaxHeld = 8;
 
     /// <summary>While events keep arriving, a silo folds up to this many bytes of pairs before it sends them.</summary>
     private const long FoldedBytes = 32 << 20;
@@ -19,7 +19,7 @@ internal sealed class StreamWorker
     private const long LeastChanges = 256 << 10;
 
     /// <summary>The maximum number of delta documents after a full snapshot.</summary>
-    private const int MostChanges = 200;
+    private const int MaxChanges = 200;
 
     /// <summary>
     /// The maximum size of the pairs and results that a silo produces per epoch. It bounds memory while the driver waits for a sink.
@@ -131,7 +131,7 @@ internal sealed class StreamWorker
         {
             foreach (var queue in _outbound)
             {
-                if (queue.Count >= MostHeld)
+                if (queue.Count >= MaxHeld)
                 {
                     return false;
                 }
@@ -198,7 +198,7 @@ internal sealed class StreamWorker
 
         var ended = SealedOf(epoch);
         (ended.Watermarks, ended.Events) = (watermarks, _events);
-        ended.IsWhole = _isWholeNext || _changes >= MostChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
+        ended.IsWhole = _isWholeNext || _changes >= MaxChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
         ended.Began = _clock();
         ended.Items[0] = _events;
         (ended.SourceEvents, _sourceEvents) = (_sourceEvents, new long[_sourceEvents.Length]);
@@ -247,7 +247,7 @@ internal sealed class StreamWorker
     public long Receive(StreamMessage message)
     {
         var inbound = _inbound[message.From, message.Edge];
-        if (message.Number == inbound.Next && inbound.Waiting.Count < MostHeld)
+        if (message.Number == inbound.Next && inbound.Waiting.Count < MaxHeld)
         {
             inbound.Waiting.Enqueue(message);
             inbound.Next++;
@@ -470,7 +470,7 @@ internal sealed class StreamWorker
         for (var edge = 0; edge < _edges; edge++)
         {
             var inbound = _inbound[_share.Index, edge];
-            while (inbound.Waiting.Count < MostHeld && _outbound[_share.Index, edge].TryDequeue(out var message))
+            while (inbound.Waiting.Count < MaxHeld && _outbound[_share.Index, edge].TryDequeue(out var message))
             {
                 inbound.Waiting.Enqueue(message);
                 hasDelivered = true;

@@ -26,7 +26,7 @@ internal interface ITopNode
 /// </summary>
 internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : GatheringNode<TResult>(parts), ITopNode
 {
-    private const int MostRows = 10_000;
+    private const int MaxRows = 10_000;
 
     public TopSettings Settings { get; } = JsonSerializer.Deserialize<TopSettings>(parts.Settings!)!;
 
@@ -45,7 +45,7 @@ internal sealed class TopNode<TValue, TKey, T, TResult>(NodeParts parts) : Gathe
     {
         ArgumentNullException.ThrowIfNull(by);
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MostRows);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, MaxRows);
         var kind = ChangingResults.KindsOf(rows) switch
         {
             _ when rows is IWindowNode { Settings.IsLate: false } => RowKind.Windows,

@@ -7,10 +7,10 @@ namespace Cluster.Streams.Pipelines;
 /// <summary>The arguments of an interval join. The bounds are in ticks after the left event.</summary>
 internal sealed record IntervalSettings(long From, long To, bool IsLeft)
 {
-    private const int MostDays = 36_525;
+    private const int MaxDays = 36_525;
 
     public static IntervalSettings Of(TimeSpan from, TimeSpan to, bool isLeft) =>
-        from <= to && from.TotalDays >= -MostDays && to.TotalDays <= MostDays
+        from <= to && from.TotalDays >= -MaxDays && to.TotalDays <= MaxDays
             ? new(from.Ticks, to.Ticks, isLeft)
             : throw new ArgumentOutOfRangeException(
                 nameof(to), $"A join cannot reach from {from} to {to}. Give the earlier bound first, and keep both within 100 years.");

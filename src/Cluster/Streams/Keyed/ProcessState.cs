@@ -21,7 +21,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     where TState : notnull
 {
     /// <summary>A simulation ends by moving time to its end, where a repeating timer would never stop.</summary>
-    private const int MostFinalTimers = 100_000;
+    private const int MaxFinalTimers = 100_000;
 
     private const int BatchSize = 64;
 
@@ -246,7 +246,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
             {
                 Table.Replace(index, default);
             }
-            else if (IsFinal(now) && ++_finalTimers > MostFinalTimers)
+            else if (IsFinal(now) && ++_finalTimers > MaxFinalTimers)
             {
                 throw new InvalidOperationException(
                     $"A timer of the {node.Title} repeats forever, so the test cannot end. Let onTimer stop when its key is idle.");

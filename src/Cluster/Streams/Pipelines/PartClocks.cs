@@ -81,7 +81,7 @@ internal sealed class PartClocks
     /// <summary>Adds one of the part's clocks to those of other parts.</summary>
     public SiloClock AddTo(SiloClock others, int clock)
     {
-        var (time, patience) = (Times[clock], _timelines.SettingsOf(clock).Patience());
+        var (time, patience) = (Times[clock], _timelines.SettingsOf(clock).IdleTimeout());
         var overdue = SilenceOf(clock) > patience ? SilenceOf(clock) : null;
         if (_isShared && overdue is null && (time != None || patience == Idleness.Never.Ticks))
         {
@@ -106,7 +106,7 @@ internal sealed class PartClocks
     }
 
     /// <summary>Shared parts are kept by silos, and no epoch ends while one of those is unreachable.</summary>
-    private bool IsAwaited(int clock) => !_isShared && _timelines.SettingsOf(clock).Patience() != Idleness.Never.Ticks;
+    private bool IsAwaited(int clock) => !_isShared && _timelines.SettingsOf(clock).IdleTimeout() != Idleness.Never.Ticks;
 
     private long? SilenceOf(int clock) => _atEnd - _silentSince[clock];
 
@@ -116,7 +116,7 @@ internal sealed class PartClocks
     /// </summary>
     private bool IsIdle(int clock)
     {
-        var patience = _timelines.SettingsOf(clock).Patience();
+        var patience = _timelines.SettingsOf(clock).IdleTimeout();
         var isInVain = patience == Idleness.Never.Ticks ? _isShared || _hasEnded : _isShared && _hasEnded;
         return SilenceOf(clock) > (isInVain ? TimeSpan.TicksPerSecond : patience);
     }

@@ -12,7 +12,7 @@ namespace Cluster.Streams.Pipelines;
 internal sealed class ViewFormat<T> : ItemFormat<T>
 {
     /// <summary>Deeper values stay JSON, since a record may hold records of its own type.</summary>
-    private const int MostDepth = 4;
+    private const int MaxDepth = 4;
 
     private readonly JsonSerializerOptions _options = new(EventJson.CreateExact()) { Converters = { new DecimalAsText() } };
     private readonly bool _isRow;
@@ -71,8 +71,8 @@ internal sealed class ViewFormat<T> : ItemFormat<T>
         _ => _options.GetTypeInfo(type) switch
         {
             { Kind: JsonTypeInfoKind.None } => "VARCHAR",
-            { Kind: JsonTypeInfoKind.Enumerable } list when depth < MostDepth => $"{SqlTypeOf(list.ElementType!, depth + 1)}[]",
-            { Kind: JsonTypeInfoKind.Object, Properties.Count: > 0 } record when depth < MostDepth =>
+            { Kind: JsonTypeInfoKind.Enumerable } list when depth < MaxDepth => $"{SqlTypeOf(list.ElementType!, depth + 1)}[]",
+            { Kind: JsonTypeInfoKind.Object, Properties.Count: > 0 } record when depth < MaxDepth =>
                 "STRUCT("
                     + string.Join(
                         ", ", record.Properties.Select(field => $"{Quoted(field.Name, "\"")} {SqlTypeOf(field.PropertyType, depth + 1)}"))

@@ -272,14 +272,14 @@ internal sealed record StreamLocation(
 [GenerateSerializer, Immutable, Alias("Cluster.Streams.ViewRows")]
 internal sealed record ViewRows([property: Id(0)] string Columns, [property: Id(1)] byte[] Lines)
 {
-    private const int MostBytes = 64 << 20;
+    private const int MaxBytes = 64 << 20;
 
     public static void ThrowIfTooLarge(string view, long bytes)
     {
-        if (bytes > MostBytes)
+        if (bytes > MaxBytes)
         {
             throw new ClusterException(
-                $"The view {view} has more than {MostBytes >> 20} MiB of rows. "
+                $"The view {view} has more than {MaxBytes >> 20} MiB of rows. "
                 + $"Put a Where before ToView, keep its rows for a shorter time, or write them to files or PostgreSQL.");
         }
     }

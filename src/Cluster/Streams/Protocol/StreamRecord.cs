@@ -18,7 +18,7 @@ internal sealed record StreamRecord
 {
     public const string StateEnding = ".state";
     public const string ResultsEnding = ".results";
-    private const int MostSkipped = 1000;
+    private const int MaxSkipped = 1000;
 
     public StreamPhase Phase { get; init; }
 
@@ -140,7 +140,7 @@ internal sealed record StreamRecord
 
     /// <summary>Returns a record in which the event is marked to be set aside.</summary>
     public StreamRecord Skipping(HeldEvent held) =>
-        this with { Skipped = [.. Skipped.TakeLast(MostSkipped - 1), held.Id], Held = null, Error = null, Failures = 0 };
+        this with { Skipped = [.. Skipped.TakeLast(MaxSkipped - 1), held.Id], Held = null, Error = null, Failures = 0 };
 
     /// <summary>Returns a record whose watermarks and clocks are capped at the given time.</summary>
     public StreamRecord RewoundTo(long time) => this with

@@ -9,7 +9,7 @@ namespace Cluster.Transactions.Calling;
 internal sealed record RoutedCalls([property: Id(0)] string Route, [property: Id(1)] ParticipantCall[] Calls)
 {
     /// <summary>The timeout for the silo's acknowledgment over a link.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
 }
 
 /// <summary>Sends a client's requests into the cluster through one gateway. Coordinators resend lost requests.</summary>
@@ -28,7 +28,7 @@ internal sealed class GatewaySender
         });
 
         async Task SendAsync(ParticipantCall[] calls) => Silo = await link
-            .AskAsync(LinkKind.ParticipantRequests, new RoutedCalls(route.Value, calls), RoutedCalls.Patience, sent =>
+            .AskAsync(LinkKind.ParticipantRequests, new RoutedCalls(route.Value, calls), RoutedCalls.CallTimeout, sent =>
                 gateway.DeliverAsync(sent.Route, sent.Calls)).ConfigureAwait(false);
     }
 

@@ -15,7 +15,7 @@ namespace Cluster.Transactions.Calling;
 internal sealed class ParticipantMessenger : ITransactionPeer
 {
     private const int Ways = 8;
-    private static readonly TimeSpan AskAnewAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DeathPollTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IGrainFactory _grains;
     private readonly ILocalParticipants? _local;
@@ -67,10 +67,10 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     public Func<TransactionId, bool>? IsRunning { get; set; }
 
     /// <summary>Receives the results of this process's declared transactions.</summary>
-    public Action<DeclaredAnswer[]>? HeardDeclared { get; set; }
+    public Action<DeclaredAnswer[]>? OnDeclaredResults { get; set; }
 
     /// <summary>Consumes the responses for this process's sequencers and returns the rest.</summary>
-    public Func<IReadOnlyList<ParticipantAnswer>, IReadOnlyList<ParticipantAnswer>>? HeardBySequencer { get; set; }
+    public Func<IReadOnlyList<ParticipantAnswer>, IReadOnlyList<ParticipantAnswer>>? DispatchToSequencers { get; set; }
 
     /// <summary>The address at which this process receives responses.</summary>
     public string Route => _route.Value;
@@ -82,7 +82,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// Resolves the gateway references when a transaction begins, so that a failure reaches its caller. The later polling for dead silos
     /// runs on a timer, which has no caller to report to.
     /// </summary>
-    public void FindWays() => _ = _gateways.Value;
+    public void ResolveGateways() => _ = _gateways.Value;
 
     /// <summary>Sends a request, which may be lost.</summary>
     /// <param name="participant">The recipient.</param>
@@ -134,11 +134,11 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     }
 
     /// <summary>
-    /// Asks each gateway how long ago it learned of a silo's death, and ignores gateways that do not respond. Call <see cref="FindWays"/>
-    /// first. Not thread-safe.
+    /// Asks each gateway how long ago it learned of a silo's death, and ignores gateways that do not respond. Call
+    /// <see cref="ResolveGateways"/> first. Not thread-safe.
     /// </summary>
     /// <param name="heard">Called for each gateway that reports a death.</param>
-    public void AskForDeaths(Action<TimeSpan> heard)
+    public void PollSiloDeaths(Action<TimeSpan> heard)
     {
         for (var way = 0; way < Ways; way++)
         {
@@ -151,7 +151,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         {
             try
             {
-                if (await gateway.SinceDeathAsync().WaitAsync(AskAnewAfter).ConfigureAwait(false) is { } since)
+                if (await gateway.SinceDeathAsync().WaitAsync(DeathPollTimeout).ConfigureAwait(false) is { } since)
                     heard(since);
             }
             catch (Exception failure) when (IsUnanswered(failure))
@@ -172,7 +172,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     public Task AnswerAsync(DeclaredAnswer[] answers)
     {
-        HeardDeclared?.Invoke(answers);
+        OnDeclaredResults?.Invoke(answers);
         return Task.CompletedTask;
     }
 
@@ -199,7 +199,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
 
     private void Deliver(ParticipantAnswer[] answers)
     {
-        foreach (var answer in HeardBySequencer?.Invoke(answers) ?? answers)
+        foreach (var answer in DispatchToSequencers?.Invoke(answers) ?? answers)
         {
             if (answer.Asker is { } asker)
                 _local?.Hear(asker, answer);

@@ -12,7 +12,7 @@ namespace Cluster.Transactions.Declared;
 internal sealed class DeclaredCaller : IDisposable
 {
     private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, BytesPerMessage: 1 << 20);
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long an idle session is reused. Must be shorter than the sequencer retains an idle session's results.</summary>
@@ -60,7 +60,7 @@ internal sealed class DeclaredCaller : IDisposable
             if (!_isTicking)
             {
                 _isTicking = true;
-                _timer.Change(Pace, Pace);
+                _timer.Change(TickInterval, TickInterval);
             }
 
             SendUnderGate();

@@ -10,7 +10,7 @@ namespace Cluster.Transactions.Running;
 internal sealed class LostCalls(ParticipantMessenger messenger)
 {
     /// <summary>How long a call is pending before the client polls for dead silos.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(300);
 
     private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(100);
 
@@ -26,11 +26,11 @@ internal sealed class LostCalls(ParticipantMessenger messenger)
         var died = new TimeSpan(Interlocked.Read(ref _diedAt));
         var isWaiting = false;
         foreach (var scope in scopes)
-            isWaiting |= scope.GiveUpCalls(now - Patience, died == TimeSpan.MinValue ? died : died + Spread);
+            isWaiting |= scope.GiveUpCalls(now - GracePeriod, died == TimeSpan.MinValue ? died : died + Spread);
         if (!isWaiting || now < _askAt)
             return;
         _askAt = now + AskEvery;
-        messenger.AskForDeaths(since => Learn(clock() - since));
+        messenger.PollSiloDeaths(since => Learn(clock() - since));
     }
 
     private void Learn(TimeSpan at)

@@ -17,7 +17,7 @@ namespace Cluster.Transactions.Running;
 /// <summary>Manages a process's coordinators: starts attempts, and delivers responses and timer ticks to them. Thread-safe.</summary>
 internal sealed class TransactionRunner : IDisposable
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly ConcurrentDictionary<TransactionId, TransactionAttempt> _attempts = new();
     private readonly long _id = Random.Shared.NextInt64(1, long.MaxValue);
@@ -42,7 +42,7 @@ internal sealed class TransactionRunner : IDisposable
         Messenger = new ParticipantMessenger(grains, local, links, logger) { Heard = Receive, IsRunning = IsRunning };
         _lostCalls = local is null ? new LostCalls(Messenger) : null;
         Declared = new DeclaredCaller(grains, Messenger.LazyRoute, time, logger);
-        Messenger.HeardDeclared = Declared.Hear;
+        Messenger.OnDeclaredResults = Declared.Hear;
         _timer = time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -85,11 +85,11 @@ internal sealed class TransactionRunner : IDisposable
         if (OrleansTransactions.IsActive && Interlocked.Exchange(ref _hasWarnedOfOrleans, 1) == 0)
             Logger.OrleansTransactionOutside();
         if (WatchesCalls)
-            Messenger.FindWays();
+            Messenger.ResolveGateways();
         var attempt = new TransactionAttempt(this, context, Now);
         _attempts[context.Id] = attempt;
         if (Interlocked.Exchange(ref _isTicking, 1) == 0)
-            _timer.Change(Pace, Pace);
+            _timer.Change(TickInterval, TickInterval);
         return attempt;
     }
 
@@ -129,6 +129,6 @@ internal sealed class TransactionRunner : IDisposable
         _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Volatile.Write(ref _isTicking, 0);
         if (!_attempts.IsEmpty && Interlocked.Exchange(ref _isTicking, 1) == 0)
-            _timer.Change(Pace, Pace);
+            _timer.Change(TickInterval, TickInterval);
     }
 }

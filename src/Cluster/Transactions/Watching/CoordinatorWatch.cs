@@ -10,11 +10,11 @@ namespace Cluster.Transactions.Watching;
 /// </summary>
 internal sealed class CoordinatorWatch : IDisposable
 {
-    private const int MostAtOnce = 200;
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(500);
+    private const int MaxAtOnce = 200;
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a stopping client waits for a silo to acknowledge its final report.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IGrainFactory _grains;
     private readonly TransactionJournal? _journal;
@@ -55,12 +55,12 @@ internal sealed class CoordinatorWatch : IDisposable
 
         lock (_gate)
         {
-            if (_untold.Count == MostAtOnce)
+            if (_untold.Count == MaxAtOnce)
                 _untold.Dequeue();
             _untold.Enqueue(report);
         }
 
-        TellSoon();
+        ScheduleReport();
     }
 
     /// <summary>Counts a finished declared transaction. The sequencer reports its batch.</summary>
@@ -68,7 +68,7 @@ internal sealed class CoordinatorWatch : IDisposable
     {
         _counts.Count(new OutcomeEffect(outcome, cause), took);
         if (_journal is null)
-            TellSoon();
+            ScheduleReport();
     }
 
     /// <summary>Sends a final report immediately, and waits until it and earlier reports have been sent. Does not throw.</summary>
@@ -80,13 +80,13 @@ internal sealed class CoordinatorWatch : IDisposable
                 return Task.CompletedTask;
         }
 
-        return TellAsync(static (inspector, report) => inspector.LastReportAsync(report).WaitAsync(Patience));
+        return TellAsync(static (inspector, report) => inspector.LastReportAsync(report).WaitAsync(ReportTimeout));
     }
 
     public void Dispose() => _timer?.Dispose();
 
     /// <summary>Sends the first report immediately, because a short program may exit soon. Closely following ones are batched.</summary>
-    private void TellSoon()
+    private void ScheduleReport()
     {
         TimeSpan pause;
         lock (_gate)
@@ -94,7 +94,9 @@ internal sealed class CoordinatorWatch : IDisposable
             if (_isDue)
                 return;
             _isDue = true;
-            pause = _lastTold is { } last && _time.GetElapsedTime(last) is var since && since < Pace ? Pace - since : TimeSpan.Zero;
+            pause = _lastTold is { } last && _time.GetElapsedTime(last) is var since && since < ReportInterval
+                ? ReportInterval - since
+                : TimeSpan.Zero;
         }
 
         _timer!.Change(pause, Timeout.InfiniteTimeSpan);

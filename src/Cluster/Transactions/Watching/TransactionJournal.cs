@@ -8,13 +8,13 @@ namespace Cluster.Transactions.Watching;
 /// <param name="silo">The silo's name; null in a client.</param>
 internal sealed class TransactionJournal(int capacity, TimeProvider time, string? silo)
 {
-    private const int MostEvents = 64;
+    private const int MaxEvents = 64;
 
     /// <summary>The maximum number of attempts to search. The journal's capacity may be larger.</summary>
-    private const int MostSearched = 10_000;
+    private const int MaxSearched = 10_000;
 
     /// <summary>The maximum number of unfinished attempts that an eviction skips.</summary>
-    private const int MostSpared = 16;
+    private const int MaxSpared = 16;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<TransactionId, Entry> _entries = [];
@@ -73,7 +73,7 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
             return
             [
                 .. _order.Reverse()
-                    .Take(MostSearched)
+                    .Take(MaxSearched)
                     .Where(id => !(id.StartedAt < filter.From?.UtcTicks) && !(id.StartedAt >= filter.To?.UtcTicks))
                     .Select(id => _entries[id].Mark(id.Name, filter)),
             ];
@@ -100,7 +100,7 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
 
     private void DropOne()
     {
-        for (var spared = 0; spared < MostSpared && spared < _order.Count && !_entries[_order.Peek()].IsOver; spared++)
+        for (var spared = 0; spared < MaxSpared && spared < _order.Count && !_entries[_order.Peek()].IsOver; spared++)
             _order.Enqueue(_order.Dequeue());
         _entries.Remove(_order.Dequeue());
     }
@@ -116,8 +116,8 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
         public void Add(TransactionEvent seen)
         {
             IsOver |= seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted;
-            if (_events.Count < MostEvents
-                || (seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted && _events.Count < 2 * MostEvents))
+            if (_events.Count < MaxEvents
+                || (seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted && _events.Count < 2 * MaxEvents))
                 _events.Add(seen);
         }
 

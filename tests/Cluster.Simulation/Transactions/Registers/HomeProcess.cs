@@ -105,7 +105,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
         private void Change(RegisterContent met, bool isKept, PromiseSettling settling) =>
             World.Store.Read(home.Node, call.Register, (held, eTag) =>
             {
-                if (home._rules.SettleMet(RegisterTransactionWorld.Versioned(held, eTag), met, isKept) is not { } change)
+                if (home._rules.SettleBlocking(RegisterTransactionWorld.Versioned(held, eTag), met, isKept) is not { } change)
                     Done();
                 else
                     World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => Done(), () => Change(met, isKept, settling), () =>

@@ -9,7 +9,7 @@ namespace Cluster.Learning.Running;
 internal sealed class BoostingTraining(HistGradientBoosting options, Trainer trainer)
 {
     /// <summary>The targets and weights of all rows must fit one result.</summary>
-    private const int MostRows = 50_000_000;
+    private const int MaxRows = 50_000_000;
 
     /// <summary>A round's messages cost about as much as histograms of this size.</summary>
     private const double RoundBytes = 100_000;
@@ -74,8 +74,8 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         var (source, features) = (_view.Source, _view.Features);
         var selected = RowPart.Select(source.Rows, _view.Selections);
         var rows = selected?.Length ?? source.Rows;
-        if (rows > MostRows)
-            throw new TableException($"Gradient boosting takes up to {MostRows:N0} rows, and the table has {rows:N0}. Train on a sample.");
+        if (rows > MaxRows)
+            throw new TableException($"Gradient boosting takes up to {MaxRows:N0} rows, and the table has {rows:N0}. Train on a sample.");
         var bytes = rows * BoostingShard.BytesPerRow(features.Width, _view.Target!.Others is > 2 and var classes ? (int)classes : 1);
         CheckMemory(bytes / Services.Hosts.Active.Count, "rows", "Add silos, use fewer rows or columns");
 

@@ -12,10 +12,10 @@ namespace Cluster.Learning.Running;
 /// <param name="Decoders">The decoders of this silo.</param>
 internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat Format, MediaDecoders Decoders) : IKept
 {
-    public const int MostFeatures = 16_384;
+    public const int MaxFeatures = 16_384;
 
     private const string Label = "label";
-    private const int MostFileBytes = 256 << 20;
+    private const int MaxFileBytes = 256 << 20;
 
     // Each silo makes them, since they can take megabytes.
     private static readonly ConditionalWeakTable<MediaFolder, SourceColumn[]> MadeColumns = [];
@@ -62,9 +62,9 @@ internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat F
     /// <summary>The table whose features are all numbers of a file and nothing else, as a model's one input has them.</summary>
     public OpenTable ForTraining(OpenTable table, IReadOnlyList<PipelineStep> steps, string target)
     {
-        if (Format.Values > MostFeatures)
+        if (Format.Values > MaxFeatures)
             throw new TableException(
-                $"Each {Format.Column} has {Format.Values:N0} numbers, and training takes up to {MostFeatures:N0}. "
+                $"Each {Format.Column} has {Format.Values:N0} numbers, and training takes up to {MaxFeatures:N0}. "
                 + $"Read the folder with {(Format is ImageFormat ? "a smaller Width and Height" : "fewer Seconds, or 1 to 40 MelBands")}.");
         if (steps[^1] is not UnsupervisedEstimator && target != Label)
             throw new TableException($"The target of a folder is the column '{Label}', which needs a subfolder for each class.");
@@ -97,8 +97,8 @@ internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat F
     /// <inheritdoc cref="MediaDecoders.Decode"/>
     public float[] Decode(InputFile file, List<string> warnings)
     {
-        if (file.Length is 0 or > MostFileBytes)
-            throw new InvalidDataException(file.Length == 0 ? "is empty." : $"has more than {MostFileBytes >> 20} MiB.");
+        if (file.Length is 0 or > MaxFileBytes)
+            throw new InvalidDataException(file.Length == 0 ? "is empty." : $"has more than {MaxFileBytes >> 20} MiB.");
         var bytes = new byte[file.Length];
         file.ReadAt(bytes, 0);
         file.ThrowIfChanged();

@@ -9,7 +9,7 @@ namespace Cluster.Learning.Running;
 [JsonDerivedType(typeof(ImageFormat), "image"), JsonDerivedType(typeof(SoundFormat), "sound")]
 internal abstract record MediaFormat(string Column, int[] Shape)
 {
-    private const int MostValues = 3 * 512 * 512;
+    private const int MaxValues = 3 * 512 * 512;
 
     /// <summary>How many numbers a file becomes.</summary>
     public int Values => Shape.Aggregate((product, size) => product * size);
@@ -33,7 +33,7 @@ internal abstract record MediaFormat(string Column, int[] Shape)
     }
 
     protected static void CheckSize(double values, string options) => Check(
-        values <= MostValues, $"Each file would become {values:N0} numbers, and the limit is {MostValues:N0}. Lower {options}.");
+        values <= MaxValues, $"Each file would become {values:N0} numbers, and the limit is {MaxValues:N0}. Lower {options}.");
 }
 
 /// <summary>Checked <see cref="ImageOptions"/>, with a mean and a deviation for each channel.</summary>

@@ -10,7 +10,7 @@ namespace Cluster.Learning.Running;
 internal static class MediaListing
 {
     /// <summary>The list of files is a part of each task's message.</summary>
-    private const int MostFiles = 200_000;
+    private const int MaxFiles = 200_000;
 
     private const int ValuesAPart = 1 << 20;
 
@@ -34,8 +34,8 @@ internal static class MediaListing
         var folder = new MediaFolder(root, [.. byKind[true].Select(file => file.ReadWith(services.Stores))], format, services.Media);
         if (folder.Files.Length == 0)
             throw new TableException($"{path} holds no {format.Column}s: no file has an extension such as {extensions[0]}.");
-        if (folder.Files.Length > MostFiles)
-            throw new TableException($"{path} holds {folder.Files.Length:N0} files, and the limit is {MostFiles:N0}. Divide the folder.");
+        if (folder.Files.Length > MaxFiles)
+            throw new TableException($"{path} holds {folder.Files.Length:N0} files, and the limit is {MaxFiles:N0}. Divide the folder.");
 
         folder = WithClasses(folder);
         var (rows, size) = (folder.Files.Length, Math.Clamp(ValuesAPart / format.Values, 8, 64));
@@ -57,9 +57,9 @@ internal static class MediaListing
             return folder;
         if (Array.Find(folder.Files, file => folder.LabelOf(file) is null) is { } loose)
             throw new TableException($"{loose.Path} has no class. Move it into a subfolder such as '{classes[0]}', or out of the folder.");
-        if (classes.Length > ColumnProfile.MostCategories)
+        if (classes.Length > ColumnProfile.MaxCategories)
             throw new TableException(
-                $"{folder.Root} has {classes.Length:N0} subfolders. Each is a class, and the limit is {ColumnProfile.MostCategories:N0}.");
+                $"{folder.Root} has {classes.Length:N0} subfolders. Each is a class, and the limit is {ColumnProfile.MaxCategories:N0}.");
 
         // A network's shard is a range of rows. In the order of names it would hold one class, and BatchNorm would subtract that class.
         var mixed = folder.Files.OrderBy(file => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(folder.NameOf(file))));

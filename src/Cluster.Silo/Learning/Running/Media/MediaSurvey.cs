@@ -24,7 +24,7 @@ internal sealed record MediaSurvey(TableSource Source) : Work
             }
         }
 
-        if (rows.Count == range.Rows && folder.Format.Values <= MediaFolder.MostFeatures)
+        if (rows.Count == range.Rows && folder.Format.Values <= MediaFolder.MaxFeatures)
             memory.Columns(Source, unit, () => folder.Load(range, [.. rows]));
         return found;
     }
@@ -33,7 +33,7 @@ internal sealed record MediaSurvey(TableSource Source) : Work
 /// <summary>What is wrong with the files of a folder.</summary>
 internal sealed record MediaFindings(List<MediaFindings.Finding> All) : Partial
 {
-    private const int MostNamed = 20;
+    private const int MaxNamed = 20;
 
     public static string Naming(string first, int count) => count == 1 ? first : $"{first} (and {count - 1:N0} more)";
 
@@ -50,7 +50,7 @@ internal sealed record MediaFindings(List<MediaFindings.Finding> All) : Partial
         if (sorted.FindAll(one => one.IsError) is [_, ..] errors)
             throw new TableException(
                 $"{errors.Count:N0} of the files in {root} cannot be read. Convert or remove them:"
-                + string.Concat(errors.Take(MostNamed).Select(one => $"\n{one.File} {one.Text}")));
+                + string.Concat(errors.Take(MaxNamed).Select(one => $"\n{one.File} {one.Text}")));
         return sorted.GroupBy(one => one.Text).Select(same => $"{Naming(same.First().File, same.Count())} {same.Key}");
     }
 

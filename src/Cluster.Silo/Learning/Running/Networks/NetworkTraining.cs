@@ -11,7 +11,7 @@ namespace Cluster.Learning.Running;
 internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState State, Optimizer Optimizer)
 {
     /// <summary>The weights and Adam's two numbers for each must fit into one note of the <see cref="Journal"/>.</summary>
-    private const int MostNumbers = 5_000_000;
+    private const int MaxNumbers = 5_000_000;
 
     /// <summary>BatchNorm sees the rows of one shard, and the statistics of fewer rows are too noisy to learn from.</summary>
     private const int FewestNormalizedRows = 8;
@@ -57,8 +57,8 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
             Array.TrueForAll(state.Weights, float.IsFinite) && !Array.Exists(state.Buffers, float.IsNaN),
             $"Network '{shape.Name}' starts with weights or buffers that are NaN or infinite. Check its StateDict and its initialization.");
         var (count, all) = (state.Weights.Length, state.Weights.Length + state.Buffers.Length);
-        Check(all <= MostNumbers,
-            $"Network '{shape.Name}' has {all:N0} parameters and buffers; up to {MostNumbers:N0} can be trained. Make it smaller.");
+        Check(all <= MaxNumbers,
+            $"Network '{shape.Name}' has {all:N0} parameters and buffers; up to {MaxNumbers:N0} can be trained. Make it smaller.");
         Optimizer optimizer = options.Optimizer == NeuralNetOptimizer.Sgd
             ? new Sgd(options.LearningRate, options.WeightDecay, options.Momentum, new float[count])
             : new Adam(options.LearningRate, options.WeightDecay, new float[count], new float[count]);

@@ -9,7 +9,7 @@ namespace Cluster.Learning.Running;
 /// <param name="Text">Their lines, if the file can only be read from its beginning. The driver reads such a file for all silos.</param>
 internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
 {
-    private const int MostRows = 1 << 14;
+    private const int MaxRows = 1 << 14;
 
     /// <summary>The slices of a table in order. Enumerating them reads files.</summary>
     public static IEnumerable<TableSlice> Of(TableSource source, int bytes) => source.Parts.SelectMany(
@@ -51,7 +51,7 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
         for (int first = 0, rows; first < part.Range.Rows; first += rows)
         {
             var (lines, firstLine) = (new MemoryStream(), reader.NextLine);
-            for (rows = 0; first + rows < part.Range.Rows && rows < MostRows && lines.Length < bytes; rows++)
+            for (rows = 0; first + rows < part.Range.Rows && rows < MaxRows && lines.Length < bytes; rows++)
             {
                 var line = reader.NextLine;
                 ReadRow(reader, file);

@@ -90,7 +90,7 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
             throw new TableException(column.IsFreeText ? $"Column '{column.Name}' is free text, which can be a feature but not the target."
                 : column.Kind == SourceColumnKind.Text
-                ? $"Column '{column.Name}' has more than {ColumnProfile.MostCategories:N0} different strings and cannot be predicted."
+                ? $"Column '{column.Name}' has more than {ColumnProfile.MaxCategories:N0} different strings and cannot be predicted."
                 : $"Column '{column.Name}' has no values and cannot be predicted.");
         if (!isClassifier)
         {
@@ -106,11 +106,11 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         learner.Step = "classes";
         var counts = await learner.TrainAsync(workers, new ClassesPass(), learner.View(table, new Preparation([index], []), null));
         double[] values = [.. counts.Columns[0].Keys.Order()];
-        if (values.Length > ColumnProfile.MostCategories)
+        if (values.Length > ColumnProfile.MaxCategories)
         {
             throw new TableException(
                 $"Column '{column.Name}' has {values.Length:N0} different numbers, and a classifier takes up to "
-                + $"{ColumnProfile.MostCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
+                + $"{ColumnProfile.MaxCategories:N0} classes. Use a regression, such as Ridge or RandomForestRegressor.");
         }
         if (Array.FindIndex(values, value => !double.IsInteger(value)) is var fraction and >= 0)
         {

@@ -7,10 +7,10 @@ namespace Cluster.Learning.Running;
 /// <summary>Runs the tasks that use a trained model.</summary>
 internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
 {
-    private const int MostPredictions = 5_000_000;
+    private const int MaxPredictions = 5_000_000;
 
     /// <summary>The most probabilities that the driver gathers and sorts for curves.</summary>
-    private const int MostRanked = 20_000_000;
+    private const int MaxRanked = 20_000_000;
 
     public FitResult Open(OpenTask task)
     {
@@ -56,8 +56,8 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         var work = new ScoreWork(view, model.Model, classes)
         {
             WithLoss = task.WithDetails,
-            WithCurves = source.Rows * model.Classes.Length <= MostRanked || await Task.Run(
-                () => RowPart.Select(source.Rows, view.Selections)?.LongLength * model.Classes.Length <= MostRanked, cancellationToken),
+            WithCurves = source.Rows * model.Classes.Length <= MaxRanked || await Task.Run(
+                () => RowPart.Select(source.Rows, view.Selections)?.LongLength * model.Classes.Length <= MaxRanked, cancellationToken),
         };
         return await learner.ComputeAsync(workers, work, source) is Comparison comparison
             ? await Task.Run(() => Scores.Of(comparison, model.Classes), cancellationToken)
@@ -82,9 +82,9 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         if (task.WantsScores && model.Model is ClusterPredictor clusters)
             model = model with { Model = new TransformPredictor(clusters.Model) };
         var width = task.WantsScores ? Math.Max(1, Math.Max(model.Classes.Length, model.Model.Outputs.Length)) : 1;
-        if ((rows?.Length ?? source.Rows) is var count && count > MostPredictions / width)
+        if ((rows?.Length ?? source.Rows) is var count && count > MaxPredictions / width)
             throw new TableException(
-                $"The table has {count:N0} rows; at most {MostPredictions / width:N0} can be predicted at once. Use PredictToFileAsync.");
+                $"The table has {count:N0} rows; at most {MaxPredictions / width:N0} can be predicted at once. Use PredictToFileAsync.");
         Work work = task.WantsScores ? new PredictScoresWork(view, model.Model, model.Classes.Length) : new PredictWork(view, model.Model);
         var predictions = (Predictions?)await learner.ComputeAsync(workers, work, source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];

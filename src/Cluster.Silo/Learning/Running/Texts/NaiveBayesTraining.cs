@@ -7,16 +7,16 @@ namespace Cluster.Learning.Running;
 internal static class NaiveBayesTraining
 {
     /// <summary>The report holds all coefficients, and must fit a message.</summary>
-    private const int MostCoefficients = 4_000_000;
+    private const int MaxCoefficients = 4_000_000;
 
     public static async Task<Predictor> TrainAsync(MultinomialNB options, Trainer trainer)
     {
         if (!double.IsNormal(options.Alpha) || options.Alpha < 0)
             throw new TableException($"Alpha is {options.Alpha}; it must be a positive number.");
         var (features, classes) = (trainer.View.Features, trainer.View.Target!.Others);
-        if (classes * features.Width > MostCoefficients)
+        if (classes * features.Width > MaxCoefficients)
             throw new TableException(
-                $"{classes:N0} classes and {features.Width:N0} features need more than the {MostCoefficients:N0} coefficients that "
+                $"{classes:N0} classes and {features.Width:N0} features need more than the {MaxCoefficients:N0} coefficients that "
                 + "MultinomialNB can have. Set MaxFeatures or MinDf of the TfidfVectorizer, or drop columns.");
         try
         {

@@ -9,7 +9,7 @@ namespace Cluster.Learning.Running;
 /// <param name="IsSparse">Whether the estimator reads <see cref="FeatureBlock.Sparse"/>. All others get dense columns.</param>
 internal sealed record TextFeatures(int[] Columns, Vocabulary[] Vocabularies, bool IsSparse)
 {
-    private const long MostDenseValues = 250_000_000;
+    private const long MaxDenseValues = 250_000_000;
 
     public int Width => Vocabularies.Sum(vocabulary => vocabulary.Terms.Length);
 
@@ -18,10 +18,10 @@ internal sealed record TextFeatures(int[] Columns, Vocabulary[] Vocabularies, bo
     {
         if (Vocabularies.Length == 0)
             return block with { ReadTexts = () => texts(Columns[0]) };
-        if (!IsSparse && (long)block.Rows * Width > MostDenseValues)
+        if (!IsSparse && (long)block.Rows * Width > MaxDenseValues)
             throw new TableException(
                 $"This estimator needs a column for each of {Width:N0} terms, and a silo reads {block.Rows:N0} rows at once: more than "
-                + $"{MostDenseValues:N0} values. Lower MaxFeatures of the TfidfVectorizer, or use smaller files or row groups.");
+                + $"{MaxDenseValues:N0} values. Lower MaxFeatures of the TfidfVectorizer, or use smaller files or row groups.");
         var rows = Columns.Zip(Vocabularies, (column, terms) => terms.Transform(texts(column))).Aggregate((all, next) => all.Append(next));
         return IsSparse ? block with { Sparse = rows } : block with { Columns = [.. block.Columns, .. rows.ToColumns()] };
     }

@@ -9,9 +9,9 @@ namespace Cluster.Learning.Running;
 /// <param name="trainer">Gives a trainer over some columns, for a step of this name.</param>
 internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineStep> pipeline, Func<string, Preparation, Trainer> trainer)
 {
-    private const int MostWords = 8;
-    private const int MostSparseTerms = 1_000_000;
-    private const int MostDenseTerms = 2000;
+    private const int MaxWords = 8;
+    private const int MaxSparseTerms = 1_000_000;
+    private const int MaxDenseTerms = 2000;
 
     /// <summary>The features of the text columns so far; null if there are none.</summary>
     public TextFeatures? Features { get; private set; }
@@ -40,7 +40,7 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
             var view = new Preparation([], []) { Texts = new TextFeatures([column], [], isSparse) };
             var vocabulary = await trainer("vocabulary", view).RunAsync(Start(source.Columns[column].Name, options));
             Features = new TextFeatures([.. Features?.Columns ?? [], column], [.. Features?.Vocabularies ?? [], vocabulary], isSparse);
-            if ((isSparse ? MostSparseTerms : MostDenseTerms) is var most && Features.Width > most)
+            if ((isSparse ? MaxSparseTerms : MaxDenseTerms) is var most && Features.Width > most)
                 throw new TableException(
                     $"The texts have {Features.Width:N0} terms, and {estimator.GetType().Name} takes up to {most:N0}. Set MaxFeatures or "
                     + $"MinDf of the TfidfVectorizer{(isSparse ? "" : ", or use LogisticRegression, LinearSVC or MultinomialNB")}.");
@@ -51,8 +51,8 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
     private static VocabularyPass Start(string column, TfidfVectorizer options)
     {
         var (fewest, most) = options.NgramRange;
-        if (fewest < 1 || most < fewest || most > MostWords)
-            throw new TableException($"NgramRange is {options.NgramRange}. Give two numbers from 1 to {MostWords}, the smaller one first.");
+        if (fewest < 1 || most < fewest || most > MaxWords)
+            throw new TableException($"NgramRange is {options.NgramRange}. Give two numbers from 1 to {MaxWords}, the smaller one first.");
         if (options.MaxFeatures < 1)
             throw new TableException($"MaxFeatures of the TfidfVectorizer is {options.MaxFeatures}. Give a positive number of terms.");
         if (!Enum.IsDefined(options.Norm))

@@ -15,7 +15,7 @@ namespace Cluster.Silo.Locks.Protocol;
 internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, bool trustsRow)
 {
     /// <summary>Enough for a move plus a repair. More are needed only while silos disagree on where the record belongs.</summary>
-    private const int MostSteps = 12;
+    private const int MaxSteps = 12;
 
     private IRecordStore Registers => registers ?? throw new ClusterException(
         "The record of this lock shard is kept in a register, and this silo has no registers. Call AddClusterRegisters on it, "
@@ -24,7 +24,7 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
     /// <summary>Reads the live record. While the record is in its register, the row is not needed.</summary>
     public async Task<StoredRecord> FindAsync()
     {
-        for (var step = 0; step < MostSteps; step++)
+        for (var step = 0; step < MaxSteps; step++)
         {
             if (trustsRow && await rows.ReadAsync() is { IsLive: true } trusted)
                 return trusted;
@@ -68,7 +68,7 @@ internal sealed class RecordStores(IRecordStore rows, IRecordStore? registers, b
     /// <returns>The live record, and whether a write or retry was needed.</returns>
     public async Task<(StoredRecord Live, bool HasWritten)> ReconcileAsync(RecordHome? wanted)
     {
-        for (var step = 0; step < MostSteps; step++)
+        for (var step = 0; step < MaxSteps; step++)
         {
             if (trustsRow && await rows.ReadAsync() is { IsLive: true } trusted)
                 return (trusted, step > 0);

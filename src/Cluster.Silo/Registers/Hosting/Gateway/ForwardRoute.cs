@@ -52,7 +52,7 @@ internal sealed class ForwardRoute : IRegisterRoute
     {
         _answerTimeout.NotHeard();
         _homes.NotHeard(_silo);
-        _dispatcher.LookForHomes();
+        _dispatcher.InvalidateHomes();
         if (call.SentBy is null)
             call.End(RegisterReply.NotKnown);
         else if (call.Op.IsRead)

@@ -17,7 +17,7 @@ internal sealed partial class RegisterDispatcher
     /// How long a blocked operation waits for an undecided promise before aborting it. This affects only whether slow transactions commit,
     /// never correctness.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PromiseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The retry delay when a decision register is unreachable.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -123,7 +123,7 @@ internal sealed partial class RegisterDispatcher
     private async Task SettleAsync(LocalOp op, RegisterContent met)
     {
         var promise = met.Pending!.Promise;
-        var settling = new PromiseSettling(promise, op.Op.Promise, Patience, Now);
+        var settling = new PromiseSettling(promise, op.Op.Promise, PromiseTimeout, Now);
         var known = RegisterVersion.None;
         var isFirst = true;
         while (settling.Step != SettlingStep.Over && Now < op.Deadline)
@@ -148,7 +148,7 @@ internal sealed partial class RegisterDispatcher
                     await TellAsync(settling, decided, promise);
                     break;
                 default:
-                    if (await SettleMetAsync(op, met, settling.Step == SettlingStep.Keep))
+                    if (await SettleBlockingAsync(op, met, settling.Step == SettlingStep.Keep))
                         settling.Settled();
                     break;
             }
@@ -163,7 +163,7 @@ internal sealed partial class RegisterDispatcher
     }
 
     /// <summary>Commits or aborts the promise if it is still pending. Returns false if the outcome is unknown.</summary>
-    private async Task<bool> SettleMetAsync(LocalOp op, RegisterContent met, bool isKept)
+    private async Task<bool> SettleBlockingAsync(LocalOp op, RegisterContent met, bool isKept)
     {
         var reply = await RunAsync(
             PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = met.Pending!.Promise, IsKept = isKept });
@@ -186,16 +186,16 @@ internal sealed partial class RegisterDispatcher
     }
 
     /// <summary>Settles old promises that no operation has run into, since their coordinator may have died. Call periodically.</summary>
-    private void SettleForgotten()
+    private void SettleAbandoned()
     {
         var now = Now;
         if (now < _sweepAt)
             return;
-        _sweepAt = now + Patience;
-        foreach (var register in convergent.Promises.OlderThan(Patience * 2))
+        _sweepAt = now + PromiseTimeout;
+        foreach (var register in convergent.Promises.OlderThan(PromiseTimeout * 2))
         {
             if (CurrentHomes()[RegisterShards.Of(register)] == hosts.Local)
-                _ = RunAsync(new RegisterOp { Id = NextId(), Name = register, Kind = RegisterOpKind.Read, Timeout = Patience * 4 });
+                _ = RunAsync(new RegisterOp { Id = NextId(), Name = register, Kind = RegisterOpKind.Read, Timeout = PromiseTimeout * 4 });
         }
     }
 

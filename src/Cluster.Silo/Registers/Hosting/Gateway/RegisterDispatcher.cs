@@ -14,7 +14,7 @@ internal sealed partial class RegisterDispatcher(
     RegisterSpace space, ILogger<RegisterDispatcher> logger)
     : SiloLoop(fatal), INearRegisters
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The number of fast ticks after the last operation completes. They flush requests held back for batching.</summary>
     private const int RoundsAfter = 5;
@@ -36,7 +36,7 @@ internal sealed partial class RegisterDispatcher(
 
     private readonly ConcurrentDictionary<string, ForwardRoute> _routes = new(StringComparer.Ordinal);
     private readonly OpTable _ops = new(time);
-    private readonly LoopPause _pause = new(Pace, time);
+    private readonly LoopPause _pause = new(TickInterval, time);
     private readonly long _began = time.GetTimestamp();
     private volatile KnownHomes? _homes;
 
@@ -138,7 +138,7 @@ internal sealed partial class RegisterDispatcher(
     }
 
     /// <summary>Invalidates the cached homes.</summary>
-    public void LookForHomes() => _homes = null;
+    public void InvalidateHomes() => _homes = null;
 
     /// <summary>Sends an operation to another home after the previous one failed to respond.</summary>
     public void Reroute(RegisterCall call)
@@ -151,7 +151,7 @@ internal sealed partial class RegisterDispatcher(
         }
 
         call.Shorten(left);
-        LookForHomes();
+        InvalidateHomes();
         var home = CurrentHomes()[call.Op.Shard];
         if (home != hosts.Local)
             RouteTo(home).Sender.Send(call);
@@ -170,7 +170,7 @@ internal sealed partial class RegisterDispatcher(
             while (true)
             {
                 var isTold = roundsLeft > 0
-                    ? await _pause.WaitAsync(Pace, stopping)
+                    ? await _pause.WaitAsync(TickInterval, stopping)
                     : await _pause.WaitAsync(clock.NextTick(Schedule.Proposers.Interval), stopping);
                 Tick();
                 roundsLeft = isTold || Array.Exists(_shards, shard => shard.IsBusy) ? RoundsAfter : Math.Max(0, roundsLeft - 1);
@@ -303,7 +303,7 @@ internal sealed partial class RegisterDispatcher(
         {
             var change = convergent.Shard(op.Shard).ChangeOf(ConvergentShard.ValueKey(op.Shard, op.Name));
             var left = deadline - Now;
-            var reply = await ExecuteHereAsync(op with { Kind = RegisterOpKind.Read, Timeout = left > Pace ? left : Pace });
+            var reply = await ExecuteHereAsync(op with { Kind = RegisterOpKind.Read, Timeout = left > TickInterval ? left : TickInterval });
             if (reply.Kind != RegisterReplyKind.Done || reply.Version != op.Expected || Now >= deadline)
                 return reply;
             await change.WaitAsync(LookAgainAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -350,7 +350,7 @@ internal sealed partial class RegisterDispatcher(
 
     private void Configure(RegisterMap map)
     {
-        LookForHomes();
+        InvalidateHomes();
         var outgoing = new List<OutgoingCall>();
         for (var shard = 0; shard < _shards.Length; shard++)
             _shards[shard].Configure(map.Shards[shard], Now, outgoing);
@@ -366,7 +366,7 @@ internal sealed partial class RegisterDispatcher(
         router.Send(outgoing);
         router.Flush();
         _ops.Age();
-        SettleForgotten();
+        SettleAbandoned();
         if (isBehind)
             configurations.Refresh();
     }

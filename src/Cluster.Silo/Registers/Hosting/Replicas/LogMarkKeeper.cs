@@ -26,12 +26,12 @@ internal sealed class LogMarkKeeper(
     private const string StateName = "registers-mark";
 
     /// <summary>The mark is updated right after the first change of an idle log, then at this interval. No write waits for it.</summary>
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
-    private static readonly TimeSpan IdlePace = TimeSpan.FromHours(1);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan AtStop = TimeSpan.FromSeconds(1);
 
-    private readonly LoopPause _pause = new(Pace, time);
+    private readonly LoopPause _pause = new(CheckInterval, time);
     private volatile LogMark? _mark;
     private string? _eTag;
     private bool _knowsETag;
@@ -51,7 +51,7 @@ internal sealed class LogMarkKeeper(
             while (true)
             {
                 var isKept = await TryAsync(_mark is null ? CheckAsync : AdvanceAsync, stopping);
-                await _pause.WaitAsync(isKept ? IdlePace : Pace, stopping);
+                await _pause.WaitAsync(isKept ? IdleInterval : CheckInterval, stopping);
             }
         }
         finally

@@ -13,7 +13,7 @@ internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, T
     private const long AtRest = 8 << 20;
 
     /// <summary>Compacting stops every call, for a time that grows with the live objects. A larger heap is only swept.</summary>
-    private const long MostCompacted = 128 << 20;
+    private const long MaxCompacted = 128 << 20;
 
     private static readonly TimeSpan SweepPollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -30,7 +30,7 @@ internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, T
                 continue;
             changed = 0;
             await SweepAsync(stopping);
-            if (GC.GetTotalMemory(forceFullCollection: false) < MostCompacted)
+            if (GC.GetTotalMemory(forceFullCollection: false) < MaxCompacted)
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
     }

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>Finds the replica hosts of silos by their stable names.</summary>
 internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     private readonly SiloWatch _silos;
     private readonly PeerWatch _peers;
@@ -63,7 +63,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
             return null;
         var host = _cuts.Over(name, found.Host);
         return host == found.Host
-            ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, Patience, host.HandleAsync)
+            ? found.Route.AskAsync(LinkKind.ReplicaRequests, requests, RequestTimeout, host.HandleAsync)
             : host.HandleAsync(requests);
     }
 

@@ -28,7 +28,7 @@ internal sealed class ReplicaJoiner(
     /// A transfer that receives no page for this long is abandoned, and the master requests a new one. A source that was in doubt may have
     /// caught up by then.
     /// </summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ConcurrentDictionary<int, (long Epoch, Task Joining)> _joining = new();
 
@@ -53,7 +53,7 @@ internal sealed class ReplicaJoiner(
             var (epoch, lastPage) = (target.Configuration.Epoch, time.GetTimestamp());
             while (!transfer.IsComplete)
             {
-                if (time.GetElapsedTime(lastPage) > Patience || (await storage.Replicas.StandAsync(target.Shard)).Epoch > epoch)
+                if (time.GetElapsedTime(lastPage) > StallTimeout || (await storage.Replicas.StandAsync(target.Shard)).Epoch > epoch)
                     return;
                 var fetched = await Task.WhenAll(
                     transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));

@@ -22,15 +22,15 @@ internal sealed class ConvergentReplicas : SiloLoop
     private const int FastTicks = 10;
 
     /// <summary>How long weak writes are batched before they go to the disk and to the other replicas.</summary>
-    private static readonly TimeSpan LeavePace = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan LeaveInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
     /// The extra batching delay for each register in the previous batch. It limits the cost of weak writes on all silos to a fraction of a
     /// core, regardless of the write rate.
     /// </summary>
-    private static readonly TimeSpan LeavePacePerRegister = TimeSpan.FromMicroseconds(75);
+    private static readonly TimeSpan LeaveIntervalPerRegister = TimeSpan.FromMicroseconds(75);
 
-    private static readonly TimeSpan LongestLeavePace = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxLeaveInterval = TimeSpan.FromMilliseconds(100);
 
     private static readonly OutboxLimits Limits = new(UnderWay: 1, ItemsPerMessage: 16_384, BytesPerMessage: 1 << 20, Kept: 16_384);
 
@@ -57,7 +57,7 @@ internal sealed class ConvergentReplicas : SiloLoop
             (hosts, storage, configurations, metrics, measures, logger, time);
         _clock = new Lazy<HybridClock>(() => new HybridClock(time, Actor, MaxAhead));
         Promises = new StandingPromises(time);
-        (_pause, _background) = (new LoopPause(LeavePace, time), clock);
+        (_pause, _background) = (new LoopPause(LeaveInterval, time), clock);
         metrics.ObservePromises(() => Promises.Count);
         _memoryClock = new Lazy<HybridClock>(
             () => new HybridClock(time, (long)_storage.Replicas.IncarnationOf(RegisterShards.Durable), MaxAhead));
@@ -201,7 +201,7 @@ internal sealed class ConvergentReplicas : SiloLoop
                 longer = TimeSpan.Zero;
                 if (await _pause.WaitAsync(tick, stopping) || fastTicks > 0)
                 {
-                    longer = Shorter(Existing.Sum(shard => shard.Untold) * LeavePacePerRegister, LongestLeavePace - LeavePace);
+                    longer = Shorter(Existing.Sum(shard => shard.Untold) * LeaveIntervalPerRegister, MaxLeaveInterval - LeaveInterval);
                     foreach (var shard in Existing)
                         _ = shard.LeaveAsync();
                 }

@@ -28,10 +28,10 @@ internal sealed record LoggedChange(
 /// </summary>
 internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosition start, TimeProvider time) : IAsyncDisposable
 {
-    /// <summary>A transaction is split only if it has more changes than this, or more characters than <see cref="MostText"/>.</summary>
-    public const int MostRows = 4096;
+    /// <summary>A transaction is split only if it has more changes than this, or more characters than <see cref="MaxText"/>.</summary>
+    public const int MaxRows = 4096;
 
-    public const int MostText = 4_000_000;
+    public const int MaxText = 4_000_000;
 
     /// <summary>How long changes accumulate into a batch. Each batch costs the server a few queries.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -126,7 +126,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
         }
 
         var (changes, size, hasWaited) = (new List<LoggedChange>(), 0L, false);
-        while ((_transaction is null ? 1 : 2) is var room && changes.Count < room * MostRows && size < room * MostText)
+        while ((_transaction is null ? 1 : 2) is var room && changes.Count < room * MaxRows && size < room * MaxText)
         {
             // Keepalive messages move this address past other tables' changes. The next transaction cannot commit before it.
             Reached = _transaction?.Lsn ?? (ulong)_connection.LastReceivedLsn;

@@ -46,12 +46,12 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
         }
 
         var order = List(_keys, (key, _) => $"t.{key.Column.Quoted}");
-        for (var count = ChangeLog.MostRows; count == ChangeLog.MostRows;)
+        for (var count = ChangeLog.MaxRows; count == ChangeLog.MaxRows;)
         {
             await using var select = snapshot.Command(
                 $"SELECT {List(table.Columns, (read, _) => $"t.{read.Column.Quoted}")} FROM {table.Table.Quoted} t "
                     + (after is null ? "" : $"WHERE ({order}) > ({Key(i => $"${i + 1}")}) ")
-                    + $"ORDER BY {order} LIMIT {ChangeLog.MostRows}",
+                    + $"ORDER BY {order} LIMIT {ChangeLog.MaxRows}",
                 [.. after ?? []]);
             select.AllResultTypesAreUnknown = true;
             await using var reader = await select.ExecuteReaderAsync(cancellationToken);
@@ -61,7 +61,7 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
                 string?[] row = [.. table.Columns.Select((_, i) => reader.IsDBNull(i) ? null : reader.GetString(i))];
                 rows.Add(new LoggedChange(null, row));
                 (after, size) = (KeyOf(row), size + rows[^1].Size);
-                if (size >= ChangeLog.MostText)
+                if (size >= ChangeLog.MaxText)
                 {
                     yield return rows;
                     (rows, size) = ([], 0);

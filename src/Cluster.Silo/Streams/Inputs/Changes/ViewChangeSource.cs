@@ -15,7 +15,7 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
     : IStreamSource<RowChange<T>>, IOwningSource
 {
     /// <summary>The maximum number of documents in a position.</summary>
-    private const int MostDocuments = 100;
+    private const int MaxDocuments = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -59,7 +59,7 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
                     var now = services.Time.GetUtcNow().UtcDateTime;
                     var time = at.Documents.Length > 0 && now > at.Time ? now : at.Time;
                     changes = ChangesOf(difference, rows, time);
-                    at = at.Documents.Length >= MostDocuments || at.Rows + difference.Count > 2L * rows.Count
+                    at = at.Documents.Length >= MaxDocuments || at.Rows + difference.Count > 2L * rows.Count
                         ? new([await journal.WriteAsync(rows, at.Documents)], rows.Count, time)
                         : new([.. at.Documents, await journal.WriteAsync(difference, at.Documents)], at.Rows + difference.Count, time);
                 }

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 internal sealed class FilesReader<T> : IStreamReader<T>
 {
     /// <summary>The maximum number of missing files to remember. They may reappear, for example after a network folder's outage.</summary>
-    private const int MostGone = 32;
+    private const int MaxGone = 32;
 
     /// <summary>Positions without files. Older silos write the first, and read the second as the same.</summary>
     private const string OlderEmpty = "[]", Empty = "[ ]";
@@ -167,7 +167,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         }
 
         var gone = _tracked.Where(file => file is { IsSettled: true, Settled: null }).ToList();
-        _tracked.RemoveAll(gone.Take(gone.Count - MostGone).Contains);
+        _tracked.RemoveAll(gone.Take(gone.Count - MaxGone).Contains);
     }
 
     private void Begin(FoundFile found)

@@ -44,7 +44,7 @@ internal sealed class FoundFiles(
     public const int HeadBytes = 16 * 1024;
 
     private const int SampleBytes = 1024;
-    private const int MostOfRecord = 4 * 1024;
+    private const int MaxOfRecord = 4 * 1024;
     private const int Attempts = 3;
     private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
@@ -296,11 +296,11 @@ internal sealed class FoundFiles(
                 continue;
             }
 
-            var isWhole = end > 0 || isFull || head.Length >= MostOfRecord || text.Format.IsCompressed
+            var isWhole = end > 0 || isFull || head.Length >= MaxOfRecord || text.Format.IsCompressed
                 || (!head.IsEmpty && text.Rests(time));
             var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
             waiting = isWhole || head.IsEmpty ? null : Unfinished(text.Path, number + 1);
-            return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MostOfRecord)])) : null;
+            return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MaxOfRecord)])) : null;
         }
     }
 

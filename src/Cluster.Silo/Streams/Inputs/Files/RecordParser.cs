@@ -16,7 +16,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 internal sealed partial class RecordParser<T>
 {
     private const int HeadBytes = 16 * 1024;
-    private const int MostTitleRows = 20;
+    private const int MaxTitleRows = 20;
     private readonly LineFormat<T> _format;
     private readonly string _path;
     private readonly Collector _collector = new();
@@ -80,7 +80,7 @@ internal sealed partial class RecordParser<T>
 
         var (good, end, rows) = (0, 0, 0);
         string? error = null;
-        while (end < lines.Length && rows <= MostTitleRows)
+        while (end < lines.Length && rows <= MaxTitleRows)
         {
             var length = _format.EndOfRecord(lines[end..]);
             if (length == 0 && (good > 0 || !isFinal))

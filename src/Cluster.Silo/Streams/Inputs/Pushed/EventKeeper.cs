@@ -12,7 +12,7 @@ namespace Cluster.Silo.Streams.Inputs.Pushed;
 internal sealed class EventKeeper : SiloLoop
 {
     private const int MessageBytes = 1 << 20;
-    private const long MostBytes = 256L << 20;
+    private const long MaxBytes = 256L << 20;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
     private readonly SemaphoreSlim _news = new(0);
@@ -58,10 +58,10 @@ internal sealed class EventKeeper : SiloLoop
         Task durable;
         lock (_gate)
         {
-            if (Journal.Kept.Bytes > MostBytes)
+            if (Journal.Kept.Bytes > MaxBytes)
             {
                 throw new ClusterException(
-                    $"More than {MostBytes >> 20} MiB of pushed events wait on this silo to be read by streams. "
+                    $"More than {MaxBytes >> 20} MiB of pushed events wait on this silo to be read by streams. "
                     + $"Start the streams that read them, and push again.");
             }
 

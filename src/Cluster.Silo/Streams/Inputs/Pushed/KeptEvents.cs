@@ -6,7 +6,7 @@ internal sealed class KeptEvents
     /// <summary>The memory overhead of an event, in bytes.</summary>
     private const int Overhead = 64;
 
-    private const int MostReadBytes = 4 << 20;
+    private const int MaxReadBytes = 4 << 20;
     private readonly Dictionary<string, KeptLog> _logs = [];
 
     /// <summary>About how much memory the events take.</summary>
@@ -41,7 +41,7 @@ internal sealed class KeptEvents
         var events = new List<PushedEvent>();
         if (_logs.TryGetValue(log, out var kept))
         {
-            for (var bytes = 0; events.Count < limit && bytes < MostReadBytes
+            for (var bytes = 0; events.Count < limit && bytes < MaxReadBytes
                 && kept.Events.TryGetValue(after + 1, out var content); bytes += content.Length)
             {
                 events.Add(new PushedEvent(log, ++after, content));

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Streams.Sql.Sources;
 /// <remarks>Each method takes the position of a token, and returns the one after it. A failure, <see cref="No"/>, is passed on.</remarks>
 internal static class PlainJson
 {
-    private const int MostFields = 64;
+    private const int MaxFields = 64;
     private const int No = -1;
 
     private static readonly SearchValues<byte> Hex = SearchValues.Create("0123456789abcdefABCDEF"u8);
@@ -83,7 +83,7 @@ internal static class PlainJson
     {
         var fields = type.Children;
         var (seen, expected) = (0UL, 0);
-        for (at = fields.Length > MostFields ? No : Take(json, at, '{'); at != No; at = Take(json, at, ','))
+        for (at = fields.Length > MaxFields ? No : Take(json, at, '{'); at != No; at = Take(json, at, ','))
         {
             var index = expected;
             if (index < fields.Length && fields[index].Key is var key && json[at..].StartsWith(key))

@@ -34,7 +34,7 @@ internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 internal static class StreamParser
 {
     private const int LongestName = 64;
-    private const int MostUnits = 100_000;
+    private const int MaxUnits = 100_000;
 
     /// <exception cref="SqlFailedException">The statement is malformed.</exception>
     public static StreamOrder Parse(SqlQuestion question)
@@ -187,7 +187,7 @@ internal static class StreamParser
             _ => null,
         };
         return reader.Take("NOTHING") ? TimeSpan.Zero
-            : unit is not null && int.TryParse(reader.Next.Text, CultureInfo.InvariantCulture, out var count) && count <= MostUnits
+            : unit is not null && int.TryParse(reader.Next.Text, CultureInfo.InvariantCulture, out var count) && count <= MaxUnits
                 && reader.Take(reader.Next.Text, reader.Peek(1).Text) ? unit.Value * count
             : throw reader.Expected("NOTHING, or up to 100000 SECONDS, MINUTES, HOURS or DAYS");
     }

@@ -12,9 +12,9 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// <summary>Drives a sequencer with requests, responses and timer ticks, and sends its messages. Thread-safe.</summary>
 internal sealed class SequencerHost : IDisposable
 {
-    private const int MostKept = 100_000;
+    private const int MaxKept = 100_000;
 
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly SequencerServices _services;
     private readonly BatchSequencer _sequencer;
@@ -136,7 +136,7 @@ internal sealed class SequencerHost : IDisposable
     /// <summary>Bounds a table, since lost messages leave entries in it. A caller whose entry is dropped retries.</summary>
     private static void Limit<TKey, TValue>(Dictionary<TKey, TValue> table) where TKey : notnull
     {
-        if (table.Count > MostKept)
+        if (table.Count > MaxKept)
             table.Clear();
     }
 
@@ -179,7 +179,7 @@ internal sealed class SequencerHost : IDisposable
             if (_isTicking == _sequencer.IsIdle)
             {
                 _isTicking = !_sequencer.IsIdle;
-                _timer.Change(_isTicking ? Pace : Timeout.InfiniteTimeSpan, _isTicking ? Pace : Timeout.InfiniteTimeSpan);
+                _timer.Change(_isTicking ? TickInterval : Timeout.InfiniteTimeSpan, _isTicking ? TickInterval : Timeout.InfiniteTimeSpan);
             }
         }
 

@@ -51,7 +51,7 @@ internal sealed class SequencerServices
 
     public void Add(SequencerHost sequencer)
     {
-        _runner.Value.Messenger.HeardBySequencer = Hear;
+        _runner.Value.Messenger.DispatchToSequencers = Hear;
         lock (_gate)
             _sequencers = [.. _sequencers, sequencer];
     }

@@ -20,7 +20,7 @@ internal sealed class BatchSequencer(
     IBatchWatch? watch = null)
 {
     /// <summary>Dropping cached acknowledgments is safe: callers resend them, or they are already stored with the results.</summary>
-    private const int MostAcknowledged = 10_000;
+    private const int MaxAcknowledged = 10_000;
 
     private readonly DeclaredRules _rules = rules ?? DeclaredRules.Standard;
     private readonly List<DeclaredRequest> _waiting = [];
@@ -53,7 +53,7 @@ internal sealed class BatchSequencer(
     /// <summary>Accepts a caller's requests and its acknowledgment of earlier results.</summary>
     public void Submit(IEnumerable<DeclaredRequest> requests, long session, DeclaredAcknowledgement acknowledgement, TimeSpan now)
     {
-        if (_acknowledged.Count > MostAcknowledged)
+        if (_acknowledged.Count > MaxAcknowledged)
             _acknowledged.Clear();
         if (session != 0)
             _acknowledged[session] = _acknowledged.TryGetValue(session, out var known) ? known.With(acknowledgement) : acknowledgement;
@@ -116,7 +116,7 @@ internal sealed class BatchSequencer(
         {
             run.Coordinator?.Tick(now);
             if (run.IsReading && now - run.BeganAt >= settings.SplitAfter)
-                LetOthersPass(run, now);
+                SplitBlocked(run, now);
         }
 
         Continue(now);
@@ -235,7 +235,7 @@ internal sealed class BatchSequencer(
             || acknowledged.IsOpen(request.Number);
 
     /// <summary>Splits a blocked batch, so that the transactions that do not need the slow participants can proceed.</summary>
-    private void LetOthersPass(BatchRun run, TimeSpan now)
+    private void SplitBlocked(BatchRun run, TimeSpan now)
     {
         if (run.IsAside && !run.Batch.IsReturn)
             return;

@@ -16,7 +16,7 @@ internal sealed class CallHashes
     private const int ManyValues = 32;
 
     // An iterator may never end.
-    private const int MostLazyItems = 1000;
+    private const int MaxLazyItems = 1000;
     private static readonly ConditionalWeakTable<Delegate, GroupFunction> Functions = [];
     private static readonly ConditionalWeakTable<MethodInfo, Selector> Selectors = [];
     private static readonly ConditionalWeakTable<Type, Layout> Layouts = [];
@@ -144,7 +144,7 @@ internal sealed class CallHashes
         {
             Delegate function => OfFunction(function),
             IEnumerable lazy when type is { Name: ['<', ..] } or { Namespace: "System.Linq" } =>
-                OfItems(lazy.Cast<object>().Take(MostLazyItems), selector),
+                OfItems(lazy.Cast<object>().Take(MaxLazyItems), selector),
             IEnumerable items when layout.IsPlatform => OfItems(items, selector),
 
             // The fields of a Regex or a CultureInfo hold caches, which differ between silos.

@@ -7,7 +7,7 @@ internal sealed partial class LockLink
     public void Receive(LockReply reply, TimeSpan now)
     {
         // Expire first: a message from before a pause must not revive a lease that expired during it.
-        LoseWhatHasEnded(now);
+        ExpireClaims(now);
         if (reply.Session != Session || reply.Epoch < _epoch)
             return;
 
@@ -137,7 +137,7 @@ internal sealed partial class LockLink
                 _urgent = true; // a lazily released lock has a waiter
         }
 
-        RefuseUpgradesAtOnce(reply.OpsThrough, now);
+        RefuseNoWaitUpgrades(reply.OpsThrough, now);
 
         // A heartbeat from before the check-in was applied does not renew the reclaimed locks.
         if (reply.OpsThrough >= _checkIn)
@@ -153,7 +153,7 @@ internal sealed partial class LockLink
     /// Cancels the no-wait upgrades that the shard acknowledged without granting them in the same message. Shards always queue a blocked
     /// upgrade, so the client implements no-wait itself.
     /// </summary>
-    private void RefuseUpgradesAtOnce(long opsThrough, TimeSpan now)
+    private void RefuseNoWaitUpgrades(long opsThrough, TimeSpan now)
     {
         if (_upgradingAtOnce.Count == 0)
             return;

@@ -35,7 +35,7 @@ internal sealed partial class LockLink
     }
 
     /// <summary>Whether there is non-urgent output that could piggyback on another shard's message.</summary>
-    public bool HasLazyWords => !_unanswered && Earlier(_lazyDue, _acknowledgeDue) != TimeSpan.MaxValue;
+    public bool HasDeferredOutput => !_unanswered && Earlier(_lazyDue, _acknowledgeDue) != TimeSpan.MaxValue;
 
     /// <summary>When <see cref="Tick"/> or <see cref="Take"/> is next due, on the client's clock. Any input can change it.</summary>
     public TimeSpan NextDeadline => Earlier(SendDue, TickDue);
@@ -51,12 +51,12 @@ internal sealed partial class LockLink
     }
 
     /// <summary>
-    /// Returns the message to send now, or null if none is due. With <paramref name="inCompany"/>, also returns non-urgent output, because
+    /// Returns the message to send now, or null if none is due. With <paramref name="piggyback"/>, also returns non-urgent output, because
     /// a batch is leaving for the same silo anyway.
     /// </summary>
-    public LockRequest? Take(TimeSpan now, bool inCompany = false)
+    public LockRequest? Take(TimeSpan now, bool piggyback = false)
     {
-        if (now < SendDue && !(inCompany && HasLazyWords))
+        if (now < SendDue && !(piggyback && HasDeferredOutput))
             return null;
 
         _lastSent = now;

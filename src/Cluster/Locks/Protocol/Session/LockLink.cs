@@ -148,7 +148,7 @@ internal sealed partial class LockLink
     /// <summary>Ends held claims if the lease has expired, and closes an idle link.</summary>
     public void Tick(TimeSpan now)
     {
-        LoseWhatHasEnded(now);
+        ExpireClaims(now);
         if (State == LinkState.Open && _claims.Count == 0 && _ops.IsEmpty && now >= _lastUsed + _settings.CloseWhenIdleFor)
             Close(now);
     }
@@ -168,7 +168,7 @@ internal sealed partial class LockLink
 
     private static LockOp UpgradeOp(Claim claim) => new() { Kind = LockOpKind.Upgrade, Claim = claim.Id, Ticket = claim.UpgradeAttempt };
 
-    private void LoseWhatHasEnded(TimeSpan now)
+    private void ExpireClaims(TimeSpan now)
     {
         if (_held == 0 || now < HeldUntil)
             return;

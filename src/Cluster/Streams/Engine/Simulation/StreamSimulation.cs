@@ -16,9 +16,9 @@ namespace Cluster.Streams.Testing;
 internal sealed class StreamSimulation(
     StreamCode code, SimulatedEvents events, Func<int, int> draw, StreamRules rules, bool isFenced = true)
 {
-    private const int MostSteps = 150_000;
-    private const int MostRuns = 100;
-    private const int MostSilos = 5;
+    private const int MaxSteps = 150_000;
+    private const int MaxRuns = 100;
+    private const int MaxSilos = 5;
     private const long End = long.MaxValue - 1;
     private readonly bool _isFenced = isFenced;
     private readonly Func<int, int> _draw = draw;
@@ -77,7 +77,7 @@ internal sealed class StreamSimulation(
             }
 
             // All pauses together are too short for an input to become idle, which would change the results by design.
-            var clocks = Enumerable.Range(0, code.Timelines.Count).Select(clock => code.Timelines.SettingsOf(clock).Patience());
+            var clocks = Enumerable.Range(0, code.Timelines.Count).Select(clock => code.Timelines.SettingsOf(clock).IdleTimeout());
             _pauses = clocks.Append(TimeSpan.TicksPerHour).Min();
             StartDriver();
             while (troubles > 0 || !events.AreRead(Record))
@@ -141,7 +141,7 @@ internal sealed class StreamSimulation(
             StartDriver();
         }
 
-        if (++Steps - _lastTrouble > MostSteps || Record.Run > MostRuns)
+        if (++Steps - _lastTrouble > MaxSteps || Record.Run > MaxRuns)
         {
             throw new InvalidOperationException(
                 $"The stream does not get on: after {Steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
@@ -212,7 +212,7 @@ internal sealed class StreamSimulation(
         var active = _silos.FindAll(silo => silo.IsActive);
         switch (_draw(4))
         {
-            case 0 when active.Count < MostSilos:
+            case 0 when active.Count < MaxSilos:
                 AddSilo();
                 return;
             case 1 or 2 when active.Count > 1:
@@ -378,7 +378,7 @@ internal sealed class StreamSimulation(
                 ? report with { Clock = new SiloClock(false, End, null), Clocks = null }
                 : report;
 
-        public Task PaceAsync() => Call(() => true);
+        public Task WaitForEpochAsync() => Call(() => true);
 
         public Task LeftAsync(IReadOnlyList<string> silos)
         {

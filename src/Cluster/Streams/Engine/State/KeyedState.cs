@@ -23,7 +23,7 @@ internal abstract class KeyedState(long epoch)
         : EventTime.WindowsOf(node) is { IsSession: true } sessions ? new SessionState(node, sessions.Size, epoch)
         : new WindowState(node, epoch);
 
-    public bool CanGoBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
+    public bool CanRollBackTo(long epoch) => epoch == Sealed || epoch == _oldest;
 
     /// <summary>Folds a block of pairs into their windows.</summary>
     public abstract void Add(byte[] pairs);
@@ -51,7 +51,7 @@ internal abstract class KeyedState(long epoch)
     public abstract void Load(byte[] stored, Func<int, bool> isOwn, long watermark);
 
     /// <summary>Rolls back to an epoch, and drops the key groups that the silo no longer owns.</summary>
-    public void GoBackTo(long epoch, Func<int, bool> isOwn)
+    public void RollBackTo(long epoch, Func<int, bool> isOwn)
     {
         Undo(epoch, isOwn);
         _oldest = Sealed = epoch;

@@ -5,7 +5,7 @@ namespace Cluster.Locks.Session;
 /// <summary>
 /// Runs long polls under one timeout and cancellation token. Retries a poll that fails because a silo crashed or is unreachable.
 /// </summary>
-internal sealed class Patience : IDisposable
+internal sealed class WaitDeadline : IDisposable
 {
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
 
@@ -14,7 +14,7 @@ internal sealed class Patience : IDisposable
     private readonly CancellationToken _caller;
     private readonly TimeProvider _time;
 
-    public Patience(TimeProvider time, TimeSpan timeout, CancellationToken caller)
+    public WaitDeadline(TimeProvider time, TimeSpan timeout, CancellationToken caller)
     {
         caller.ThrowIfCancellationRequested();
         _time = time;
