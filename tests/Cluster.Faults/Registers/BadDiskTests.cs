@@ -114,7 +114,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         FlipBitInLastBatch("silo-2", New);
 
         await AssertRepairedAsync([Names[0]]);
-        Assert.Contains("of a batch that was being written", _cluster.Node("silo-2").Log, StringComparison.Ordinal);
+        Assert.Contains("of a batch that a crash interrupted", _cluster.Node("silo-2").Log, StringComparison.Ordinal);
     }
 
     [LongestFact]
