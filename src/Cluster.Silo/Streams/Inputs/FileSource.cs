@@ -35,10 +35,10 @@ internal abstract class FileSource<T>(
         : null;
 
     public ValueTask<IReadOnlyList<string>> FindPartsAsync(CancellationToken cancellationToken) =>
-        new([.. _files.Find(anew: true, cancellationToken).Select(part => part.Key).OfType<string>()]);
+        new([.. _files.Find(refresh: true, cancellationToken).Select(part => part.Key).OfType<string>()]);
 
     public ValueTask<bool> IsMissingAsync(CancellationToken cancellationToken) =>
-        new(_files.Find(anew: true, cancellationToken).Count == 0);
+        new(_files.Find(refresh: true, cancellationToken).Count == 0);
 
     public ValueTask<IStreamReader<T>> OpenAsync(string part, string? position, CancellationToken cancellationToken)
     {
@@ -49,7 +49,7 @@ internal abstract class FileSource<T>(
             progress => new TrackedFile<T>(progress, part, _files, format, options.MaxLineBytes, time ?? TimeProvider.System));
 
         // The silo that found a new part may have listed the files later than this one.
-        reader.Look(anew: position is null && !_files.Find(anew: false, cancellationToken).Contains(part), cancellationToken);
+        reader.Look(refresh: position is null && !_files.Find(refresh: false, cancellationToken).Contains(part), cancellationToken);
         return ValueTask.FromResult<IStreamReader<T>>(reader);
     }
 }

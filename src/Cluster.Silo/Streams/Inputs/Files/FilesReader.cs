@@ -87,7 +87,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
-        Look(anew: false, cancellationToken);
+        Look(refresh: false, cancellationToken);
         _given.Clear();
         (_stopped, Waiting) = (null, _unopened);
         var room = limit;
@@ -106,7 +106,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
                     return ValueTask.FromResult(true);
                 case FileState.Replaced:
                     file.Close();
-                    Look(anew: true, cancellationToken);
+                    Look(refresh: true, cancellationToken);
                     i = -1;
                     break;
                 case FileState.Ended when room == before && file.Waiting is null && file.Rests():
@@ -129,12 +129,12 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     }
 
     /// <summary>Updates the tracked files from the current listing.</summary>
-    /// <param name="anew">Whether to bypass the cached listing, because a file is known to have changed.</param>
+    /// <param name="refresh">Whether to bypass the cached listing, because a file is known to have changed.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
-    public void Look(bool anew, CancellationToken cancellationToken)
+    public void Look(bool refresh, CancellationToken cancellationToken)
     {
-        var all = _files.Find(anew, cancellationToken);
-        if (ReferenceEquals(all, _found) && !anew)
+        var all = _files.Find(refresh, cancellationToken);
+        if (ReferenceEquals(all, _found) && !refresh)
         {
             return;
         }

@@ -83,14 +83,14 @@ internal sealed class FoundFiles(
     }
 
     /// <summary>Returns the files by part, least recently modified first. Returns the same object while nothing changes.</summary>
-    /// <param name="anew">Whether to bypass the cached listing.</param>
+    /// <param name="refresh">Whether to bypass the cached listing.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="InputException">The source can have no files, since its folder does not exist or is not readable.</exception>
-    public ILookup<string?, FoundFile> Find(bool anew, CancellationToken cancellationToken)
+    public ILookup<string?, FoundFile> Find(bool refresh, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
-            if (anew || _lookedAt is not { } at || time.GetElapsedTime(at) >= FreshFor)
+            if (refresh || _lookedAt is not { } at || time.GetElapsedTime(at) >= FreshFor)
             {
                 var found = Look(cancellationToken);
                 if (_found.Where(known => known.Part is not null).Select(known => known.Key).Except(found.Select(file => file.Key)).Any())
