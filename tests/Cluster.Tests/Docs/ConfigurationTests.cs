@@ -13,12 +13,12 @@ using Orleans.Hosting;
 
 namespace Cluster.Tests.Docs;
 
-/// <summary>docs/configuration.md lists every configuration key, with its real default.</summary>
+/// <summary>docs/reference/configuration.md lists every configuration key, with its real default.</summary>
 public sealed partial class ConfigurationTests
 {
     /// <summary>The default column of the page, by key.</summary>
     private static readonly Dictionary<string, string> Page = Row()
-        .Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "configuration.md")))
+        .Matches(File.ReadAllText(Path.Combine(Repository.Root, "docs", "reference", "configuration.md")))
         .ToDictionary(row => row.Groups[1].Value, row => row.Groups[2].Value);
 
     /// <summary>The options classes in the referenced assemblies, found by their constant <c>SectionName</c>.</summary>
@@ -121,7 +121,7 @@ public sealed partial class ConfigurationTests
     private static void AssertOnPage(List<string> keys)
     {
         Assert.NotEmpty(keys);
-        Assert.All(keys, key => Assert.True(IsOnPage(key), $"Add {key} to docs/configuration.md."));
+        Assert.All(keys, key => Assert.True(IsOnPage(key), $"Add {key} to docs/reference/configuration.md."));
 
         static bool IsOnPage(string key) => Page.Keys.Any(row => row == key || row.StartsWith($"{key}:", StringComparison.Ordinal));
     }
