@@ -2,10 +2,12 @@ namespace Cluster.Guides;
 
 public sealed class ExampleTests
 {
-    public static TheoryData<string> Pages => [.. Directory.GetFiles(Path.Combine(Repository.Root, "docs"), "*.md")
+    public static TheoryData<string> Pages => [.. Directory
+        .GetFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
+        .Append(Path.Combine(Repository.Root, "README.md"))
         .Concat(Directory.GetDirectories(Path.Combine(Repository.Root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.md")))
         .Select(path => Path.GetRelativePath(Repository.Root, path).Replace('\\', '/'))
-        .Where(path => Page.HasExamples(Page.Read(path)))];
+        .Where(path => !path.StartsWith("docs/decisions/", StringComparison.Ordinal) && Page.HasExamples(Page.Read(path)))];
 
     [Theory]
     [MemberData(nameof(Pages))]

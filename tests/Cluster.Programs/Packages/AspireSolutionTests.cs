@@ -139,7 +139,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     private async Task<long> RunReadmeAsync()
     {
         var readme = await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), Cancelled);
-        await WriteAppHostAsync(FirstCSharp().Match(readme).Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Api", "Grains");
+        await WriteAppHostAsync(CSharp().Matches(readme)[1].Groups[1].Value + "cluster.WithGrains<Projects.Grains>();", "Api", "Grains");
 
         await StartAsync();
         var token = await NumberAsync("lock");
@@ -234,7 +234,7 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
     }
 
     [GeneratedRegex(@"^```csharp\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
-    private static partial Regex FirstCSharp();
+    private static partial Regex CSharp();
 
     [GeneratedRegex(@"Aspire\.AppHost\.Sdk/[\d.]+")]
     private static partial Regex Sdk();

@@ -36,8 +36,8 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
     {
         var programs = CSharp().Matches(
             await File.ReadAllTextAsync(Path.Combine(ClusterCommand.Repository, "README.md"), TestContext.Current.CancellationToken));
-        Assert.Equal(3, programs.Count); // The first is an AppHost, which AspireSolutionTests runs.
-        var (ofClient, ofSilo) = (programs[1].Groups[1].Value, programs[2].Groups[1].Value);
+        Assert.Equal(4, programs.Count); // Cluster.Guides compiles the first, and AspireSolutionTests runs the second.
+        var (ofClient, ofSilo) = (programs[2].Groups[1].Value, programs[3].Groups[1].Value);
         Assert.Contains(Storage, ofSilo);
         await _libraries.PackAsync("Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo");
         var client = await _libraries.BuildAsync("Client", "Cluster.Client", ofClient);
