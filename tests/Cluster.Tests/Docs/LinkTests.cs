@@ -11,6 +11,7 @@ public sealed partial class LinkTests
         var pages = Directory.EnumerateFiles(Path.Combine(Repository.Root, "docs"), "*.md", SearchOption.AllDirectories)
             .Concat(Directory.EnumerateFiles(Repository.Root, "*.md"))
             .Concat(Directory.EnumerateFiles(Path.Combine(Repository.Root, "samples"), "*.md"))
+            .Concat(SourceFiles(Path.Combine(Repository.Root, "src")).Where(file => Path.GetExtension(file) == ".md"))
             .ToArray();
 
         Assert.NotEmpty(pages);
@@ -19,6 +20,21 @@ public sealed partial class LinkTests
             .Where(link => !link.Contains("://", StringComparison.Ordinal) && !Exists(page, link))
             .Select(link => $"{Path.GetRelativePath(Repository.Root, page)}: {link}")));
     }
+
+    [Theory]
+    [InlineData("src")]
+    [InlineData("deploy")]
+    public void Pages_NamedInCommentsAndMessages_Exist(string folder) => Assert.Empty(
+        from file in SourceFiles(Path.Combine(Repository.Root, folder))
+        from page in PagePath().Matches(File.ReadAllText(file)).Select(match => match.Value)
+        where !File.Exists(Path.Combine(Repository.Root, page))
+        select $"{Path.GetRelativePath(Repository.Root, file)}: {page}");
+
+    private static IEnumerable<string> SourceFiles(string folder) => Directory.EnumerateFiles(folder)
+        .Where(file => Path.GetExtension(file) is ".cs" or ".razor" or ".md" or ".yaml")
+        .Concat(Directory.EnumerateDirectories(folder)
+            .Where(child => Path.GetFileName(child) is not ("bin" or "obj" or "node_modules"))
+            .SelectMany(SourceFiles));
 
     private static bool Exists(string page, string link)
     {
@@ -38,6 +54,9 @@ public sealed partial class LinkTests
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]
     private static partial Regex Link();
+
+    [GeneratedRegex(@"(?<![\w/-])docs/[\w/-]+\.md")]
+    private static partial Regex PagePath();
 
     [GeneratedRegex("^```.*?^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();
