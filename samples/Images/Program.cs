@@ -1,4 +1,4 @@
-// Learns to tell images apart from a folder with a subfolder for each class. Without --folder, it draws some shapes first. The sample
+// Learns to classify images from a folder with a subfolder for each class. Without --folder, it draws some shapes first. The sample
 // hosts its own silo, because the decoders are an optional package.
 using Cluster;
 using Cluster.Learning;

@@ -1,4 +1,4 @@
-// Learns to tell a penguin's sex from its measurements, and writes a prediction for each penguin, also for those whose sex is unknown.
+// Learns a penguin's sex from its measurements, and writes a prediction for each penguin, including those whose sex is unknown.
 using Cluster;
 using Cluster.Learning;
 

@@ -2,16 +2,8 @@
 using Cluster;
 using Cluster.Locks;
 using Cluster.Locks.Fencing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
-var builder = Host.CreateApplicationBuilder();
-builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddCluster(builder.Configuration);
-using var host = builder.Build();
-await host.StartAsync();
-var cluster = host.Services.GetRequiredService<ClusterClient>();
+await using var cluster = await ClusterClient.ConnectAsync();
 var locks = cluster.Locks;
 
 // A lock with a fenced file. The file rejects older tokens, even from a process that believes it still holds the lock.
@@ -42,7 +34,6 @@ await using var leadership = await locks.LeaderElection("sample/scheduler").Camp
 Console.WriteLine($"process {Environment.ProcessId} leads in term {leadership.Term}, for three seconds");
 await Task.Delay(TimeSpan.FromSeconds(3), leadership.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 await leadership.ResignAsync();
-await host.StopAsync();
 
 async Task TransferAsync(string from, string to)
 {

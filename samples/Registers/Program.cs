@@ -1,17 +1,10 @@
 // Shows consistency levels on this folder's cluster: increments a register with strong writes, then reads it at cheaper levels.
 using Cluster;
 using Cluster.Registers;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
-var builder = Host.CreateApplicationBuilder();
-builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddCluster(builder.Configuration);
-using var host = builder.Build();
-await host.StartAsync();
+await using var cluster = await ClusterClient.ConnectAsync();
 
-var counter = host.Services.GetRequiredService<ClusterClient>().Registers.Get<int>("samples/counter");
+var counter = cluster.Registers.Get<int>("samples/counter");
 
 // Linearizable: none of 100 concurrent increments is lost.
 await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => counter.UpdateAsync(now => now.Value + 1).AsTask()));
@@ -24,12 +17,10 @@ Show("bounded", await counter.ReadAsync(ConsistencyLevel.BoundedStaleness(TimeSp
 Show("eventual", await counter.ReadAsync(ConsistencyLevel.Eventual));
 
 // A session reads its own writes, even after its token is passed to another process.
-var note = host.Services.GetRequiredService<ClusterClient>().Registers.Get<string>("samples/note");
+var note = cluster.Registers.Get<string>("samples/note");
 var session = new RegisterSession();
 await note.WriteAsync($"counted to {(await counter.ReadAsync()).Value}", ConsistencyLevel.Session(session));
 Show("session", await note.ReadAsync(ConsistencyLevel.Session(RegisterSession.Parse(session.ToString()))));
-
-await host.StopAsync();
 
 static void Show<T>(string level, RegisterValue<T> read) =>
     Console.WriteLine(

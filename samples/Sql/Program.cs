@@ -1,21 +1,13 @@
 // Queries a file with SQL from C#. Rows are mapped to records, and interpolated values are sent as parameters, never as SQL.
 using Cluster;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
-var builder = Host.CreateApplicationBuilder();
-builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddCluster(builder.Configuration);
-using var host = builder.Build();
-await host.StartAsync();
+await using var cluster = await ClusterClient.ConnectAsync();
 
 var file = Path.Combine(Directory.CreateTempSubdirectory("sales-").FullName, "sales.csv");
 await File.WriteAllLinesAsync(
     file,
     ["city,price,sold", "Oslo,120,2026-01-02", "Rome,310,2026-01-02", "Oslo,80,2026-01-03", "Rome,15,2026-01-05", "Bonn,44,2026-02-01"]);
 
-var cluster = host.Services.GetRequiredService<ClusterClient>();
 var until = new DateOnly(2026, 1, 31);
 foreach (var city in await cluster.Sql.QueryAsync<City>($"""
     SELECT city AS name, count(*) AS sales, sum(price) AS revenue
@@ -27,6 +19,5 @@ foreach (var city in await cluster.Sql.QueryAsync<City>($"""
 }
 
 Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
-await host.StopAsync();
 
 internal sealed record City(string Name, long Sales, decimal Revenue);

@@ -1,26 +1,21 @@
 // Shows the most frequent words in a growing file. Append to the file while this runs. Ctrl+C stops the stream, and the next run resumes
 // it. Without a file, runs Shop.cs instead: state, timers, a join, a top 3 and continuous SQL.
+using System.Runtime.InteropServices;
 using Cluster;
 using Cluster.Data;
 using Cluster.Streams;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
-var builder = Host.CreateApplicationBuilder();
-builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddCluster(builder.Configuration);
-using var host = builder.Build();
-await host.StartAsync();
-var cluster = host.Services.GetRequiredService<ClusterClient>();
-var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+await using var cluster = await ClusterClient.ConnectAsync();
 
 if (args.Length == 0)
 {
     await Streams.Shop.RunAsync(cluster);
-    await host.StopAsync();
     return;
 }
+
+using var stopping = new CancellationTokenSource();
+using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
 
 var text = Path.GetFullPath(args[0]);
 var stream = await cluster.Streams.From(new TextFiles(text))
@@ -28,7 +23,7 @@ var stream = await cluster.Streams.From(new TextFiles(text))
     .ToView("sample_words")
     .StartAsync("sample-words");
 
-for (long seen = -1; !stopping.IsCancellationRequested; await Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(1), stopping)))
+for (long seen = -1; !stopping.IsCancellationRequested; await Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(1), stopping.Token)))
 {
     var status = await stream.GetStatusAsync();
     if (status.Events != seen)
@@ -41,3 +36,9 @@ for (long seen = -1; !stopping.IsCancellationRequested; await Task.WhenAny(Task.
 }
 
 await stream.StopAsync();
+
+void Stop(PosixSignalContext signal)
+{
+    signal.Cancel = true; // keep the process alive until the stream has stopped
+    stopping.Cancel();
+}
