@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Cluster.PgWire;
 
-/// <summary>What the protocol needs from its host. Methods report expected failures as <see cref="PgException"/>.</summary>
+/// <summary>The services that the protocol needs from its host. Expected failures throw <see cref="PgException"/>.</summary>
 internal interface IPgBackend
 {
     bool NeedsPassword { get; }

@@ -6,7 +6,7 @@ internal sealed class MemoryBudget(long limit)
     private readonly Lock _gate = new();
     private long _used;
 
-    /// <summary>Counts bytes if they fit.</summary>
+    /// <summary>Reserves bytes, or throws if they would exceed the limit.</summary>
     public void Take(long bytes)
     {
         lock (_gate)
@@ -18,7 +18,7 @@ internal sealed class MemoryBudget(long limit)
         }
     }
 
-    /// <summary>Corrects the count in either direction, whatever the limit.</summary>
+    /// <summary>Adjusts the count in either direction, ignoring the limit.</summary>
     public void Adjust(long bytes)
     {
         lock (_gate)

@@ -9,7 +9,7 @@ namespace Cluster.PgWire;
 internal sealed class PgServer(
     PostgresOptions options, IPgBackend backend, Func<SslStreamCertificateContext>? certificate, TimeProvider time)
 {
-    /// <summary>Counted apart from sessions, so that cancel requests get through when all sessions are taken.</summary>
+    /// <summary>Counted separately from sessions, so that cancel requests are accepted when all sessions are in use.</summary>
     public const int MaxPendingLogins = 256;
 
     private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
@@ -32,7 +32,7 @@ internal sealed class PgServer(
         }
         catch (Exception e) when (e is IOException or AuthenticationException or OperationCanceledException)
         {
-            // The client has left, failed at TLS or run out of time, or the server is stopping.
+            // The client disconnected, failed the TLS handshake or timed out, or the server is stopping.
         }
         catch (Exception e)
         {
@@ -109,7 +109,7 @@ internal sealed class PgServer(
         }
     }
 
-    /// <summary>Keeps reading while a statement runs, so that the statement stops when its client leaves.</summary>
+    /// <summary>Keeps reading while a statement runs, so that the statement is canceled if its client disconnects.</summary>
     private static async Task ReceiveAsync(Stream stream, PipeWriter pipe, CancellationTokenSource end)
     {
         await stream.CopyToAsync(pipe, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

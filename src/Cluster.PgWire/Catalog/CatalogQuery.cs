@@ -1,8 +1,8 @@
 namespace Cluster.PgWire;
 
 /// <summary>
-/// Translates a query of PostgreSQL's catalog into one that DuckDB answers alike. The relations become a WITH clause and the functions
-/// are expanded in place, so silos run an ordinary query.
+/// Translates a query of PostgreSQL's catalog into an equivalent DuckDB query. The relations become a WITH clause and the functions are
+/// expanded in place, so silos run an ordinary query.
 /// </summary>
 internal sealed class CatalogQuery(List<Token> tokens)
 {

@@ -7,14 +7,14 @@ internal static class ClientMessage
     public const int MaxLoginBytes = 32 << 10;
 
     /// <exception cref="PgException">The length is invalid, so the next message cannot be found.</exception>
-    /// <exception cref="EndOfStreamException">The client has left.</exception>
+    /// <exception cref="EndOfStreamException">The client has disconnected.</exception>
     public static async Task<(char Type, ByteReader Body)> ReadAsync(Stream stream, int maxBytes, CancellationToken cancellationToken)
     {
         var type = await ReadBytesAsync(stream, 1, cancellationToken);
         return ((char)type.Byte(), await ReadBodyAsync(stream, maxBytes, cancellationToken));
     }
 
-    /// <summary>Reads a message without a type, as the first ones of a connection are.</summary>
+    /// <summary>Reads a message without a type byte, such as a startup message.</summary>
     public static async Task<ByteReader> ReadBodyAsync(Stream stream, int maxBytes, CancellationToken cancellationToken)
     {
         var length = (await ReadBytesAsync(stream, 4, cancellationToken)).Int32();

@@ -1,6 +1,6 @@
 namespace Cluster.PgWire;
 
-/// <summary>A statement with its parameters, and the rows of it that the client has not read yet.</summary>
+/// <summary>A statement with its bound parameters and its unread rows.</summary>
 internal sealed class Portal(Statement statement, List<Parameter> parameters, Formats formats, int messageBytes)
 {
     private ResultSet? _result;

@@ -37,7 +37,7 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
         }
     }
 
-    /// <summary>Takes memory for an item that is about to be kept. Small ones pass, so that a client can always clean up.</summary>
+    /// <summary>Reserves memory for a new item. By default small items are exempt, so that a client can always clean up.</summary>
     public void Reserve(long bytes, bool exemptsSmall = true)
     {
         if (bytes > SmallBytes || !exemptsSmall)
@@ -48,7 +48,7 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
         }
     }
 
-    /// <summary>Gives back the memory of the items that were closed or read.</summary>
+    /// <summary>Releases the memory reserved for items that were closed or fully read.</summary>
     public void Recount()
     {
         var held = Statements.Values.Sum(statement => statement.Bytes) + Portals.Values.Sum(portal => portal.Bytes);

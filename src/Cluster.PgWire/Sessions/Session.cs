@@ -137,7 +137,7 @@ internal sealed class Session
         var name = body.String();
         if (name.Length == 0)
         {
-            // If this message fails, a later Bind must not run the statement before it.
+            // If this message fails, a later Bind must not use the previous unnamed statement.
             _prepared.Statements.Remove(name);
         }
 
@@ -199,7 +199,7 @@ internal sealed class Session
         WriteColumns(columns?.ToList(), Formats.Text);
     }
 
-    /// <summary>Runs a portal's query unless it has run, and returns its columns; null if the statement is no query.</summary>
+    /// <summary>Runs a portal's query if it has not run yet. Returns its columns, or null if the statement is not a query.</summary>
     private async Task<IReadOnlyList<PgColumn>?> OpenAsync(
         Portal portal, IReadOnlyList<PgColumn>? expected, CancellationToken cancellationToken)
     {
@@ -232,7 +232,7 @@ internal sealed class Session
         }
         catch (PgException)
         {
-            // After ROLLBACK TO, reading on would skip the row that failed.
+            // Otherwise a fetch after ROLLBACK TO would skip the row that failed.
             _prepared.Portals.Remove(name);
             throw;
         }

@@ -157,7 +157,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         _ => string.Join(' ', words),
     };
 
-    /// <summary>Checks the modes of a transaction, and returns whether they make it read-only; null if they do not say.</summary>
+    /// <summary>Validates transaction modes. Returns whether they specify read-only, or null if they specify no access mode.</summary>
     private static bool? ReadModes(string[] words) => Modes().IsMatch(string.Join(' ', words))
         ? words.Contains("only") ? true : words.Contains("write") ? false : null
         : throw new PgException(

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.PgWire;
 
-/// <summary>The settings of a session. A value is accepted only if the server behaves as that value says.</summary>
+/// <summary>The settings of a session. A value is accepted only if the server honors it.</summary>
 internal sealed partial class Settings
 {
     private const int MaxValueLength = 256;
@@ -87,7 +87,7 @@ internal sealed partial class Settings
     /// <summary>Returns a setting's name in its usual case, or null if there is no such setting.</summary>
     public static string? NameOf(string name) => Known.GetValueOrDefault(name)?.Name;
 
-    /// <summary>Changes a setting. A null value restores that of the session's start.</summary>
+    /// <summary>Changes a setting. A null value restores the session's initial value.</summary>
     public void Set(string name, string? value, bool isLocal)
     {
         var setting = Find(name);
@@ -111,7 +111,7 @@ internal sealed partial class Settings
 
     public void ResetAll() => Values = (_initial, _initial);
 
-    /// <summary>Sends the values that drivers follow, if they have changed.</summary>
+    /// <summary>Sends a ParameterStatus message for each reported setting that has changed.</summary>
     public void Report(MessageWriter writer)
     {
         foreach (var (name, value) in Values.Current)

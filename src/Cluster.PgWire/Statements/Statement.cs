@@ -16,13 +16,13 @@ internal sealed class Statement(string source, int start, int end)
     /// <summary>The types of the parameters; null where the context decides.</summary>
     public List<PgType?> Types { get; } = [];
 
-    /// <summary>The columns that the client was last told. It decodes rows by them until it asks again.</summary>
+    /// <summary>The columns last described to the client, which uses them to decode rows until its next Describe.</summary>
     public IReadOnlyList<PgColumn>? Described { get; set; }
 
     /// <summary>Roughly the memory that the statement holds.</summary>
     public long Bytes => (4L * source.Length) + (8L * Types.Count);
 
-    /// <summary>Splits a text at its semicolons. A text without statements gives one that is empty.</summary>
+    /// <summary>Splits SQL text at its semicolons. Returns one empty statement if the text has none.</summary>
     public static IEnumerable<Statement> Split(string source) => NonEmpty(source).DefaultIfEmpty(new Statement("", 0, 0));
 
     /// <summary>Returns the zero-based position of a parameter such as <c>$1</c>.</summary>

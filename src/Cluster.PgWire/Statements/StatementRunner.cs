@@ -21,7 +21,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         }
     }
 
-    /// <summary>Forgets a cancellation that arrived while the session was idle.</summary>
+    /// <summary>Discards a cancellation that arrived while the session was idle.</summary>
     public void BeginRequest() => _isCanceled = false;
 
     public void ThrowIfCanceled()
@@ -119,7 +119,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            // The server would take these for a client that has left, and report nothing.
+            // The server would mistake these exceptions for a client disconnect, and report nothing.
             throw new InvalidOperationException("A statement failed unexpectedly.", e);
         }
         finally

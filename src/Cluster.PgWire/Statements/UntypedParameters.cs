@@ -5,14 +5,14 @@ using System.Text.RegularExpressions;
 namespace Cluster.PgWire;
 
 /// <summary>
-/// Finds out what the place of a parameter without a type takes, for the values that DuckDB could misread as a quoted literal. ODBC sends
-/// numbers that way, JDBC dates and times, and psycopg strings.
+/// Infers the type of an untyped parameter from its context, for values that DuckDB could misread as a quoted literal. ODBC sends numbers
+/// untyped, JDBC dates and times, and psycopg strings.
 /// </summary>
 internal static partial class UntypedParameters
 {
     private const int MaxProbes = 64;
 
-    /// <summary>Returns the parameters, each in the form that its place needs.</summary>
+    /// <summary>Returns the parameters, each converted to the form that its context requires.</summary>
     /// <param name="statement">The statement.</param>
     /// <param name="values">Its parameters.</param>
     /// <param name="describe">Returns the columns of a query; null if the statement cannot be described.</param>
@@ -64,7 +64,7 @@ internal static partial class UntypedParameters
 
     /// <summary>
     /// JDBC adds its offset to each date and time, and expects types without a zone to ignore it. But DuckDB applies it to TIMESTAMP_NS,
-    /// and takes no such date for a timestamp. No time can be compared with a UUID, so that error names the type of the place.
+    /// and rejects such a date as a timestamp. The probe compares with a UUID, so that the resulting error names the expected type.
     /// </summary>
     private static async Task<string> ResolveTimeAsync(Match given, Func<Parameter, Task<Probe>> probe)
     {
@@ -89,13 +89,13 @@ internal static partial class UntypedParameters
             return asNumber.Names("VARCHAR") ? Parameter.Of(index, null, text) : throw Unclear(index, text);
         }
 
-        // SELECT $1 takes either, and gives text in PostgreSQL.
+        // SELECT $1 accepts either type, and returns text in PostgreSQL.
         if (asGiven.Zip(asNumber.Columns).Any(pair => pair.First.Type == PgType.Text && pair.Second.Type != PgType.Text))
         {
             return uses == 1 ? Parameter.Of(index, null, text) : throw Unclear(index, text);
         }
 
-        // So does a subquery, whose value may then be compared with anything.
+        // A subquery also accepts either type, and its value may then be compared with anything.
         return (await probe(Parameter.Example(PgType.Text))).Columns is null ? number : throw Unclear(index, text);
     }
 

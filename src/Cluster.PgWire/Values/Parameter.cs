@@ -18,7 +18,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
 
     public static string NameOf(int index) => $"p{index + 1}";
 
-    /// <summary>Stands in for a value while a statement is described. NULL would change the types of expressions.</summary>
+    /// <summary>Returns a placeholder value for describing a statement. NULL would change the types of expressions.</summary>
     public static Parameter Example(PgType? type) => new(type is null ? "('1')" : $"CAST('1' AS {type.DuckName})");
 
     /// <param name="index">The zero-based position of the parameter.</param>

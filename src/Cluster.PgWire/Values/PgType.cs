@@ -13,7 +13,7 @@ internal sealed record PgType(int Oid, int ArrayOid, string Name, string SqlName
     public static readonly PgType Numeric = new(1700, 1231, "numeric", "numeric", -1, "DECIMAL");
     public static readonly PgType Json = new(114, 199, "json", "json", -1, "JSON");
 
-    /// <summary>Of several types with the same DuckDB type, results have the first.</summary>
+    /// <summary>If several types map to the same DuckDB type, results use the first.</summary>
     private static readonly PgType[] Scalars =
     [
         Text, Numeric, Json,
@@ -44,7 +44,7 @@ internal sealed record PgType(int Oid, int ArrayOid, string Name, string SqlName
 
     public PgType ToArray() => new(ArrayOid, 0, $"_{Name}", $"{SqlName}[]", -1, $"{DuckName}[]") { Element = this };
 
-    /// <summary>Returns the type of a parameter, or null if the client left it open.</summary>
+    /// <summary>Returns the type of a parameter, or null if the client did not specify one.</summary>
     public static PgType? OfParameter(int oid) => oid is 0 or 705
         ? null
         : All.FirstOrDefault(type => type.Oid == oid) ?? throw new PgException(

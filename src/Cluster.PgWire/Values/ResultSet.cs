@@ -12,7 +12,7 @@ internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<ob
 {
     private const int DaysFrom1970To2000 = 10_957;
 
-    /// <summary>The number that gives 1 when multiplied by 125 in 64 bits.</summary>
+    /// <summary>The multiplicative inverse of 125 modulo 2^64.</summary>
     private const long InverseOf125 = 0x1CAC083126E978D5;
 
     public static ResultSet Read(ReadOnlyMemory<byte> arrow)

@@ -3,7 +3,7 @@ using Cluster.Storage;
 
 namespace Cluster.Silo.Stores;
 
-/// <summary>Moves and deletes files durably. Below a root, folders come and go with their files, as they do in a bucket.</summary>
+/// <summary>Moves and deletes files durably. Below a root, a folder exists only while it has files, as in a bucket.</summary>
 internal static partial class AtomicFile
 {
     private const int NoEntry = 2;

@@ -17,10 +17,10 @@ internal sealed class CachedFile(string path, Action release) : IDisposable
 /// <summary>A range of a file that only some readers need, such as a chunk of the named column.</summary>
 internal sealed record FilePiece(string Name, long Start, long End);
 
-/// <summary>Lets a copy have holes: finds a file's pieces, adjoining and in order, and tells by name which the reader needs.</summary>
+/// <summary>Describes a sparse copy: finds a file's pieces, contiguous and in order, and selects the needed ones by name.</summary>
 internal sealed record PartialCopy(Func<Task<FilePiece[]>> FindPieces, Predicate<string> Needs);
 
-/// <summary>Local copies of files in stores, by store, key and version. The least recently used copies make room for new ones.</summary>
+/// <summary>Caches local copies of stored files by store, key and version. Evicts the least recently used copies.</summary>
 internal sealed class FileCache(string root, long capacity) : IDisposable
 {
     private const int Downloads = 8;
@@ -51,7 +51,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
     public Task<CachedFile> GetAsync(FileStore store, StoredFile file, CancellationToken cancellationToken) =>
         GetAsync(store, file, null, cancellationToken);
 
-    /// <summary>Returns a copy that may lack the pieces that the reader does not need. It counts with its whole length.</summary>
+    /// <summary>Returns a copy that may lack pieces that the reader does not need. Its full length counts against the capacity.</summary>
     public async Task<CachedFile> GetAsync(FileStore store, StoredFile file, PartialCopy? part, CancellationToken cancellationToken)
     {
         var node = Pin(store.PathOf(file.Key), file);
@@ -128,7 +128,7 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         }
     }
 
-    /// <summary>Downloads what a reader needs and the copy lacks. A piece counts as present only after all of it is written.</summary>
+    /// <summary>Downloads the needed pieces that the copy lacks. A piece counts as present only after it is fully written.</summary>
     private async Task FillAsync(FileStore store, Entry entry, PartialCopy? part, CancellationToken cancellationToken)
     {
         if (entry.Missing is null || !File.Exists(entry.Copy))

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Cluster.Silo.Stores;
 
 /// <summary>A folder, bucket or container. Every write is atomic and durable, and every read is of one version of a file.</summary>
-/// <exception cref="StoreException">Of all members: the request was refused or failed.</exception>
+/// <exception cref="StoreException">Thrown by any member if the request is rejected or fails.</exception>
 internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Func<FileStore, CancellationToken, Task>? firstUse = null)
 {
     /// <summary>The size of every part of an upload but the last.</summary>
@@ -33,7 +33,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         }
     }
 
-    /// <summary>Lists all files whose keys begin with a text, sorted by key.</summary>
+    /// <summary>Lists all files whose keys start with a prefix, sorted by key.</summary>
     public Task<IReadOnlyList<StoredFile>> ListAsync(string prefix, CancellationToken cancellationToken) =>
         ListAsync(prefix, recursive: true, file => !file.IsFolder, cancellationToken);
 
@@ -41,7 +41,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public Task<IReadOnlyList<StoredFile>> ListFolderAsync(string folder, CancellationToken cancellationToken) =>
         ListAsync(AsFolder(folder), recursive: false, file => file.Key != AsFolder(folder), cancellationToken);
 
-    /// <summary>Lists what a file name, folder or glob means, by the rules for local paths. The result may be empty.</summary>
+    /// <summary>Lists the files that match a name, folder or glob, using the rules for local paths. The result may be empty.</summary>
     public async Task<IReadOnlyList<StoredFile>> MatchAsync(string pattern, CancellationToken cancellationToken)
     {
         var folder = AsFolder(pattern);
@@ -143,7 +143,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
             ? WriteAsync(key, () => driver.PutPartAsync(key, uploadId, number, content, cancellationToken), cancellationToken)
             : throw new StoreException($"{PathOf(key)} is too large: a file can have 10,000 parts of 8 MiB (78 GiB). Write several files.");
 
-    /// <summary>Replaces the file with the uploaded parts. Repeating the call does no harm.</summary>
+    /// <summary>Replaces the file with the uploaded parts. Idempotent.</summary>
     public async Task<StoredFile> CompleteAsync(
         string key, string uploadId, IReadOnlyList<string> tags, CancellationToken cancellationToken) =>
         await WriteAsync(key, () => driver.CompleteAsync(key, uploadId, tags, cancellationToken), cancellationToken).ConfigureAwait(false)
@@ -161,7 +161,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public async Task<StoredFile> FindWrittenAsync(string key, CancellationToken cancellationToken) =>
         await FindAsync(key, cancellationToken).ConfigureAwait(false) ?? throw StoreException.Changed(PathOf(key));
 
-    /// <summary>Throws if the store is read-only or ignores conditions.</summary>
+    /// <summary>Throws if the store is read-only or ignores conditional requests.</summary>
     public async Task CheckWritableAsync(CancellationToken cancellationToken)
     {
         var setting = $"{StoreSettings.Section}:{Name}:{nameof(ClusterStoreOptions.ReadOnly)}";
@@ -180,7 +180,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         _isProbed = true;
     }
 
-    /// <summary>Throws if a folder of a key is a file. SeaweedFS would turn that file into a folder, and lose its content.</summary>
+    /// <summary>Throws if an ancestor of a key is a file. SeaweedFS would turn that file into a folder, and lose its content.</summary>
     public async Task CheckParentsAsync(string key, CancellationToken cancellationToken)
     {
         var parents = key.Index().Where(letter => letter.Item == '/').Select(slash => FindAsync(key[..slash.Index], cancellationToken));

@@ -23,7 +23,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
     public Task<FileEntry[]> ListAsync(string path, bool recursive, CancellationToken cancellationToken) =>
         UseAsync(path, async (store, key) =>
         {
-            // A name such as 'why?.csv' means itself before it means a glob.
+            // A file named 'why?.csv' takes precedence over the glob with that text.
             IReadOnlyList<StoredFile> files = await store.FindAsync(key, cancellationToken) is { } exact ? [exact]
                 : recursive ? await store.ListAsync(AsFolder(key), cancellationToken)
                 : await store.ListFolderAsync(key, cancellationToken);
@@ -114,7 +114,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
         return change(store, key);
     });
 
-    /// <summary>Works off the grain scheduler, and turns the store's exceptions into one that clients know.</summary>
+    /// <summary>Runs an operation off the grain scheduler, and converts store exceptions to the client's exception type.</summary>
     private async Task<T> UseAsync<T>(string path, Func<FileStore, string, Task<T>> use)
     {
         try

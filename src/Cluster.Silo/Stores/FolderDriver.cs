@@ -24,7 +24,7 @@ internal sealed class FolderDriver : IStoreDriver
         _staging = Path.Combine(_root, StoreKeys.Reserved);
         _time = time;
 
-        // The default store is inside the data folder, which is closed as a whole.
+        // The default store is inside the data folder, which is otherwise protected.
         _rules = new PathRules(protectedPaths.Where(path => !IsBelow(_root, path)));
     }
 
@@ -103,8 +103,8 @@ internal sealed class FolderDriver : IStoreDriver
     private static string Tag(int number, long length) => string.Create(CultureInfo.InvariantCulture, $"{number}:{length}");
 
     /// <summary>
-    /// The time at which an upload began becomes the file's time. It is finer than the file system's clock, so it tells versions apart
-    /// that reuse an inode, and shows which upload wrote a file.
+    /// Returns the upload's start time, which becomes the file's modification time. It is more precise than the file system's clock, so it
+    /// distinguishes versions that reuse an inode, and identifies the upload that wrote a file.
     /// </summary>
     private static DateTime TimeOf(string uploadId) => new(Convert.ToInt64(uploadId[..15], 16), DateTimeKind.Utc);
 

@@ -14,7 +14,7 @@ internal interface ISharedFolderCheck : IGrainService
 }
 
 /// <summary>
-/// Detects a folder store that is a different folder on each machine. Every silo would list other files, and give another answer.
+/// Detects a folder store that is a different folder on each machine. Each silo would see different files and return different results.
 /// </summary>
 internal sealed class SharedFolderCheck(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, FileStores stores)
     : GrainService(id, silo, loggers), ISharedFolderCheck
@@ -47,7 +47,7 @@ internal sealed class SharedFolderCheck(GrainId id, Orleans.Runtime.Silo silo, I
             }
             catch (Exception e) when (e is not IOException)
             {
-                // Orleans reports a dying silo, and one from a release without stores, in many ways. Neither uses the store.
+                // Orleans throws various exceptions for a failing silo, or one from a release without stores. Neither uses the store.
                 return false;
             }
         }

@@ -3,7 +3,7 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Silo.Stores;
 
-/// <summary>Reads a range of one version of a file. A response that breaks off is resumed, and never passes for the end.</summary>
+/// <summary>Reads a range of one version of a file. A truncated response is resumed, and never treated as the end of the file.</summary>
 internal sealed class StoreReader(FileStore store, StoredFile file, long start, long length, CancellationToken lifetime) : ReadStream
 {
     private const int FirstWindow = 64 << 10;

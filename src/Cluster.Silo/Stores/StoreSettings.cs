@@ -57,7 +57,7 @@ internal sealed class StoreSettings
 
     public bool UsesPlatform { get; }
 
-    /// <summary>Throws unless a condition holds. The problem continues the name of the store's section.</summary>
+    /// <summary>Throws unless a condition holds. The message is the store's section name followed by the problem.</summary>
     public void Require(bool condition, string problem)
     {
         if (!condition)

@@ -62,7 +62,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         }
     }
 
-    /// <summary>Ends the content, so that committing takes one more request.</summary>
+    /// <summary>Finishes writing, so that the commit needs only one more write request.</summary>
     public async Task PrepareAsync()
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -74,7 +74,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         }
     }
 
-    /// <summary>Replaces the file. Repeating the call does no harm.</summary>
+    /// <summary>Replaces the file. Idempotent.</summary>
     public async Task<StoredFile> CommitAsync()
     {
         if (_committed is not null)

@@ -84,7 +84,7 @@ internal sealed class CatalogStorage(IServiceProvider services)
             }
             catch (InconsistentStateException)
             {
-                // Another change was first. This one is decided again on top of it.
+                // A concurrent change won the race. Retry against the new catalog.
             }
         }
     }
@@ -98,7 +98,7 @@ internal sealed class CatalogStorage(IServiceProvider services)
 
         var entries = catalog.Entries.Where(entry => entry != before).Append(after).OfType<CatalogEntry>().ToList();
 
-        // Files that have a second name stay.
+        // Keep the files if another entry refers to the same location.
         var retired = before is { IsManaged: true } && entries.All(entry => entry.Location != before.Location) ? before.Location : null;
         return new(
             [.. entries.OrderBy(entry => entry.Name, StringComparer.OrdinalIgnoreCase)],

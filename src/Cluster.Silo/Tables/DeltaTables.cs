@@ -42,7 +42,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     /// <summary>The newest version, or null if there is no table.</summary>
     public Task<TableSnapshot?> FindAsync(DeltaLog log, CancellationToken cancellationToken) => FindAsync(log, null, cancellationToken);
 
-    /// <summary>Commits the next version, and plans it again whenever another writer is first. Returns the table after that.</summary>
+    /// <summary>Commits the next version, replanning whenever another writer commits first. Returns the latest snapshot.</summary>
     /// <param name="log">The table's log.</param>
     /// <param name="plan">Gets the newest version. Returns the actions or null for none, and throws for a conflict.</param>
     /// <param name="cancellationToken">Stops waiting. The commit may still take effect.</param>
@@ -92,7 +92,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
 
     private LogState Trim(LogState state) => state.Trim((time.GetUtcNow() - Retention.OfFiles(state)).ToUnixTimeMilliseconds());
 
-    /// <summary>Runs on the thread pool, since replaying a large log would hold up a calling grain.</summary>
+    /// <summary>Runs on the thread pool, because replaying a large log would block the calling grain.</summary>
     private Task<TableSnapshot?> FindAsync(DeltaLog log, long? version, CancellationToken cancellationToken) => Task.Run(
         async () =>
         {

@@ -7,12 +7,12 @@ namespace Cluster.Silo.Tables;
 /// <summary>Writes and reads the statistics of a data file. Readers skip files by them, so a bound is only ever rounded outward.</summary>
 internal static class FileStatistics
 {
-    /// <summary>Writers cut strings to this length.</summary>
+    /// <summary>Writers truncate strings to this length.</summary>
     private const int Prefix = 32;
 
     private const long Millisecond = TimeSpan.TicksPerMillisecond;
 
-    /// <summary>Takes the true bounds of all columns but the partition columns. A column with NaN has none.</summary>
+    /// <summary>Serializes statistics from the exact bounds of all non-partition columns. A column with NaN has no bounds.</summary>
     public static string Write(long rows, IEnumerable<(TableColumn Column, ColumnRange Range)> columns)
     {
         var least = new JsonObject();
@@ -30,7 +30,7 @@ internal static class FileStatistics
                     || column.Type is "boolean" or "binary";
         }
 
-        // If only some columns have bounds, deltalake takes the others' for null, and its filters on them lose every row.
+        // If only some columns have bounds, deltalake treats the missing bounds as null, and filters on those columns drop every row.
         var statistics = new JsonObject { ["numRecords"] = rows, ["nullCount"] = nulls };
         if (isComplete)
         {
@@ -88,7 +88,7 @@ internal static class FileStatistics
         return last >= 0 ? $"{text[..last]}{(char)(text[last] + 1)}" : text[0] == '\uDBFF' ? null : "\U0010FFFF";
     }
 
-    /// <summary>Allows for other writers, which cut strings and times, ignore NaN, and pass decimals through doubles.</summary>
+    /// <summary>Returns a safe bound. Other writers truncate strings and times, ignore NaN, and pass decimals through doubles.</summary>
     private static object? Trusted(TableColumn column, JsonElement bound, bool isUpper)
     {
         if (TextOf(bound) is not { } text)
@@ -126,7 +126,7 @@ internal static class FileStatistics
         }
         catch (InvalidOperationException)
         {
-            // The writer cut a string within a surrogate pair.
+            // The writer truncated a string within a surrogate pair.
             return null;
         }
     }

@@ -8,7 +8,7 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
 {
     private const int LongestName = 128;
 
-    /// <exception cref="TableException">The name cannot be that of a table, which is also the name of a folder.</exception>
+    /// <exception cref="TableException">The name is invalid. A table name is also used as a folder name.</exception>
     public static void CheckName(string name)
     {
         if (string.IsNullOrEmpty(name) || Encoding.UTF8.GetByteCount(name) > LongestName
@@ -40,7 +40,7 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
     public Task CreateViewAsync(CatalogEntry view, bool replace, string operationId, CancellationToken cancellationToken) =>
         CreateAsync(view, replace, operationId, checkAccess: null, cancellationToken);
 
-    /// <summary>Names a table that exists in a store. <paramref name="checkAccess"/> gets the entry that it replaces.</summary>
+    /// <summary>Adds an existing table to the catalog. <paramref name="checkAccess"/> receives the entry that it replaces.</summary>
     public async Task AttachAsync(
         string name, string location, bool replace, string operationId, CancellationToken cancellationToken,
         Action<CatalogEntry>? checkAccess = null)
@@ -64,7 +64,7 @@ internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
             var log = tables.LogOf(location);
             var folder = await TableFolder.ListAsync(log, cancellationToken);
 
-            // The data goes first. Otherwise a running query could take half a log for an older version, and return its rows.
+            // Delete the data first. Otherwise a query could mistake a partly deleted log for an older version, and return its rows.
             await folder.DeleteAsync(folder.DataFiles, cancellationToken);
             await folder.DeleteAsync(folder.LogFiles, cancellationToken);
             await log.Store.DeleteEmptyFoldersAsync(log.Root, cancellationToken);

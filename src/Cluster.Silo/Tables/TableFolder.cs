@@ -2,10 +2,10 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>A listing of a table's folder. It separates the table's files from others that someone has put there.</summary>
+/// <summary>A listing of a table's folder. Separates the table's files from unrelated ones.</summary>
 internal sealed class TableFolder(DeltaLog log, IReadOnlyList<StoredFile> files)
 {
-    /// <summary>Whether the folder has nothing but uncommitted files of Cluster.</summary>
+    /// <summary>Whether the folder contains only uncommitted data files written by Cluster.</summary>
     public bool IsFree => files.All(file => TablePartitions.StemOf(PathOf(file)) is not null);
 
     public IEnumerable<StoredFile> LogFiles => files.Where(file => PathOf(file).StartsWith(DeltaLog.Folder, StringComparison.Ordinal));

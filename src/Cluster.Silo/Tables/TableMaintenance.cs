@@ -7,7 +7,7 @@ namespace Cluster.Silo.Tables;
 internal delegate Task<IReadOnlyList<TableFile>> FileRewrite(
     TableSnapshot table, IReadOnlyList<TableFile> files, CancellationToken cancellationToken);
 
-/// <summary>Compaction and vacuum. Both can run beside writers, and neither changes the rows of the newest version.</summary>
+/// <summary>Compaction and vacuum. Both can run concurrently with writers, and neither changes the rows of the newest version.</summary>
 internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables, TimeProvider time)
 {
     private const long SmallBytes = 32 << 20;
@@ -16,7 +16,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
 
     /// <summary>Deletes the files that no version within the retention needs, and expired commits.</summary>
     /// <param name="name">The table.</param>
-    /// <param name="retention">How long removed files are kept. The default and the most is the table's setting, or 7 days.</param>
+    /// <param name="retention">How long removed files are kept. The default and maximum is the table's setting, or 7 days.</param>
     /// <param name="cancellationToken">Stops deleting.</param>
     public async Task<(int Files, long Bytes)> VacuumAsync(string name, TimeSpan? retention, CancellationToken cancellationToken)
     {
@@ -76,7 +76,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
             : throw new TableException($"Another writer merged or removed the small files of {name} meanwhile. Run the compaction again.");
     }
 
-    /// <summary>Rewrites groups of files, and commits those of which no other writer has removed a file meanwhile.</summary>
+    /// <summary>Rewrites groups of files and commits them. Skips a group if another writer has removed one of its files.</summary>
     public async Task<(int Removed, int Added)> MergeAsync(
         TableSnapshot table, IEnumerable<IReadOnlyList<TableFile>> groups, FileRewrite rewrite, CancellationToken cancellationToken)
     {
@@ -138,7 +138,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         yield return group;
     }
 
-    /// <summary>The listing comes first, so that the state knows every listed file that was committed by then.</summary>
+    /// <summary>Lists the folder before reading the log, so that the state includes every listed file that was already committed.</summary>
     private async Task<(DeltaLog, TableFolder, LogState)> ListAsync(string name, CancellationToken cancellationToken)
     {
         var log = (await ReadWritableAsync(name, cancellationToken)).Log;

@@ -9,17 +9,17 @@ namespace Cluster.Silo.Tables;
 /// <summary>Partition values as the log holds them, and the paths of new data files.</summary>
 internal static partial class TablePartitions
 {
-    /// <summary>Begins the name of a file that a stream wrote, and that a stream may therefore merge.</summary>
+    /// <summary>The name prefix of files that a stream wrote, and that a stream may therefore merge.</summary>
     public const string StreamStem = "epochs";
 
     public const string BatchStem = "part";
 
-    /// <summary>The limit of file systems. A value cannot be cut to fit, because Polars reads it from the folder's name.</summary>
+    /// <summary>The file system limit. A value cannot be truncated to fit, because Polars reads it from the folder name.</summary>
     private const int LongestFolder = 255;
 
     private const string Null = "__HIVE_DEFAULT_PARTITION__";
 
-    /// <summary>Converts DuckDB's text of a value to the log's.</summary>
+    /// <summary>Converts a value from DuckDB's text format to the log's.</summary>
     public static string? Value(TableColumn column, string? text) => text is null || TableTypes.AsDecimal(column.Type) is not null
         ? text
         : Format(column, TableValues.Parse(column.Type, text) ?? throw new TableException(
@@ -57,14 +57,14 @@ internal static partial class TablePartitions
     /// <summary>The stem of a path that <see cref="NewPath"/> made, or null.</summary>
     public static string? StemOf(string path) => OwnPath().Match(path) is { Success: true } match ? match.Groups[1].Value : null;
 
-    /// <summary>A text that is equal for equal lists of partition values.</summary>
+    /// <summary>Returns a string key that identifies a list of partition values.</summary>
     public static string KeyOf(IEnumerable<string?> values) => string.Concat(values.Select(value => $"{value?.Length}:{value}"));
 
     /// <summary>Azure and Windows drop a dot at the end of a folder's name. The log would then differ from the listing.</summary>
     private static string EscapeValue(string text) =>
         text.EndsWith('.') ? $"{Uri.EscapeDataString(text[..^1])}%2E" : Uri.EscapeDataString(text);
 
-    /// <summary>Escapes only what a path cannot hold, because Polars does not decode a column's name.</summary>
+    /// <summary>Escapes only characters that are unsafe in a path, because Polars does not decode column names.</summary>
     private static string EscapeName(string name) => Reserved().Replace(name, match => Uri.EscapeDataString(match.Value));
 
     [GeneratedRegex("""[/\\=%:*?"<>|#\p{Cc}]""")]

@@ -60,7 +60,7 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
         }
     }
 
-    /// <summary>What the creator of a table with these columns should know.</summary>
+    /// <summary>Returns the warnings to show when a table is created with these columns.</summary>
     public IEnumerable<string> Warnings()
     {
         var names = TableTypes.NamesIn(TableTypes.Struct(Columns)).Where(name => name.Any(" ,;{}()=\t\n".Contains)).ToList();

@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Tables;
 
-/// <summary>What a write does if the table exists. Each mode creates a table that does not.</summary>
+/// <summary>The behavior of a write if the table exists. Every mode creates a missing table.</summary>
 internal enum WriteMode
 {
     /// <summary>Fails.</summary>

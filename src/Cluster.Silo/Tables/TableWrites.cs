@@ -2,12 +2,12 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>Creates tables, appends to them and replaces them. A new table gets its name only after its first commit.</summary>
+/// <summary>Creates, appends to and replaces tables. A new table enters the catalog only after its first commit.</summary>
 internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, TimeProvider time)
 {
     public const string ManagedRoot = "store://main/tables/";
 
-    /// <summary>Checks that a write can work, and chooses the folder of a new table unless a location is given.</summary>
+    /// <summary>Validates a write, and chooses the folder of a new table unless a location is given.</summary>
     public async Task<TableWrite> BeginAsync(
         string name, WriteMode mode, string operationId, string? location, CancellationToken cancellationToken)
     {
@@ -132,7 +132,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         ];
     }
 
-    /// <summary>Finds a folder that is free, or in which an earlier attempt has committed without naming the table.</summary>
+    /// <summary>Finds a free folder, or one in which an earlier attempt committed without adding the table to the catalog.</summary>
     private async Task<(DeltaLog, TableSnapshot?)> PlaceAsync(
         string name, string? location, string application, CatalogRecord catalog, CancellationToken cancellationToken)
     {

@@ -3,7 +3,7 @@ using Cluster.Silo.Stores;
 namespace Cluster.Silo.Tables;
 
 /// <summary>Checks a file that a user wants to write or delete. It catches mistakes, and does not exclude concurrent writers.</summary>
-/// <exception cref="StoreException">Of all members: the change would harm other files, or the store cannot be written.</exception>
+/// <exception cref="StoreException">Thrown by any member if the change would harm other files or the store is not writable.</exception>
 internal sealed class TargetGuard(TableCatalog catalog)
 {
     /// <summary>S3 lets a file and a folder have the same name. The file would then hide the folder's files from readers.</summary>

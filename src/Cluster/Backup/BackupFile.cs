@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 namespace Cluster.Backup;
 
 /// <summary>
-/// The frame of a backup file: the signature, the format's number, records that only silos understand, the summary, its length, and the
-/// SHA-256 of all that.
+/// The layout of a backup file: the signature, the format version, records that only silos parse, the summary, its length, and the SHA-256
+/// of all preceding bytes.
 /// </summary>
 internal static class BackupFile
 {
-    /// <summary>Rises when an earlier version could not restore what this one writes.</summary>
+    /// <summary>The format version. Increment it when earlier releases could not restore the new files.</summary>
     public const byte Format = 1;
 
     private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
@@ -23,10 +23,10 @@ internal static class BackupFile
         "reminders, and grain storage other than Default",
     ];
 
-    /// <summary>Where the records begin.</summary>
+    /// <summary>The offset of the first record.</summary>
     public static int HeadBytes => Signature.Length + 1;
 
-    /// <summary>What follows the records, without the checksum.</summary>
+    /// <summary>Serializes the summary and its length, which follow the records and precede the checksum.</summary>
     public static byte[] Tail(BackupSummary summary)
     {
         using var bytes = new MemoryStream();
@@ -43,7 +43,7 @@ internal static class BackupFile
         return bytes.ToArray();
     }
 
-    /// <summary>Reads the first bytes of a file, and tells whether they are a backup's.</summary>
+    /// <summary>Reads the first bytes of a file, and returns whether they are the backup signature.</summary>
     public static bool HasSignature(Stream file)
     {
         Span<byte> first = stackalloc byte[Signature.Length];
@@ -52,9 +52,9 @@ internal static class BackupFile
 
     /// <summary>Reads the whole file and checks it against its checksum.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="name">What messages call it.</param>
+    /// <param name="name">The file's name in error messages.</param>
     /// <param name="cancellationToken">Stops reading.</param>
-    /// <exception cref="ClusterException">The file is no backup, is damaged, or has a later format.</exception>
+    /// <exception cref="ClusterException">The file is not a backup, is corrupt, or has a newer format.</exception>
     public static async Task<BackupSummary> VerifyAsync(Stream file, string name, CancellationToken cancellationToken)
     {
         file.Position = 0;

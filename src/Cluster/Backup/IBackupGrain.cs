@@ -1,18 +1,18 @@
 namespace Cluster.Backup;
 
-/// <summary>One backup, restore or recovery, on the silo that carries it out. Its key is drawn by the client.</summary>
+/// <summary>Runs one backup, restore or recovery. The client chooses a random key.</summary>
 [Alias("Cluster.Backup.IBackupGrain")]
 internal interface IBackupGrain : IGrainWithGuidKey
 {
-    /// <summary>Returns the next piece of a backup, which begins at offset 0. An empty piece is the end.</summary>
+    /// <summary>Returns the next piece of a backup. Offset 0 starts the backup, and an empty piece marks the end.</summary>
     [Alias("Read"), ResponseTimeout("00:02:00")]
     Task<byte[]> ReadAsync(long offset);
 
-    /// <summary>Checks that a restore may begin, and returns the largest size of a piece.</summary>
+    /// <summary>Checks that a restore may begin, and returns the maximum piece size.</summary>
     [Alias("BeginRestore"), ResponseTimeout("00:01:00")]
     Task<int> BeginRestoreAsync(bool replace);
 
-    /// <summary>Adds a piece to the file that is to be restored.</summary>
+    /// <summary>Appends a piece to the uploaded backup file.</summary>
     [Alias("Write"), ResponseTimeout("00:01:00")]
     Task WriteAsync(long offset, byte[] piece);
 
@@ -23,14 +23,14 @@ internal interface IBackupGrain : IGrainWithGuidKey
     [Alias("PlanRecovery"), ResponseTimeout("00:01:00")]
     Task<RecoveryPlan> PlanRecoveryAsync(string? from);
 
-    /// <summary>Prepares what the surviving disks hold, and orders the silos to restart with it.</summary>
+    /// <summary>Prepares the state from the surviving disks, and orders the silos to restart with it.</summary>
     [Alias("Recover"), ResponseTimeout("01:00:00")]
     Task RecoverAsync(RecoveryPlan plan, long tokensAbove, CancellationToken cancellationToken);
 
     [Alias("Status"), ResponseTimeout("00:00:10")]
     Task<RestoreStatus> GetStatusAsync(Guid restore);
 
-    /// <summary>Frees what the silo keeps for a backup or an upload that is not going to be finished.</summary>
+    /// <summary>Releases the silo's resources for a backup or an abandoned upload.</summary>
     [Alias("End"), ResponseTimeout("00:00:02")]
     Task EndAsync();
 }

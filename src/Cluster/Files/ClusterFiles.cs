@@ -79,7 +79,7 @@ public sealed class ClusterFiles
             return file;
         }
 
-        // Not cancelled halfway, because the upload's ID is needed to abort it.
+        // This call is not cancelable, because aborting the upload requires the ID that it returns.
         var upload = await _calls.CallAsync(grain => grain.BeginAsync(path, CancellationToken.None), CancellationToken.None)
             .ConfigureAwait(false);
         try

@@ -4,8 +4,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Files;
 
 /// <summary>
-/// Sends calls to the client's <see cref="IFilesGrain"/>, and repeats those whose silo was lost. <see cref="IdempotentAttribute"/> does
-/// not fit: on a slow connection, it would send a piece again every second.
+/// Sends calls to the client's <see cref="IFilesGrain"/>, and retries them if the silo fails. <see cref="IdempotentAttribute"/> is
+/// unsuitable: on a slow connection, it would resend a piece every second.
 /// </summary>
 internal sealed class FileCalls(IGrainFactory grains)
 {
@@ -15,7 +15,7 @@ internal sealed class FileCalls(IGrainFactory grains)
 
     private readonly Guid _key = Guid.NewGuid();
 
-    // An old silo cannot even pass a call on as a gateway.
+    // An old silo cannot even forward these calls as a gateway.
     public IFilesGrain Grain => HasOldSilo
         ? throw new FileStoreException(FileStoreError.Refused, "Some silos run a version that has no stores. Upgrade them.")
         : grains.GetGrain<IFilesGrain>(_key);
@@ -24,7 +24,7 @@ internal sealed class FileCalls(IGrainFactory grains)
         silo => silo.Grains.ContainsKey(GrainType.Create("job")) && !silo.Grains.ContainsKey(GrainType.Create(IFilesGrain.GrainName)))
         == true;
 
-    /// <summary>Makes a call whose effect readers cannot see.</summary>
+    /// <summary>Makes a call with retries. The call must have no effect that readers can see.</summary>
     public async Task<T> CallAsync<T>(Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
     {
         for (var attempt = 1; ; attempt++)
@@ -48,8 +48,8 @@ internal sealed class FileCalls(IGrainFactory grains)
     }
 
     /// <summary>
-    /// Makes a call that replaces or deletes a file. After a lost response, no failure proves that nothing happened. A call that the store
-    /// cannot recognize as a repeat is sent only once, because either attempt could undo a later write.
+    /// Makes a call that replaces or deletes a file. After a lost response, any failure leaves the outcome unknown. A call that the store
+    /// cannot deduplicate is sent only once, because either attempt could undo a later write.
     /// </summary>
     public async Task<T> CommitAsync<T>(
         string path, bool isRepeatable, Func<IFilesGrain, Task<T>> call, CancellationToken cancellationToken)
@@ -69,7 +69,7 @@ internal sealed class FileCalls(IGrainFactory grains)
             ++sent == 1 || isRepeatable ? call(grain) : throw new ClusterException("The silo did not respond.");
     }
 
-    /// <summary>Waits for a response while the same activation lives. Orleans does not tell a client that a silo has died.</summary>
+    /// <summary>Waits for a response while the same activation is alive. Orleans does not notify clients of a silo's death.</summary>
     private static async Task<T> WatchAsync<T>(Task<T> response, IFilesGrain grain, Guid activation, CancellationToken cancellationToken)
     {
         OwnCalls.Forget(response);

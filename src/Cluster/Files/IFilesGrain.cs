@@ -9,7 +9,7 @@ internal interface IFilesGrain : IGrainWithGuidKey
 {
     const string GrainName = "cluster-files";
 
-    /// <summary>The size of the pieces in which files travel, which is that of the parts of a store's upload.</summary>
+    /// <summary>The size of each transferred piece. It equals the part size of a store's multipart upload.</summary>
     const int PieceBytes = 8 << 20;
 
     /// <summary>Identifies the activation that receives the calls.</summary>

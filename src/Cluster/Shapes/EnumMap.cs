@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace Cluster.Shapes;
 
-/// <summary>Translates the numbers of one version of an enum into those of another, by the names of the members.</summary>
+/// <summary>Maps numeric values between two versions of an enum by member name.</summary>
 internal sealed class EnumMap
 {
     private readonly Dictionary<long, long> _numbers = [];
@@ -39,10 +39,10 @@ internal sealed class EnumMap
         Change ??= Loss;
     }
 
-    /// <summary>The first member that does not keep its number, or null.</summary>
+    /// <summary>Describes the first member that does not keep its number, or null.</summary>
     public string? Change { get; }
 
-    /// <summary>The first member that cannot be translated there and back, or null.</summary>
+    /// <summary>Describes the first member that does not round-trip, or null.</summary>
     public string? Loss { get; }
 
     /// <summary>Adds the members of an enum to its part. Combinations of flags are left out, because they follow from the others.</summary>

@@ -23,7 +23,7 @@ internal static class MemberDefaults
             parameter => parameter.ParameterType == type && member.Name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase));
         if (parameter is { HasDefaultValue: true })
         {
-            // Reflection gives a number for a nullable enum, and null for the default of a struct.
+            // Reflection returns a number for a nullable enum, and null for the default of a struct.
             value = parameter.DefaultValue is { } number && Nullable.GetUnderlyingType(type) is { IsEnum: true } named
                 ? Enum.ToObject(named, number)
                 : parameter.DefaultValue ?? ZeroOf(type);
@@ -47,7 +47,7 @@ internal static class MemberDefaults
             }
             catch (TargetInvocationException)
             {
-                // The constructor checks its arguments, so its initializers cannot be seen.
+                // The constructor rejected the placeholder arguments, so the initial value is unknown.
                 return false;
             }
         }
@@ -66,13 +66,13 @@ internal static class MemberDefaults
 
     private static object? ZeroOf(Type type) => Array.CreateInstance(type, 1).GetValue(0);
 
-    /// <summary>The shortest first, and without a record's copy constructor.</summary>
+    /// <summary>Returns the constructors by ascending parameter count, excluding a record's copy constructor.</summary>
     private static IEnumerable<ConstructorInfo> ConstructorsOf(Type type) =>
         type.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Where(constructor => constructor.IsPublic || constructor.GetParameters() is not [var only] || only.ParameterType != type)
             .OrderBy(constructor => constructor.GetParameters().Length);
 
-    /// <summary>Finds an initializer such as <c>Gross { get; init; } = Net * 2</c>, which has no one value for all stored values.</summary>
+    /// <summary>Detects an initializer such as <c>Gross { get; init; } = Net * 2</c>, which provides no constant default.</summary>
     private static bool ComputesFromArguments(ConstructorInfo constructor, MemberInfo member)
     {
         string[] names = [member.Name, $"set_{member.Name}", $"<{member.Name}>k__BackingField"];

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Shapes;
 
 /// <summary>
-/// How Orleans tells a type's members apart: by the class that declares them, and there by their ids, of which parameters of a primary
-/// constructor have their own. One number for the three.
+/// Packs the three values by which Orleans identifies a member into one number: the declaring class, the ID, and whether the member is a
+/// primary constructor parameter. Those parameters have a separate ID space.
 /// </summary>
 internal static class MemberKey
 {
@@ -19,6 +19,6 @@ internal static class MemberKey
 
     public static bool IsParameter(uint key) => key / Layers % 2 == 1;
 
-    /// <summary>The member as a message names it.</summary>
+    /// <summary>Formats a key for error messages.</summary>
     public static string Describe(uint key) => string.Create(CultureInfo.InvariantCulture, $"[Id({IdOf(key)})]");
 }

@@ -27,7 +27,9 @@ internal static class SerializedMembers
         return named.Count + positional.Count > 0 ? [.. named, .. positional] : Implicit(type, layer);
     }
 
-    /// <summary>Whether Orleans writes a section for a class's primary constructor: for a record, unless the attribute decides.</summary>
+    /// <summary>
+    /// Whether Orleans writes a primary constructor section. It does so for records, unless the attribute overrides that.
+    /// </summary>
     public static bool HasParameters(Type type) =>
         type.GetCustomAttributesData().Where(attribute => attribute.AttributeType == typeof(GenerateSerializerAttribute))
             .SelectMany(attribute => attribute.NamedArguments)
@@ -35,7 +37,7 @@ internal static class SerializedMembers
             .Select(argument => (bool?)argument.TypedValue.Value).FirstOrDefault()
         ?? type.GetMethod("PrintMembers", Own) is not null;
 
-    /// <summary>If the generator derives ids from names, the name serves as the id.</summary>
+    /// <summary>If the generator derives IDs from names, a hash of the name serves as the ID.</summary>
     private static IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Implicit(Type type, int layer) =>
         type.GetProperties(Own).Where(property => property.GetMethod is { IsPublic: true })
             .Select(property => (
@@ -46,7 +48,7 @@ internal static class SerializedMembers
 
     private static uint? IdOf(ParameterInfo parameter) => parameter.GetCustomAttribute<IdAttribute>()?.Id;
 
-    /// <summary>The parameters of a record's primary constructor; of another class only if it says that they are written.</summary>
+    /// <summary>Returns the primary constructor's parameters if Orleans serializes them, and otherwise an empty array.</summary>
     private static ParameterInfo[] PrimaryParameters(Type type)
     {
         if (!HasParameters(type))

@@ -3,19 +3,19 @@ namespace Cluster.Shapes;
 /// <summary>How values are stored. Each form adds its own limits or allowances to the rule of <see cref="ShapeChange"/>.</summary>
 internal enum StoredForm
 {
-    /// <summary>By the codecs of pipelines, which convert nothing. All stored values are judged at once, by their type.</summary>
+    /// <summary>Serialized by pipeline codecs, which do no conversion. Compatibility is checked per type, not per value.</summary>
     Row,
 
-    /// <summary>By Orleans, which widens numbers. A member with an <c>[Id]</c> may be renamed.</summary>
+    /// <summary>Serialized by Orleans, which widens numbers. A member with an <c>[Id]</c> may be renamed.</summary>
     Owned,
 
-    /// <summary>By Orleans, for programs that each have their own class. Members may also be added and removed freely.</summary>
+    /// <summary>Serialized by Orleans, for programs that each have their own class. Members may also be added and removed freely.</summary>
     Shared,
 }
 
 /// <summary>
-/// The rule for a value that was stored with one shape and is read with another. Enum members and properties are carried over by name,
-/// and a new property gets its default. Anything else is a <see cref="Difference"/>. For one thread at a time.
+/// The rule for a value that was stored with one shape and is read with another. Enum members and properties are carried over by name, and
+/// a new property gets its default. Anything else is a <see cref="Difference"/>. Not thread-safe.
 /// </summary>
 internal sealed class ShapeChange
 {
@@ -44,7 +44,7 @@ internal sealed class ShapeChange
     public ShapeChange At(int stored, int own) =>
         _parts.GetValueOrDefault((stored, own)) ?? (_parts[(stored, own)] = new(Stored, Own, _form, stored, own));
 
-    /// <summary>Maps the parts of a stored part to those that continue them. Removed ones are left out.</summary>
+    /// <summary>Maps the children of a stored part to their counterparts in the current shape. Omits removed children.</summary>
     public Dictionary<int, int> Match(int stored, int own)
     {
         if (_matches.TryGetValue((stored, own), out var matches))
@@ -132,7 +132,7 @@ internal sealed class ShapeChange
             return isRow ? members.Loss : null;
         }
 
-        // A row counts its added members in the byte that tells it from null.
+        // A row stores its count of added members in the null marker byte, which a struct lacks.
         if (isRow && !mayBeNull && Own.PartsOf(own).Count() > Stored.PartsOf(stored).Count())
         {
             return $"{what} is a struct and has the new member {Own.Parts[Added(stored, own).First()].Name}";
@@ -179,6 +179,6 @@ internal sealed class ShapeChange
         return null;
     }
 
-    /// <summary>The parts that continue no stored one.</summary>
+    /// <summary>Returns the parts that have no counterpart in the stored shape.</summary>
     public IEnumerable<int> Added(int stored, int own) => Own.PartsOf(own).Except(Match(stored, own).Values);
 }

@@ -7,8 +7,8 @@ using Orleans.Serialization;
 namespace Cluster.Shapes;
 
 /// <summary>
-/// Types whose values are one thing: numbers, texts, dates. They can be read without a type that the program has, shown as text, and
-/// numbers converted.
+/// Scalar types, such as numbers, strings and dates. Their values can be read and formatted without any application type, and numbers can
+/// be converted.
 /// </summary>
 internal static class SimpleTypes
 {
@@ -48,7 +48,7 @@ internal static class SimpleTypes
     private static readonly FrozenDictionary<Type, ValueKind> ByType = ByKind.ToFrozenDictionary(
         simple => simple.Value.Type, simple => simple.Key);
 
-    /// <summary>The kind of a simple type, of an enumeration that of its numbers; <see cref="ValueKind.Other"/> for all others.</summary>
+    /// <summary>Returns the kind of a simple type or of an enum's underlying type, and otherwise <see cref="ValueKind.Other"/>.</summary>
     public static ValueKind KindOf(Type type) => ByType.GetValueOrDefault(type.IsEnum ? type.GetEnumUnderlyingType() : type);
 
     public static bool IsSimple(ValueKind kind) => ByKind.ContainsKey(kind);
@@ -59,12 +59,12 @@ internal static class SimpleTypes
 
     public static object? Read(ValueKind kind, Serializer serializer, ReadOnlySpan<byte> value) => ByKind[kind].Read(serializer, value);
 
-    /// <summary>A value as people read it, whatever the machine's language; null for bytes, and for null.</summary>
+    /// <summary>Formats a value with the invariant culture. Returns null for a byte array or a null value.</summary>
     public static string? TextOf(ValueKind kind, Serializer serializer, ReadOnlySpan<byte> value) => ByKind[kind].Text(serializer, value);
 
     /// <summary>
-    /// Whether Orleans' serializer reads a member of one kind as another without changing a value: it converts within signed integers and
-    /// within unsigned ones, where too large a number fails, and to wider fractions.
+    /// Returns whether Orleans reads a member of one kind as another without changing its value. Orleans converts among signed integers and
+    /// among unsigned integers, failing on overflow, and widens floating-point numbers.
     /// </summary>
     public static bool IsReadExactly(ValueKind stored, ValueKind own) => stored == own || (stored, own) switch
     {
@@ -74,8 +74,8 @@ internal static class SimpleTypes
         _ => false,
     };
 
-    /// <summary>Reads a number as another type of numbers.</summary>
-    /// <exception cref="OverflowException">That type has no such number.</exception>
+    /// <summary>Reads a number as another numeric type.</summary>
+    /// <exception cref="OverflowException">The target type cannot represent the number exactly.</exception>
     public static T ConvertNumber<T>(ValueKind stored, Serializer serializer, ReadOnlySpan<byte> value)
     {
         var wanted = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);

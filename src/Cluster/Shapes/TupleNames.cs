@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Shapes;
 
-/// <summary>The names of tuple elements. They are no part of a type: the compiler lists them on the member or parameter.</summary>
+/// <summary>Reads tuple element names. They are not part of the type: the compiler records them on the member or parameter.</summary>
 internal static class TupleNames
 {
     private const int RestPosition = 7;
@@ -18,7 +18,7 @@ internal static class TupleNames
     public static int CountIn(Type type) =>
         type.IsArray ? CountIn(type.GetElementType()!) : LengthOf(type) + type.GenericTypeArguments.Sum(CountIn);
 
-    /// <summary>The first name that has left its position for another, or null.</summary>
+    /// <summary>Returns the first name that has moved to another position, or null.</summary>
     public static string? Moved(ShapePart old, ShapePart next)
     {
         if (old.Elements is null || next.Elements is null)

@@ -7,12 +7,12 @@ namespace Cluster.Shapes;
 
 /// <summary>One part of a <see cref="TypeShape"/>.</summary>
 /// <param name="Parent">The index of the part that this one belongs to; -1 for the type as a whole.</param>
-/// <param name="Key">Which part of its parent it is: the member's id, or the place of a type argument.</param>
-/// <param name="Kind">What it is.</param>
+/// <param name="Key">Identifies the part within its parent: a member's key, or a type argument's position.</param>
+/// <param name="Kind">The kind of value.</param>
 /// <param name="MayBeNull">Whether it may hold null.</param>
 /// <param name="Detail">
-/// Of a composite the number of its layers, base classes included; of a generic type a hash of its name; of a repeated one the index of its
-/// first description.
+/// For a composite, the number of layers, including base classes. For a generic type, a hash of its name. For a repeated type, the index of
+/// its first description.
 /// </param>
 internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, bool MayBeNull, uint Detail)
 {
@@ -27,7 +27,7 @@ internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, 
     /// <inheritdoc cref="TupleNames.Of"/>
     public string[]? Elements { get; init; }
 
-    /// <summary>Whether Orleans writes a composite's constructor parameters apart from its other members; null if unknown.</summary>
+    /// <summary>Whether Orleans writes a composite's constructor parameters in a separate section; null if unknown.</summary>
     public bool? HasParameters { get; init; }
 
     /// <summary>In a row, the bytes of the member's default.</summary>
@@ -36,20 +36,20 @@ internal readonly record struct ShapePart(int Parent, uint Key, ValueKind Kind, 
     /// <summary>In a layout, whether rows may have been stored without this member.</summary>
     public bool IsAdded { get; init; }
 
-    /// <summary>The type that is written, if the shape is one of this program.</summary>
+    /// <summary>The serialized type. Null if the shape was read from storage.</summary>
     [JsonIgnore]
     public Type? Type { get; init; }
 
-    /// <summary>The property or field, if the shape is one of this program.</summary>
+    /// <summary>The property or field. Null if the shape was read from storage.</summary>
     [JsonIgnore]
     public MemberInfo? Member { get; init; }
 }
 
 /// <summary>
-/// What a value was made of when it was written: its members with their names, places and types, which the stored bytes do not say.
+/// The structure of a type when a value was written: the names, positions and types of its members, which the serialized value omits.
 /// <see cref="ShapeChange"/> compares two shapes.
 /// </summary>
-/// <param name="Name">The type's name, for people.</param>
+/// <param name="Name">The type's display name.</param>
 /// <param name="Parts">The parts, each after its parent. The first is the type as a whole.</param>
 internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
 {
@@ -59,8 +59,8 @@ internal sealed record TypeShape(string Name, IReadOnlyList<ShapePart> Parts)
     [JsonIgnore]
     public ValueKind Kind => Parts[0].Kind;
 
-    /// <summary>Reads consecutive shapes, and gives them the names that follow them.</summary>
-    /// <exception cref="FormatException">The bytes are no shapes.</exception>
+    /// <summary>Reads consecutive shapes, and applies the member names that are encoded after them.</summary>
+    /// <exception cref="FormatException">The bytes are not valid shapes.</exception>
     public static IReadOnlyList<TypeShape> Decode(ReadOnlySpan<byte> bytes)
     {
         try

@@ -5,10 +5,10 @@ using Orleans.Serialization.Serializers;
 
 namespace Cluster.Shapes;
 
-/// <summary>Finds the shapes of this program's types, each once. Safe for use by many threads at once.</summary>
+/// <summary>Computes and caches the shapes of this program's types. Thread-safe.</summary>
 internal static class TypeShapes
 {
-    // Ends the description of a generic type that nests itself without end.
+    // Bounds the description of an infinitely recursive generic type.
     private const int MaxParts = 4096;
     private const int LongestName = 80;
 
@@ -19,7 +19,7 @@ internal static class TypeShapes
     /// <summary>Whether a type belongs neither to .NET nor to Cluster.</summary>
     public static bool IsUsers(Type type) => !PlanWriter.IsPlatform(type.Assembly) && type.Assembly.GetName().Name != "Cluster.Silo";
 
-    /// <summary>Describes a type, with a function that knows which parts its serializer writes.</summary>
+    /// <summary>Describes a type, given a function that returns the parts that its serializer writes.</summary>
     public static List<ShapePart> Describe(Type root, Func<Type, TypeParts?> partsOf)
     {
         var parts = new List<ShapePart>();
@@ -57,7 +57,7 @@ internal static class TypeShapes
     {
         var parts = Describe(root, type => PartsOf(type, codecs));
 
-        // The name of a simple type follows from its kind; that of an enumeration doesn't.
+        // A simple type's name follows from its kind, but an enum's does not.
         var name = parts[0].Kind == ValueKind.Other || !SimpleTypes.IsSimple(parts[0].Kind) || root.IsEnum ? NameOf(root) : "";
         return new KnownShape(new TypeShape(name.Length <= LongestName ? name : name[..LongestName], parts));
     }
@@ -73,7 +73,7 @@ internal static class TypeShapes
             return new(type, ValueKind.Composite, (uint)layers.Count, members, SerializedMembers.HasParameters(type));
         }
 
-        // Lists and arrays are written alike.
+        // Lists and arrays have the same wire format.
         if (type.IsSZArray)
             return new(type, ValueKind.Generic, HashOf(typeof(List<>)), [(0, type.GetElementType()!, null)]);
         if (SurrogateOf(type, codecs) is { } surrogate)
@@ -84,7 +84,7 @@ internal static class TypeShapes
             : null;
     }
 
-    /// <summary>The type and its base classes as far as Orleans writes them, the base first.</summary>
+    /// <summary>Returns the classes in the type's hierarchy that Orleans serializes, base class first.</summary>
     private static List<Type> LayersOf(Type type)
     {
         var layers = new List<Type>();
@@ -97,7 +97,7 @@ internal static class TypeShapes
         return layers;
     }
 
-    /// <summary>The type that is written in the place of a foreign one, where the program has registered a converter.</summary>
+    /// <summary>Returns the surrogate that Orleans serializes instead of a type, or null if no converter is registered.</summary>
     private static Type? SurrogateOf(Type type, ICodecProvider codecs) =>
         codecs.TryGetCodec(type)?.GetType() is { IsGenericType: true } codec
         && (codec.GetGenericTypeDefinition() == typeof(SurrogateCodec<,,>)
@@ -105,7 +105,7 @@ internal static class TypeShapes
             ? codec.GetGenericArguments()[1]
             : null;
 
-    // Any stable hash does; that of another definition by chance costs one comparison.
+    // Any stable hash works. A collision only makes two generic definitions compare as equal.
     private static uint HashOf(Type definition) => StableHash.ComputeHash(definition.FullName!);
 
     public static string NameOf(Type type) => type.IsGenericType
@@ -113,11 +113,11 @@ internal static class TypeShapes
         : type.Name;
 }
 
-/// <summary>The parts that a serializer writes of a type, or of the surrogate that it writes instead.</summary>
+/// <summary>The serialized parts of a type or of its surrogate.</summary>
 internal sealed record TypeParts(
     Type Type, ValueKind Kind, uint Detail, IEnumerable<(uint Key, Type Type, MemberInfo? Member)> Parts, bool? HasParameters = null);
 
-/// <summary>A shape of a type of this program, as it is and as it is stored.</summary>
+/// <summary>The shape of one of this program's types, with its encoded form.</summary>
 internal sealed class KnownShape(TypeShape shape)
 {
     public TypeShape Shape => shape;
@@ -130,7 +130,7 @@ internal sealed class KnownShape(TypeShape shape)
     public bool NeedsNames { get; } =
         shape.Parts.Any(part => (part.Kind == ValueKind.Composite || part.Values is not null) && TypeShapes.IsUsers(part.Type!));
 
-    /// <summary>What follows a value that names no other type.</summary>
+    /// <summary>The encoded shape that follows a value with no other embedded types.</summary>
     public byte[] Alone => field ??= Encode([this]);
 
     public static byte[] Encode(List<KnownShape> shapes) => shapes.Exists(known => known.NeedsNames)

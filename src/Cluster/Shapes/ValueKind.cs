@@ -1,9 +1,9 @@
 namespace Cluster.Shapes;
 
-/// <summary>What a value or a member is, as far as reading it goes. The numbers are part of what is stored.</summary>
+/// <summary>Classifies a value or member for deserialization. The numeric values are persisted.</summary>
 internal enum ValueKind : byte
 {
-    /// <summary>Only its codec knows: an interface, an abstract class, or a type whose author registered a codec for it.</summary>
+    /// <summary>An opaque type: an interface, an abstract class, or a type with a custom codec.</summary>
     Other = 0,
 
     /// <summary>A class, record or struct with <see cref="GenerateSerializerAttribute"/>; its parts are its members.</summary>
@@ -12,7 +12,7 @@ internal enum ValueKind : byte
     /// <summary>A generic type of .NET such as a list or a dictionary; its parts are its type arguments.</summary>
     Generic = 2,
 
-    /// <summary>A type that is described before.</summary>
+    /// <summary>A type that an earlier part describes.</summary>
     Repeated = 3,
 
     Boolean = 8,

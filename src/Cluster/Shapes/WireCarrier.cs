@@ -5,7 +5,7 @@ namespace Cluster.Shapes;
 
 /// <summary>Rewrites a value that Orleans serialized for another build, as this build would have serialized it.</summary>
 /// <param name="serializer">The serializer.</param>
-/// <param name="named">The changes of the types that the value names, because they are not the declared ones.</param>
+/// <param name="named">The changes of the runtime types that the value names because they differ from the declared types.</param>
 /// <param name="missing">A derived type that the value names and this build lacks, or null.</param>
 internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeChange> named, string? missing)
 {
@@ -85,7 +85,7 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
         {
             if (!members.TryGetValue(key, out var old))
             {
-                // Versions up to 0.3 left some members out of their shapes. In a later one, this is an ID that Orleans made of a name.
+                // Versions up to 0.3 omitted some members from shapes. In a later shape, this is an ID that Orleans derived from a name.
                 Put(key, change.Stored.Parts[stored].HasParameters is null ? field : throw Unsupported(change, stored, own));
             }
             else if (change.Match(stored, own).TryGetValue(old, out var continued))
@@ -111,7 +111,7 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
                 .Add((MemberKey.IdOf(key), field));
     }
 
-    /// <summary>Orleans writes the items after a count or a comparer, and takes the type arguments in turn.</summary>
+    /// <summary>Orleans writes the items after a count or a comparer. Their types cycle through the type arguments.</summary>
     private void CarryItems(WireField value, ShapeChange change, int stored, int own)
     {
         var type = change.Own.Parts[own].Type!;

@@ -6,7 +6,7 @@ using Orleans.Serialization.WireProtocol;
 
 namespace Cluster.Shapes;
 
-/// <summary>A field in Orleans' wire format, with the fields in it. Reading and writing it needs no codec of its type.</summary>
+/// <summary>A field in Orleans' wire format, with its nested fields. It can be read and written without its type's codec.</summary>
 internal sealed class WireField(Field header)
 {
     /// <summary>The field's type, if it is not the declared one and this program has it.</summary>
@@ -91,7 +91,7 @@ internal sealed class WireField(Field header)
         return read;
     }
 
-    /// <summary>Fields may have moved, so a shared object is written where it now comes first.</summary>
+    /// <summary>Fields may have moved, so a shared object is written at its first occurrence in the new order.</summary>
     private void Write(ref Writer<ArrayBufferWriter<byte>> writer, uint delta)
     {
         var (expected, actual) = (typeof(WireField), Type ?? typeof(WireField));

@@ -3,10 +3,10 @@ using System.Numerics;
 
 namespace Cluster.Sql;
 
-/// <summary>Turns the value of a cell into the type that a program asks for, where that loses nothing.</summary>
+/// <summary>Converts a cell value to the type that the caller requests, or throws if the value does not fit.</summary>
 internal static class CellValue
 {
-    /// <summary>Whether a type takes one value, and not a row.</summary>
+    /// <summary>Returns whether a type maps to a single value instead of a row.</summary>
     public static bool IsPlain(Type type)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -57,7 +57,7 @@ internal static class CellValue
         };
     }
 
-    /// <summary>Parses a number. The division drops zeros at the end, as the conversion of a double does.</summary>
+    /// <summary>Parses a number. The division removes trailing zeros, to match the conversion from double.</summary>
     public static decimal ParseDecimal(ReadOnlySpan<char> digits) =>
         decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture) / 1.0000000000000000000000000000m;
 

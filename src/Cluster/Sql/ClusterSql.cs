@@ -18,19 +18,19 @@ public sealed class ClusterSql
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How long silos may fail to answer before the query does: longer than the others need to declare a silo dead.</summary>
+    /// <summary>How long a query retries without a response. It exceeds the time that the cluster needs to declare a silo dead.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly IGrainFactory _grains;
     private long _queries;
 
     /// <summary>
-    /// The grain of the last query, while no query uses it. Its silo has a worker that is warm and may have copies of the files. Queries
-    /// that run meanwhile get new grains, on any silo.
+    /// The previous query's grain, while it is idle. Its silo has a warm worker and may have cached the files. Concurrent queries get new
+    /// grains, on any silo.
     /// </summary>
     private ISqlQueryGrain? _idle;
 
-    /// <summary>The same for statements that write.</summary>
+    /// <summary>The previous write statement's grain, while it is idle.</summary>
     private ISqlStatementGrain? _idleWriter;
 
     internal ClusterSql(IGrainFactory grains) => _grains = grains;
@@ -99,11 +99,11 @@ public sealed class ClusterSql
     internal Task<ExportedRows> ExportAsync(SqlQuery query, CancellationToken cancellationToken) =>
         ExportAsync(query, repeatable: false, cancellationToken);
 
-    /// <summary>The same. If <paramref name="repeatable"/>, the rows are sorted by all columns unless the query sorts them.</summary>
+    /// <summary>Exports a result. If <paramref name="repeatable"/>, rows are sorted by all columns unless the query sorts them.</summary>
     internal Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, CancellationToken cancellationToken) =>
         ExportAsync(query, repeatable, decimals: null, cancellationToken);
 
-    /// <summary>The same, with <see cref="SqlQuestion.DecimalColumns"/>.</summary>
+    /// <summary>Exports a result with the given <see cref="SqlQuestion.DecimalColumns"/>.</summary>
     internal async Task<ExportedRows> ExportAsync(SqlQuery query, bool repeatable, string[]? decimals, CancellationToken cancellationToken)
     {
         CheckQuery(query);
@@ -132,13 +132,13 @@ public sealed class ClusterSql
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // A silo that is not reached stops by itself, and cannot commit without a permit.
+            // An unreachable silo stops the attempt by itself, and cannot commit without a permit.
             await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
 
-    /// <summary>The silos reject such a statement, too, but with a less helpful message.</summary>
+    /// <summary>Rejects a statement that writes. The silos also reject it, but with a less helpful message.</summary>
     private static void CheckQuery(SqlQuery query)
     {
         ArgumentNullException.ThrowIfNull(query);
@@ -161,7 +161,7 @@ public sealed class ClusterSql
             ArgumentOutOfRangeException.ThrowIfNegative(rows, nameof(query));
         }
 
-        // The number is taken after the grain, so that it is above that of the grain's last query.
+        // Take the grain before the sequence number, so that the number exceeds that of the grain's previous query.
         var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
         var question = Question(query) with { AsArrow = asArrow, DecimalColumns = decimals };
         try
@@ -172,7 +172,7 @@ public sealed class ClusterSql
         }
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
-            // A silo that is not reached stops the work by itself, since nobody asks for it any more.
+            // An unreachable silo stops the query by itself once the client stops polling.
             await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ExceptionDispatchInfo.Throw(cancelled);
             throw;
@@ -192,7 +192,7 @@ public sealed class ClusterSql
             : null,
         cancellationToken);
 
-    /// <summary>Repeats a call, which waits for the given time on its silo, until it returns an answer.</summary>
+    /// <summary>Long-polls a silo until the call returns a result.</summary>
     internal static async Task<T> PollAsync<T>(Func<TimeSpan, Task<T?>> ask, CancellationToken cancellationToken)
         where T : class
     {
@@ -212,7 +212,7 @@ public sealed class ClusterSql
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
                 && TimeProvider.System.GetElapsedTime(answered) < RetryTimeout)
             {
-                // The silo is gone or not to be reached. The next call finds the query's new silo.
+                // The silo is dead or unreachable. The next call finds the query's new silo.
                 await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException)
@@ -223,7 +223,7 @@ public sealed class ClusterSql
         }
     }
 
-    /// <summary>Reads the rest of a large result; null when its silo is gone, and with it the result.</summary>
+    /// <summary>Reads the rest of a large result. Returns null if the result was lost with its silo.</summary>
     private static async Task<SqlAnswer?> WholeAsync(
         ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
     {

@@ -13,7 +13,7 @@ public sealed class ClusterTables
         await _grains.GetGrain<ISqlStatementGrain>(Guid.Empty).ListTablesAsync(cancellationToken).ConfigureAwait(false);
 }
 
-/// <summary>What a name in the catalog stands for.</summary>
+/// <summary>The kind of a catalog entry.</summary>
 public enum SqlTableKind
 {
     /// <summary>A Delta Lake table.</summary>
@@ -26,7 +26,7 @@ public enum SqlTableKind
 /// <summary>A table or a view.</summary>
 /// <param name="Name">The name, which queries match without regard to case.</param>
 /// <param name="Kind">Whether it is a table or a view.</param>
-/// <param name="Columns">The columns in order. A view's follow its tables at once, and its files within a minute.</param>
+/// <param name="Columns">The columns in order. A view's reflect table changes immediately, and file changes within a minute.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlTableInfo")]
 public sealed record SqlTableInfo(
     [property: Id(0)] string Name, [property: Id(1)] SqlTableKind Kind, [property: Id(2)] IReadOnlyList<SqlTableColumn> Columns)

@@ -3,41 +3,36 @@ using Orleans.Concurrency;
 namespace Cluster.Sql;
 
 /// <summary>
-/// Queries of one client, one after the other. The silo of this grain runs them, or shares them out to others. Each call carries the whole
-/// question, so that another silo can begin anew when that one has died: a query only reads.
+/// Runs one client's queries sequentially, on this grain's silo or distributed across silos. Each call carries the whole query, so another
+/// silo can restart it after a crash. Restarting is safe because queries are read-only.
 /// </summary>
 [Alias("Cluster.Sql.ISqlQueryGrain")]
 internal interface ISqlQueryGrain : IGrainWithGuidKey
 {
     /// <summary>
-    /// Starts the query unless it runs, and gives its answer; null when it still runs after <paramref name="wait"/>. A query that nobody
-    /// asks for any more is stopped.
+    /// Starts the query if it is not running, and returns its result. Returns null if it is still running after <paramref name="wait"/>.
+    /// The query is canceled if the client stops polling.
     /// </summary>
     [Alias("Run"), Idempotent, AlwaysInterleave]
     Task<SqlAnswer?> RunAsync(SqlQuestion question, TimeSpan wait, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Gives more of a result that <see cref="RunAsync"/> has begun to give; null when this silo does not have it, because the one that had
-    /// it is gone.
-    /// </summary>
+    /// <summary>Returns the next piece of a result from <see cref="RunAsync"/>, or null if the result was lost with its silo.</summary>
     [Alias("Read"), Idempotent, AlwaysInterleave]
     Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken);
 
-    /// <summary>Stops the query, if it runs.</summary>
+    /// <summary>Cancels the query if it is running.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
     Task CancelAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>A query on its way to a silo.</summary>
+/// <summary>A query request from a client to a silo.</summary>
 /// <param name="Text">The SQL text.</param>
 /// <param name="Parameters">Its parameters, see <see cref="SqlQuery.ParameterBytes"/>.</param>
-/// <param name="Folder">Where relative paths start.</param>
-/// <param name="MaxRows">How many rows are wanted at most.</param>
-/// <param name="TakesPieces">
-/// Whether the caller reads on when the answer has only the first bytes of the result. Older clients do not.
-/// </param>
-/// <param name="AsArrow">Whether the table is wanted as <see cref="SqlArrowTable"/> has it.</param>
-/// <param name="Number">Counts the queries of a grain, which ignores late messages about an earlier one.</param>
+/// <param name="Folder">The base folder for relative paths.</param>
+/// <param name="MaxRows">The maximum number of rows to return.</param>
+/// <param name="TakesPieces">Whether the caller can fetch the result in pieces. Older clients cannot.</param>
+/// <param name="AsArrow">Whether to return the result in the format of <see cref="SqlArrowTable"/>.</param>
+/// <param name="Number">The sequence number, which lets the grain ignore late messages about an earlier query.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlQuestion")]
 internal sealed record SqlQuestion(
     [property: Id(0)] string Text, [property: Id(1)] byte[] Parameters, [property: Id(2)] string Folder, [property: Id(3)] int MaxRows,
@@ -48,22 +43,22 @@ internal sealed record SqlQuestion(
     [Id(7)]
     public string[]? DecimalColumns { get; init; }
 
-    /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. It never travels, so a client cannot make a query write.</summary>
+    /// <summary>See <see cref="Protocol.WorkerRequest.Output"/>. Not serialized, so a client cannot make a query write.</summary>
     [field: NonSerialized]
     public string? Output { get; init; }
 
-    /// <summary>What the silo has resolved the query's names to. It never comes from a client.</summary>
+    /// <summary>The inputs that the silo resolved from the query's names. Never sent by a client.</summary>
     [field: NonSerialized]
     public Protocol.QueryInputs? Inputs { get; init; }
 }
 
-/// <summary>How a query ended: with a table or with an error.</summary>
-/// <param name="Table">What <see cref="SqlTable.Read"/> reads, or its first bytes.</param>
-/// <param name="Error">Why there is no table.</param>
-/// <param name="Silo">The name of the silo that ran it.</param>
-/// <param name="Duration">How long that took.</param>
-/// <param name="Plan">How it was shared out; null from silos of older versions.</param>
-/// <param name="Bytes">How many bytes the table has; 0 when <paramref name="Table"/> has them all.</param>
+/// <summary>The outcome of a query: a table or an error.</summary>
+/// <param name="Table">The encoded result (see <see cref="SqlTable.Read"/>), or its first piece.</param>
+/// <param name="Error">The error message if the query failed.</param>
+/// <param name="Silo">The name of the silo that ran the query.</param>
+/// <param name="Duration">How long the query took.</param>
+/// <param name="Plan">How the query was distributed; null from older silos.</param>
+/// <param name="Bytes">The total size of the result; 0 if <paramref name="Table"/> is complete.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlAnswer")]
 internal sealed record SqlAnswer(
     [property: Id(0)] byte[]? Table, [property: Id(1)] string? Error, [property: Id(2)] string Silo = "", [property: Id(

@@ -9,11 +9,11 @@ namespace Cluster.Sql;
 [Alias("Cluster.Sql.ISqlStatementGrain")]
 internal interface ISqlStatementGrain : IGrainWithGuidKey
 {
-    /// <summary>Starts an attempt unless one runs, and reports on it. Returns null if there is no news after the wait.</summary>
+    /// <summary>Starts an attempt if none is running, and returns its progress. Returns null if the wait times out.</summary>
     [Alias("Run"), Idempotent, AlwaysInterleave]
     Task<StatementProgress?> RunAsync(StatementOrder order, TimeSpan wait, CancellationToken cancellationToken);
 
-    /// <summary>Stops the attempt, if one runs.</summary>
+    /// <summary>Cancels the running attempt, if any.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
     Task CancelAsync(CancellationToken cancellationToken);
 
@@ -34,10 +34,10 @@ internal enum StatementPurpose
     ExportRepeatably,
 }
 
-/// <summary>A statement on its way to a silo.</summary>
+/// <summary>A statement request from a client to a silo.</summary>
 /// <param name="Id">Identifies the statement in table logs and in the catalog, for all attempts.</param>
 /// <param name="Question">The text and its parameters.</param>
-/// <param name="Purpose">What to do with it.</param>
+/// <param name="Purpose">Whether to execute the statement or export its rows.</param>
 /// <param name="Permit">The attempt that may commit, if any.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.StatementOrder")]
 internal sealed record StatementOrder(

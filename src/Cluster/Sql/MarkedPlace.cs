@@ -5,12 +5,12 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
-/// <summary>Finds the place in a query that an error marks: the line after <c>LINE 2:</c>, and a <c>^</c> under the character.</summary>
+/// <summary>Finds the query position that an error message marks with a <c>LINE 2:</c> excerpt and a <c>^</c> below it.</summary>
 internal static partial class MarkedPlace
 {
     private const string Cut = "...";
 
-    /// <summary>The line and the column, both from 1, or null when the error marks none.</summary>
+    /// <summary>Returns the one-based line and column, or null if the error has no position.</summary>
     public static (int Line, int Column)? Find(string message, string query)
     {
         var mark = Mark().Match(message);
@@ -26,7 +26,7 @@ internal static partial class MarkedPlace
         var column = Math.Clamp(mark.Groups["before"].Length - mark.Groups["head"].Length, 0, shown.Length);
         if (shown.StartsWith(Cut, StringComparison.Ordinal) && column > Cut.Length && !text.StartsWith(Cut, StringComparison.Ordinal))
         {
-            // Of a long line a part is shown, which says where it begins.
+            // The message shows only an excerpt of a long line, so find the excerpt's offset in that line.
             var part = shown[Cut.Length..];
             var start = text.IndexOf(part, StringComparison.Ordinal);
             if (start < 0 && part.EndsWith(Cut, StringComparison.Ordinal))

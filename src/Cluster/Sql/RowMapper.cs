@@ -4,7 +4,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
-/// <summary>Makes a <typeparamref name="T"/> of each row.</summary>
+/// <summary>Maps each row to a <typeparamref name="T"/>.</summary>
 internal static class RowMapper<T>
 {
     /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>

@@ -83,7 +83,7 @@ public sealed class SqlQuery
     /// <exception cref="ArgumentException">The value's type is not supported as a parameter.</exception>
     public void AppendFormatted<T>(T value, [CallerArgumentExpression(nameof(value))] string expression = "")
     {
-        // The same variable twice is one parameter, unless it has changed in between.
+        // A variable that is used twice becomes one parameter, unless its value changed in between.
         var name = IsName(expression) ? expression : "p1";
         for (var i = 1; _parameters.TryGetValue(name, out var same) && !Equals(same, value); i++)
         {
@@ -94,7 +94,7 @@ public sealed class SqlQuery
         _text.Append('$').Append(name);
     }
 
-    /// <summary>The parameters as the query worker reads them.</summary>
+    /// <summary>Serializes the parameters for the query worker.</summary>
     internal byte[] ParameterBytes()
     {
         var stream = new MemoryStream();

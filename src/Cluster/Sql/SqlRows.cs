@@ -3,9 +3,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Sql;
 
-/// <summary>
-/// The rows of a result. Each is decoded when it is read, so that a large result takes the memory of its bytes and not of its objects.
-/// </summary>
+/// <summary>The rows of a result. Each row is decoded on access, so a large result stays in memory only in its encoded form.</summary>
 internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
 {
     private readonly byte[] _bytes;
@@ -13,10 +11,10 @@ internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
     private readonly int[] _starts;
 
     /// <param name="bytes">The whole result, see <see cref="SqlTableFormat"/>.</param>
-    /// <param name="start">Where in it the cells begin.</param>
-    /// <param name="columns">How many cells a row has.</param>
-    /// <param name="count">How many rows there are.</param>
-    /// <exception cref="InvalidDataException">A newer version wrote it.</exception>
+    /// <param name="start">The offset of the first cell.</param>
+    /// <param name="columns">The number of columns.</param>
+    /// <param name="count">The number of rows.</param>
+    /// <exception cref="InvalidDataException">A newer version wrote the result.</exception>
     public SqlRows(byte[] bytes, int start, int columns, int count)
     {
         (_bytes, _columns, _starts) = (bytes, columns, new int[count]);

@@ -11,7 +11,7 @@ public sealed record SqlStatementResult
     [Id(0)]
     public string Command { get; init; } = "";
 
-    /// <summary>Gets a sentence that tells a person what the statement did.</summary>
+    /// <summary>Gets a human-readable description of what the statement did.</summary>
     [Id(1)]
     public string Message { get; init; } = "";
 
@@ -35,7 +35,7 @@ public sealed record SqlStatementResult
     [Id(6)]
     public TimeSpan Duration { get; init; }
 
-    /// <summary>Gets how the silos shared the statement's query. Null if no query ran, or if the silo has an older version.</summary>
+    /// <summary>Gets how the statement's query was split across silos. Null if no query ran, or if the silo has an older version.</summary>
     [Id(7)]
     public SqlPlan? Plan { get; init; }
 }

@@ -48,10 +48,7 @@ public sealed class SqlTable
     /// </summary>
     public IReadOnlyList<string> Warnings { get; internal set; } = [];
 
-    /// <param name="bytes">See <see cref="SqlTableFormat"/>.</param>
-    /// <param name="silo">The silo that ran the query.</param>
-    /// <param name="duration">How long it took.</param>
-    /// <param name="plan">How the silos shared it.</param>
+    /// <summary>Decodes a result in the format of <see cref="SqlTableFormat"/>.</summary>
     internal static SqlTable Read(byte[] bytes, string silo = "", TimeSpan duration = default, SqlPlan? plan = null)
     {
         var stream = new MemoryStream(bytes);

@@ -1,10 +1,10 @@
 namespace Cluster.Sql;
 
-/// <summary>The client's side of <see cref="ISqlStatementGrain"/>: follows one statement over all its attempts.</summary>
+/// <summary>The client side of <see cref="ISqlStatementGrain"/>. Tracks one statement across all its attempts.</summary>
 internal static class StatementCall
 {
-    /// <summary>Returns the attempt that has ended the statement: with a result, or with an error and no effect.</summary>
-    /// <exception cref="OutcomeUnknownException">An attempt had its permit, and its outcome could not be found out.</exception>
+    /// <summary>Returns the final attempt, which either has a result, or failed without effect.</summary>
+    /// <exception cref="OutcomeUnknownException">An attempt was permitted to commit, and its outcome is unknown.</exception>
     public static async Task<StatementProgress> RunAsync(
         Func<StatementOrder, TimeSpan, Task<StatementProgress?>> ask, StatementOrder order, CancellationToken cancellationToken)
     {

@@ -8,7 +8,7 @@ namespace Cluster.Storage;
 internal static class ConnectionStrings
 {
     /// <summary>The section's own <c>ConnectionString</c>, or the one that its <c>ServiceKey</c> or <c>ConnectionName</c> names.</summary>
-    /// <exception cref="ClusterException">There is none; the message says what to set.</exception>
+    /// <exception cref="ClusterException">No connection string is configured. The message names the missing setting.</exception>
     public static string RequireConnectionString(this IConfiguration settings, IConfigurationSection section)
     {
         if (section["ConnectionString"] is { Length: > 0 } own)

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Storage;
 
-/// <summary>Makes a rename durable: on Unix the folder itself has to be flushed, which .NET has no call for.</summary>
+/// <summary>Makes a rename durable. On Unix this requires flushing the folder, for which .NET has no API.</summary>
 internal static class FolderSync
 {
     private const int ReadOnly = 0;
@@ -26,7 +26,7 @@ internal static class FolderSync
         var error = Sync(descriptor) == 0 ? 0 : Marshal.GetLastPInvokeError();
         _ = Close(descriptor);
 
-        // A file system that cannot flush a folder (some network ones) says so by EINVAL: the rename is as durable as that system makes it.
+        // Some network file systems cannot flush a folder and return EINVAL. Durability then depends on the file system.
         if (error != 0 && (isRequired || error != InvalidArgument))
         {
             throw Failure(folder, error);

@@ -10,7 +10,7 @@ namespace Cluster.Storage;
 
 /// <summary>
 /// Registers the connections that Orleans' Redis providers ask for: an <see cref="IConnectionMultiplexer"/> keyed by the <c>ServiceKey</c>
-/// of each section under <c>Orleans</c> whose <c>ProviderType</c> is Redis. One that the host registered itself is left alone.
+/// of each section under <c>Orleans</c> whose <c>ProviderType</c> is Redis. The host's own registrations take precedence.
 /// </summary>
 internal static class RedisConnections
 {
@@ -37,13 +37,13 @@ internal static class RedisConnections
     private static ConfigurationOptions ParseOptions(string connectionString, TlsCredentials? tls)
     {
         var options = ConfigurationOptions.Parse(connectionString);
-        // A process outlives a restart of Redis: it serves on with what it knows and connects again in the background.
+        // The process must survive a Redis restart. It keeps serving from cached state and reconnects in the background.
         options.AbortOnConnectFail = false;
         options.ReconnectRetryPolicy = new LinearRetry(maxRetryElapsedTimeAllowedMilliseconds: 500);
         if (options.Ssl && tls is not null)
         {
-            // A Redis of the cluster's own has a certificate of the cluster's issuer, and may ask for one; that of a provider has one that
-            // the machine trusts.
+            // A self-hosted Redis has a certificate from the cluster's issuer, and may request a client certificate. A managed Redis has a
+            // certificate that the machine trusts.
             options.CertificateValidation += (_, certificate, chain, errors) =>
                 errors == SslPolicyErrors.None
                     || (certificate is X509Certificate2 shown && errors == SslPolicyErrors.RemoteCertificateChainErrors

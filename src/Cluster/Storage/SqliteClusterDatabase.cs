@@ -4,11 +4,11 @@ namespace Cluster.Storage;
 
 /// <summary>
 /// The embedded database: one SQLite file in which the processes of one machine keep membership and reminders.
-/// Safe for use by many threads and processes at once.
+/// Safe for concurrent use by multiple threads and processes.
 /// </summary>
 /// <remarks>
-/// The file is kept in write-ahead-log mode, so that readers and the one writer do not wait for each other. Every transaction that writes
-/// takes the write lock as it begins: one that begins by reading could be refused the lock later, with no way to wait for it.
+/// The file uses write-ahead logging, so readers and the single writer do not block each other. A write transaction takes the write lock
+/// when it begins, because upgrading a read transaction can fail without waiting for the lock.
 /// </remarks>
 internal sealed class SqliteClusterDatabase(string connectionString) : IDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class SqliteClusterDatabase(string connectionString) : IDisposab
     /// <summary>Runs a unit of work off the caller's scheduler, since SQLite blocks while it waits for locks and for the disk.</summary>
     public Task<T> ReadAsync<T>(Func<SqliteConnection, T> work) => Task.Run(() => InTransaction(work, isWrite: false));
 
-    /// <summary>Runs a unit of work that writes: all of it happens, or nothing if it throws.</summary>
+    /// <summary>Runs a unit of work in a write transaction, which is rolled back if the work throws.</summary>
     public Task<T> WriteAsync<T>(Func<SqliteConnection, T> work) => Task.Run(() => InTransaction(work, isWrite: true));
 
     public void Dispose() => _source.Dispose();

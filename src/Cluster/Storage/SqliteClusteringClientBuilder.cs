@@ -8,7 +8,7 @@ using Orleans.Providers;
 
 namespace Cluster.Storage;
 
-/// <summary>Answers <c>Orleans:Clustering:ProviderType=Sqlite</c> in a client.</summary>
+/// <summary>Configures a client for <c>Orleans:Clustering:ProviderType=Sqlite</c>.</summary>
 internal sealed class SqliteClusteringClientBuilder : IProviderBuilder<IClientBuilder>
 {
     public void Configure(IClientBuilder builder, string? name, IConfigurationSection configurationSection)

@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Cluster.Storage;
 
-/// <summary>One-line commands with positional names: the first value is <c>$1</c>.</summary>
+/// <summary>Runs commands with positional parameters. The first value is <c>$1</c>.</summary>
 internal static class SqliteCommands
 {
     public static int Execute(this SqliteConnection connection, string sql, params ReadOnlySpan<object?> values)

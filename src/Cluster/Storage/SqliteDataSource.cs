@@ -3,12 +3,12 @@ using Microsoft.Data.Sqlite;
 
 namespace Cluster.Storage;
 
-/// <summary>Opens connections to the embedded database that wait for each other as they should.</summary>
+/// <summary>Opens connections to the embedded database, with a busy timeout for lock contention.</summary>
 internal sealed class SqliteDataSource : DbDataSource
 {
     /// <summary>
-    /// SQLite's own wait for a lock, which looks again after 1, 2, 5 ... ms. Beyond it the driver waits on, in steps of 150 ms, until the
-    /// command's time-out: by itself it would take such a step at the first collision.
+    /// Enables SQLite's busy handler, which retries a lock after 1, 2, 5 ... ms. After that, the driver retries every 150 ms until the
+    /// command times out. Without the handler, the first conflict would already cost 150 ms.
     /// </summary>
     private const string Wait = "PRAGMA busy_timeout = 5000";
 
@@ -31,7 +31,7 @@ internal sealed class SqliteDataSource : DbDataSource
 
     public override string ConnectionString { get; }
 
-    /// <summary>Makes the folder that the file is to lie in.</summary>
+    /// <summary>Creates the database file's parent folder.</summary>
     public void CreateFolder() => Directory.CreateDirectory(Path.GetDirectoryName(File)!);
 
     public SqliteConnection Open() => (SqliteConnection)OpenDbConnection();
@@ -54,11 +54,11 @@ internal sealed class SqliteDataSource : DbDataSource
         }
     }
 
-    // The driver has no asynchronous way in; a file opens at once.
+    // The driver has no asynchronous open, and opening a file is fast.
     protected override ValueTask<DbConnection> OpenDbConnectionAsync(CancellationToken cancellationToken = default) =>
         new(OpenDbConnection());
 
-    /// <summary>Closes what the driver keeps open for the next use.</summary>
+    /// <summary>Closes the driver's pooled connections.</summary>
     protected override void Dispose(bool disposing)
     {
         using var any = new SqliteConnection(ConnectionString);

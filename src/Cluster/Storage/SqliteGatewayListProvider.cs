@@ -6,7 +6,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Storage;
 
-/// <summary>Tells a client the gateways of the silos that the embedded membership table calls active.</summary>
+/// <summary>Lists the gateways of the active silos in the embedded membership table.</summary>
 internal sealed class SqliteGatewayListProvider(
     SqliteClusterDatabase database, IOptions<ClusterOptions> cluster, IOptions<GatewayOptions> gateways) : IGatewayListProvider
 {

@@ -1,6 +1,6 @@
 namespace Cluster.Storage;
 
-/// <summary>The script that creates the tables of the embedded database; it may run at any time, any number of times.</summary>
+/// <summary>The idempotent script that creates the tables of the embedded database. It is safe to run at any time.</summary>
 internal static class SqliteSchema
 {
     public static string Script { get; } = Read("Cluster.Storage.cluster.sqlite.sql");

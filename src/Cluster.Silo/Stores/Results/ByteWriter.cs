@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Silo.Stores.Results;
 
-/// <summary>Collects bytes and hands them to <c>take</c> in large pieces. For one thread at a time.</summary>
+/// <summary>Buffers bytes and passes them to <c>take</c> in large chunks. Not thread-safe.</summary>
 internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
 {
     private const int LongestNumber = 20;
@@ -39,7 +39,7 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
 
     public void Write(long value)
     {
-        // Where keys are many, most occur once.
+        // Fast path for counts: in a result with many keys, most keys occur once.
         if (value is >= 0 and <= 9)
         {
             Write((byte)('0' + value));

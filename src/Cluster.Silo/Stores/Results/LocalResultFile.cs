@@ -32,7 +32,7 @@ internal sealed class LocalResultFile : ResultFile
         }
     }
 
-    /// <summary>Deletes what the attempts of a job left that died before they could.</summary>
+    /// <summary>Deletes the temporary files left by a job's crashed attempts.</summary>
     public static void DeleteTemporaries(string path, string jobId)
     {
         var folder = Path.GetDirectoryName(path)!;
@@ -65,6 +65,6 @@ internal sealed class LocalResultFile : ResultFile
         FolderSync.Flush(Path.GetDirectoryName(_final)!);
     }
 
-    /// <summary>Begins with a dot, so that no job takes it for an input.</summary>
+    /// <summary>The prefix starts with a dot, so that jobs do not read the file as an input.</summary>
     private static string TemporaryPrefix(string path, string jobId) => $".{Path.GetFileName(path)}.{jobId}.";
 }

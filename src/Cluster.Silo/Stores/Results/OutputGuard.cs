@@ -33,7 +33,7 @@ internal sealed class OutputGuard(FileGuard guard, TargetGuard targets, FileStor
         }
     }
 
-    /// <summary>Returns the output's path as a listing would spell it.</summary>
+    /// <summary>Validates the output, and returns its path in the form that listings use.</summary>
     /// <exception cref="ResultException">The output cannot be written.</exception>
     public async Task<string?> CheckAsync(string? output, CancellationToken cancellationToken)
     {

@@ -5,7 +5,7 @@ namespace Cluster.Silo.Stores.Results;
 /// <summary>
 /// The file of a result. Its path has the previous content until the commit, and the whole result afterwards. Writing blocks.
 /// </summary>
-/// <exception cref="ResultException">Of all members: the file cannot be written.</exception>
+/// <exception cref="ResultException">Thrown by any member if the file cannot be written.</exception>
 internal abstract class ResultFile : IAsyncDisposable
 {
     private readonly string _path;

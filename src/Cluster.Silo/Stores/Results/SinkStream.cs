@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Stores.Results;
 
-/// <summary>Hands on what is written to it.</summary>
+/// <summary>A write-only stream that forwards bytes to a delegate.</summary>
 internal sealed class SinkStream(Action<ReadOnlySpan<byte>> write) : Stream
 {
     public override bool CanRead => false;

@@ -113,7 +113,7 @@ internal static class Checkpoints
             leaf.MaxRepetitionLevel > 0 ? Array.ConvertAll(cells, cell => cell.Repetition) : (ReadOnlyMemory<int>?)null,
             cancellationToken);
 
-    /// <summary>An object for each row that has one of the wanted fields. No boolean of a checkpoint matters to a reader.</summary>
+    /// <summary>Builds an object for each row that has one of the wanted fields. Skips booleans, which readers do not need.</summary>
     private static async Task<JsonNode?[]> AssembleAsync(
         ParquetRowGroupReader group, IReadOnlyList<Field> fields, IReadOnlyList<Field> wanted, CancellationToken cancellationToken)
     {

@@ -14,13 +14,13 @@ internal sealed partial class DeltaLog(FileStore store, string root)
 {
     public const string Folder = "_delta_log/";
 
-    /// <summary>How many requests to the store run at once.</summary>
+    /// <summary>The maximum number of concurrent requests to the store.</summary>
     public const int Parallelism = 16;
 
     /// <summary>A shorter log is listed, which takes one request and also finds gaps.</summary>
     private const int LongLog = 1000;
 
-    /// <summary>This many versions behind, a reader is faster from a checkpoint.</summary>
+    /// <summary>A reader that lags by more than this many versions restarts from a checkpoint, which is faster.</summary>
     private const int FarBehind = 200;
 
     public FileStore Store => store;
@@ -47,7 +47,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     public async Task<IReadOnlyList<LogAction>> ReadCommitAsync(long version, CancellationToken cancellationToken) =>
         await FindAsync(CommitKey(version), cancellationToken) is { } commit ? await ReadAsync(commit, cancellationToken) : [];
 
-    /// <summary>Creates a version. Returns false if another writer has it.</summary>
+    /// <summary>Creates a version. Returns false if another writer has already committed it.</summary>
     public Task<bool> TryCommitAsync(long version, IEnumerable<LogAction> actions, CancellationToken cancellationToken)
     {
         var lines = string.Concat(actions.Select(action => JsonSerializer.Serialize(action, LogAction.Json) + "\n"));
@@ -65,7 +65,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         }
     }
 
-    /// <summary>The files that no version since a time needs, oldest first. They must be deleted in that order.</summary>
+    /// <summary>Returns the files that only expired versions need, oldest first. They must be deleted in that order.</summary>
     public IEnumerable<StoredFile> ExpiredAmong(IEnumerable<StoredFile> listed, DateTimeOffset expiry)
     {
         var files = listed.ToList();
@@ -79,7 +79,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         return derived.Concat(old.Where(file => file.Version < kept).Select(file => file.File));
     }
 
-    /// <summary>All parts of the newest checkpoint that has all its parts.</summary>
+    /// <summary>Returns the parts of the newest complete checkpoint.</summary>
     private static LogFile[] NewestCheckpoint(IEnumerable<LogFile> files) =>
     [
         .. files.Where(file => file.Parts > 0).GroupBy(file => (file.Version, file.Parts, file.File.Key.Length))
@@ -99,7 +99,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     [GeneratedRegex("\"version\" *: *([0-9]{1,18})")]
     private static partial Regex HintedVersion();
 
-    /// <summary>Reads the commits after a state without listing the log. Returns null if the state is of no use.</summary>
+    /// <summary>Reads the commits after a state without listing the log. Returns null if the state is too old or no longer valid.</summary>
     private async Task<LogState?> AdvanceAsync(LogState start, long version, CancellationToken cancellationToken)
     {
         var state = start;
@@ -135,7 +135,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         }
         catch (StoreException e) when (e.IsChanged)
         {
-            // A writer has just replaced the hint. The listing needs none.
+            // A writer has just replaced the hint. Fall back to listing the log.
             return null;
         }
     }
@@ -191,7 +191,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         }
         catch (Exception e) when (e is not (OperationCanceledException or OutOfMemoryException))
         {
-            // The Parquet library reports damage with many types of exception.
+            // The Parquet library throws many exception types for a corrupt file.
             throw new TableException($"The log file {store.PathOf(file.File.Key)} is damaged. Restore it from a copy. {e.Message}", e);
         }
     }

@@ -61,7 +61,7 @@ internal sealed record MetadataAction(
 
 internal sealed record FileFormat(string Provider, IReadOnlyDictionary<string, string?>? Options = null);
 
-/// <summary>How far a writer has come. It is committed together with the writer's files.</summary>
+/// <summary>A writer's progress, committed atomically with its files.</summary>
 internal sealed record TransactionAction(string AppId, long Version, long? LastUpdated = null);
 
 internal sealed record AddAction(

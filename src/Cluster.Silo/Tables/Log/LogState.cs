@@ -6,7 +6,7 @@ namespace Cluster.Silo.Tables;
 /// <summary>The result of replaying a log up to a version. Versions share their memory, so a commit costs only its own size.</summary>
 internal sealed record LogState
 {
-    /// <summary>Begins the application ID of a transaction that records an operation, with the version that it committed.</summary>
+    /// <summary>The application ID prefix of a transaction action that records which version an operation committed.</summary>
     public const string OperationPrefix = "cluster-operation-";
 
     private const int RememberedOperations = 10_000;
@@ -71,7 +71,7 @@ internal sealed record LogState
         };
     }
 
-    /// <summary>Forgets the oldest operations, and the tombstones from before a time in Unix milliseconds.</summary>
+    /// <summary>Removes the oldest operations, and the tombstones older than a time in Unix milliseconds.</summary>
     public LogState Trim(long expiry) => this with
     {
         Tombstones = Tombstones.RemoveRange(Tombstones.Where(entry => entry.Value.DeletionTimestamp < expiry).Select(entry => entry.Key)),

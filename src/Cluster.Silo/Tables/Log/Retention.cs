@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>How long a table keeps what its newest version does not need. Other engines read the same settings.</summary>
+/// <summary>How long a table keeps the files and commits of old versions. Other engines read the same settings.</summary>
 internal static class Retention
 {
     public const string FilesSetting = "delta.deletedFileRetentionDuration";
@@ -11,10 +11,10 @@ internal static class Retention
     /// <summary>Also the age below which a file that is not in the log may belong to a running write.</summary>
     public static readonly TimeSpan Standard = TimeSpan.FromDays(7);
 
-    /// <summary>Vacuum may delete the files of an older write. The spare day allows for clocks that differ.</summary>
+    /// <summary>Vacuum may delete the files of an older write. The one-day margin allows for clock skew.</summary>
     public static readonly TimeSpan LongestWrite = Standard - TimeSpan.FromDays(1);
 
-    /// <summary>A stream's file that is merged within this time leaves no tombstone. Vacuum goes by the file's age then.</summary>
+    /// <summary>A stream's file that is merged within this time leaves no tombstone. Vacuum uses the file's age instead.</summary>
     public static readonly TimeSpan ShortLife = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan Forever = TimeSpan.FromDays(36_500);
@@ -23,7 +23,7 @@ internal static class Retention
 
     public static TimeSpan OfLog(LogState state) => state.Setting(LogSetting) is { } text ? Parse(text) : TimeSpan.FromDays(30);
 
-    /// <summary>Parses a text such as <c>interval 2 weeks</c>. An unknown form keeps everything.</summary>
+    /// <summary>Parses a string such as <c>interval 2 weeks</c>. An unrecognized format means unlimited retention.</summary>
     private static TimeSpan Parse(string text)
     {
         var words = text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries).SkipWhile(word => word == "interval");

@@ -4,7 +4,7 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>The part of Delta Lake that Cluster supports. Everything else is refused by name.</summary>
+/// <summary>The subset of Delta Lake that Cluster supports. Any other feature is rejected with an error that names it.</summary>
 internal static partial class TableSubset
 {
     private const string LocalTimes = "timestampNtz";
@@ -14,7 +14,7 @@ internal static partial class TableSubset
     private static readonly string[] ReaderFeatures = [LocalTimes, "vacuumProtocolCheck", "columnMapping"];
     private static readonly string[] WriterFeatures = [LocalTimes, "vacuumProtocolCheck", .. FeaturesOfWriter2];
 
-    /// <summary>The lowest protocol that has the features of an earlier one, and holds a schema.</summary>
+    /// <summary>Returns the lowest protocol that supports a schema and keeps the features of the earlier protocol.</summary>
     public static ProtocolAction ProtocolFor(TableSchema schema, ProtocolAction? earlier)
     {
         var hasLocalTimes = schema.Columns.Any(column => $"\"{column.Type}\"".Contains("\"timestamp_ntz\"", StringComparison.Ordinal));
@@ -25,7 +25,7 @@ internal static partial class TableSubset
             : earlier ?? new(1, 2);
     }
 
-    /// <summary>The schema of a table that can be read.</summary>
+    /// <summary>Returns a table's schema, or throws if Cluster cannot read the table.</summary>
     public static TableSchema SchemaOf(string location, LogState state)
     {
         if (state is not { Protocol: { } protocol, Metadata: { SchemaString: { } text } metadata })
@@ -62,7 +62,7 @@ internal static partial class TableSubset
         }
     }
 
-    /// <summary>A file's value in a partition column. An empty text means null.</summary>
+    /// <summary>Returns a file's value in a partition column. An empty string in the log means null.</summary>
     public static string? PartitionValue(string location, TableColumn column, AddAction file)
     {
         var text = file.PartitionValues?.FirstOrDefault(entry => entry.Key.Equals(column.Name, StringComparison.OrdinalIgnoreCase)).Value;
@@ -106,7 +106,7 @@ internal static partial class TableSubset
     [GeneratedRegex("^[A-Za-z][A-Za-z0-9+.-]*:")]
     private static partial Regex Scheme();
 
-    /// <summary>Without a zone, Spark means its session's, which the log lacks. deltalake means UTC, and writes six places.</summary>
+    /// <summary>Spark writes zoneless times in its session's zone, which the log omits. deltalake writes UTC with six decimals.</summary>
     private static bool IsUtc(string time, AddAction file) =>
         time.EndsWith('Z') || (SixPlaces().IsMatch(time) && !SparkFile().IsMatch(file.Path));
 

@@ -53,7 +53,7 @@ internal abstract class ColumnBuffer(TableColumn column, DataField described)
 
     public abstract Task WriteAsync(ParquetRowGroupWriter group, CancellationToken cancellationToken);
 
-    /// <summary>Returns the range of the values written, and begins the next file's.</summary>
+    /// <summary>Returns the range of the values written, and resets it for the next file.</summary>
     public abstract ColumnRange TakeRange();
 }
 

@@ -3,7 +3,7 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>Compiled code that turns records into the values of a table's columns. It throws for a value that would change.</summary>
+/// <summary>Compiled code that converts records to a table's column values. Throws if a conversion would be lossy.</summary>
 internal sealed class RecordColumns<T>
 {
     private readonly Func<T, ColumnBuffer[], long> _add;
@@ -46,7 +46,7 @@ internal sealed class RecordColumns<T>
         return texts;
     }
 
-    /// <summary>Throws what writing the item would throw.</summary>
+    /// <summary>Validates an item. Throws the same exceptions as writing it.</summary>
     public void Check(T item)
     {
         PartitionOf(item);

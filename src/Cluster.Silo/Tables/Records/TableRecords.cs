@@ -4,7 +4,7 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Tables;
 
-/// <summary>Takes the place of a property, for rows that have no type of their own. The function reads its value from a row.</summary>
+/// <summary>A substitute for a property, for rows without a record type. The delegate reads the value from a row.</summary>
 internal sealed record RowField(TableColumn Column, Delegate Read);
 
 /// <summary>Matches the properties of a record type with the columns of a table.</summary>
@@ -36,7 +36,7 @@ internal static class TableRecords
     /// <param name="record">The record type.</param>
     /// <param name="partitionBy">The partition columns. For an existing table, either none or its own.</param>
     /// <param name="existing">The schema of the table to append to.</param>
-    /// <param name="fields">What is written instead of the type's properties.</param>
+    /// <param name="fields">The fields to write instead of the type's properties.</param>
     public static TableSchema SchemaFor(Type record, IReadOnlyList<string> partitionBy, TableSchema? existing, RowField[]? fields = null)
     {
         var item = Expression.Parameter(record);
@@ -90,7 +90,7 @@ internal static class TableRecords
     private static TableColumn? Find(string name, IReadOnlyList<TableColumn> columns) =>
         columns.ElementAtOrDefault(ColumnNames.IndexOf(name, [.. columns.Select(column => column.Name)]));
 
-    /// <summary>Whether a column holds a property's values exactly, as far as they are within its range.</summary>
+    /// <summary>Returns whether a column can store a property's values exactly, provided that they are within its range.</summary>
     private static bool Fits(string property, string column) => property == column
         || (property, column) is ("byte" or "short" or "integer" or "float", "double") or ("timestamp_ntz", "timestamp")
         || (TableTypes.IsInteger(property) && TableTypes.IsInteger(column))

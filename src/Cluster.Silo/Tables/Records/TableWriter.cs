@@ -5,7 +5,7 @@ using Cluster.Silo.Stores;
 namespace Cluster.Silo.Tables;
 
 /// <summary>Writes any number of records to a table's data files, in bounded memory. It blocks, so it runs on worker threads.</summary>
-/// <remarks>The records of a partitioned table wait in a scratch file, so that their order does not affect the number of files.</remarks>
+/// <remarks>Records of a partitioned table spill to a scratch file, so that their order does not affect the number of files.</remarks>
 internal sealed class TableWriter<T> : IDisposable
 {
     public const int MaxPartitions = 10_000;
