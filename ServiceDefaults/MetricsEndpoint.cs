@@ -15,7 +15,9 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
     /// <summary>The library's own boundaries are meant for milliseconds.</summary>
     private static readonly double[] Seconds = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60, 600];
 
-    /// <summary>Orleans' other instruments work for each message, or have units and labels that Prometheus' conventions forbid.</summary>
+    /// <summary>
+    /// Orleans' other instruments add per-message overhead, or have units and labels that Prometheus' conventions forbid.
+    /// </summary>
     private static readonly Dictionary<string, string> OfOrleans = new(StringComparer.Ordinal)
     {
         ["orleans-catalog-activations"] = "Grains that are active on this silo, by type.",
@@ -53,7 +55,7 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
             ? new MetricStreamConfiguration { Description = description }
             : MetricStreamConfiguration.Drop,
 
-        // Prometheus keeps the suffix _count for histograms.
+        // Prometheus reserves the suffix _count for histograms.
         { Name: "dotnet.assembly.count" or "dotnet.process.cpu.count" or "dotnet.timer.count" } => MetricStreamConfiguration.Drop,
         Histogram<double> { Unit: "s", Advice: null } => new ExplicitBucketHistogramConfiguration { Boundaries = Seconds },
         _ => null,

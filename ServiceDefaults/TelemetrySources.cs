@@ -26,7 +26,7 @@ internal static class TelemetrySources
         request.Request.Path.Value is not ("/health" or "/alive" or "/settled" or MetricsEndpoint.Path)
         && !request.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal);
 
-    /// <summary>Whether a request goes to the control API of the AppHost, which is watched for as long as a process lives.</summary>
+    /// <summary>Whether a request targets the AppHost's control API, which a process watches for its whole lifetime.</summary>
     public static bool IsControl(HttpRequestMessage request, string? control) =>
         control is not null && request.RequestUri?.AbsoluteUri.StartsWith(control, StringComparison.OrdinalIgnoreCase) == true;
 }

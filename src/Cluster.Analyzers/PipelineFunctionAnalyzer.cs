@@ -8,13 +8,13 @@ using Microsoft.CodeAnalysis.Operations;
 namespace Cluster.Analyzers;
 
 /// <summary>
-/// Marks what a function that is given to a pipeline uses and the silos cannot get: <c>this</c>, services, streams, locks. Starting such a
-/// pipeline throws; here it shows while it is written.
+/// Reports captures in pipeline functions that cannot be sent to the silos: <c>this</c>, services, streams and locks. Such a pipeline would
+/// throw when it starts.
 /// </summary>
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
 {
-    /// <summary>The rule's identity, for settings of its severity.</summary>
+    /// <summary>The diagnostic ID, for configuring its severity.</summary>
     public const string Id = "CLUSTER001";
 
     private static readonly string[] Datasets =
@@ -109,7 +109,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     private static void Report(OperationAnalysisContext context, IOperation at, string what, string why) =>
         context.ReportDiagnostic(Diagnostic.Create(Rule, at.Syntax.GetLocation(), what, why));
 
-    /// <summary>What a function uses, and the local functions that it calls.</summary>
+    /// <summary>Checks the captures of a function and of the local functions that it calls.</summary>
     private sealed class Use(OperationAnalysisContext context)
     {
         private readonly List<IOperation> _functions = [];
@@ -132,7 +132,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
                         Check(called);
                         break;
 
-                    // The object that an initializer or an anonymous type makes is none of outside.
+                    // Only the containing instance is a capture, unlike the implicit receiver of an initializer or anonymous type.
                     case IInstanceReferenceOperation { ReferenceKind: InstanceReferenceKind.ContainingTypeInstance } self
                         when _reported.Add(null):
                         Report(context, self, "'this'", "it is an object of your program");
@@ -157,7 +157,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
             }
         }
 
-        /// <summary>Whether a variable is declared in the function, which makes it anew on the silo.</summary>
+        /// <summary>Whether a variable is declared inside the function, and is therefore not captured.</summary>
         private bool IsOwn(ISymbol variable) => variable.DeclaringSyntaxReferences.Any(reference => _functions.Exists(function =>
             reference.SyntaxTree == function.Syntax.SyntaxTree && function.Syntax.FullSpan.Contains(reference.Span)));
     }

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis;
 namespace Cluster.Analyzers;
 
 /// <summary>
-/// Which values can be sent to the silos: what <c>Cluster.Data.Pipelines.CodecSet</c> takes. In doubt a type passes; the start of the
-/// pipeline looks again.
+/// Determines which types can be sent to the silos, following the rules of <c>CodecSet</c>. Uncertain types are accepted, because the
+/// pipeline checks them again when it starts.
 /// </summary>
 internal static class Sending
 {
@@ -79,7 +79,7 @@ internal static class Sending
         type.GetMembers().OfType<IPropertySymbol>().Select(property => Obstacle(property.Type, seen))
             .FirstOrDefault(obstacle => obstacle is not null);
 
-    /// <summary>A record or class can be sent when properties and public fields are all that it has.</summary>
+    /// <summary>A record or class can be sent if all its state is in properties and public fields.</summary>
     private static string? ObstacleOfState(INamedTypeSymbol type, HashSet<ITypeSymbol> seen)
     {
         for (var at = type; at is not null

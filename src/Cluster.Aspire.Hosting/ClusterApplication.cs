@@ -47,7 +47,7 @@ public static class ClusterApplication
             .AddProvider(new LogStoreLoggerProvider(run.Logs))
             .AddFilter<ConsoleLoggerProvider>(null, LogLevel.Error)
             .AddFilter<ConsoleLoggerProvider>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None)
-            .AddFilter<ConsoleLoggerProvider>("Aspire.Hosting.Dcp", LogLevel.None)); // The state of the resource says it in a line.
+            .AddFilter<ConsoleLoggerProvider>("Aspire.Hosting.Dcp", LogLevel.None)); // The resource's state already shows these errors.
         return builder;
     }
 

@@ -33,7 +33,7 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
         return new ClusterSettings(client, settings);
     }
 
-    /// <summary>Some variables of a resource. Others may have no value until the resource starts.</summary>
+    /// <summary>Evaluates only the selected variables of a resource. Others may have no value until it starts.</summary>
     public static async Task<Dictionary<string, string?>> VariablesOfAsync(
         IResource resource, DistributedApplicationExecutionContext execution, Func<string, bool> isWanted, CancellationToken token)
     {

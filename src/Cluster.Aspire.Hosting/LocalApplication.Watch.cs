@@ -6,7 +6,7 @@ namespace Cluster.AspireHosting;
 /// <summary>Monitors the resources and their output, and restarts crashed ones.</summary>
 internal sealed partial class LocalApplication
 {
-    /// <summary>Returns when the token is cancelled.</summary>
+    /// <summary>Runs until the token is canceled.</summary>
     public async Task WatchAsync(CancellationToken stoppingToken)
     {
         await foreach (var change in _notifications.WatchAsync(stoppingToken))
@@ -68,7 +68,7 @@ internal sealed partial class LocalApplication
     private async Task FollowOutputAsync(ShownResource resource, string instance, CancellationToken stoppingToken)
     {
         const string remark = "[sys] ";
-        var hasProcess = resource.Resource is ContainerResource; // What its engine says before it runs is what keeps it from running.
+        var hasProcess = resource.Resource is ContainerResource; // Keep the container engine's output, which explains a failed start.
         await foreach (var lines in _loggers.WatchAsync(instance).WithCancellation(stoppingToken))
         {
             foreach (var line in lines)
@@ -86,7 +86,7 @@ internal sealed partial class LocalApplication
         }
     }
 
-    /// <summary>Aspire puts the time before each line, and so does the log store.</summary>
+    /// <summary>Removes Aspire's timestamp, because the log store adds its own.</summary>
     private static string WithoutTime(string line) =>
         line.IndexOf(' ', StringComparison.Ordinal) is > 19 and var end && line[4] == '-' && line[10] == 'T'
             && DateTime.TryParse(line.AsSpan(0, end), out _)

@@ -155,7 +155,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         }
     }
 
-    /// <summary>Stops a client of the cluster, which the control API need not show. Returns when its process has ended.</summary>
+    /// <summary>Stops a client, even one that the control API does not list, and waits for its process to exit.</summary>
     public async Task StopClientAsync(IResource client, CancellationToken cancellationToken)
     {
         if (client.HasAnnotationOfType<ShownAnnotation>())

@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Terminal;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>How silos, the dashboard and clients run on this machine.</summary>
+/// <summary>Configures silos, the dashboard and clients to run on this machine.</summary>
 internal static class LocalPrograms
 {
     public static T? Instance<T>(this IDistributedApplicationBuilder builder)
@@ -59,7 +59,7 @@ internal static class LocalPrograms
         var project = (program.Resource as ProjectResource)?.GetProjectMetadata();
         if (project is not null && ClusterApplication.OptionsOf(builder) is not null)
         {
-            // Aspire would call "dotnet run", which takes seconds. Other AppHosts keep that, since an IDE attaches its debugger by it.
+            // Bypass "dotnet run", which takes seconds. Other AppHosts keep it, because IDEs need it to attach a debugger.
             var assembly = builder.AssemblyOf(project);
             program.WithAnnotation(
                 new ExecutableAnnotation { Command = DotnetHost.Find(), WorkingDirectory = Path.GetDirectoryName(assembly)! })
@@ -73,7 +73,7 @@ internal static class LocalPrograms
             .WithEnvironment(context => AddVariables(context.EnvironmentVariables, run, name));
     }
 
-    /// <summary>The assembly that the AppHost's build made of a project.</summary>
+    /// <summary>Returns the path of a referenced project's output assembly.</summary>
     public static string AssemblyOf(this IDistributedApplicationBuilder builder, IProjectMetadata project) =>
         builder.Recorded($"Cluster.Assembly:{project.ProjectPath}") ?? throw new DistributedApplicationException(
             $"The assembly of {project.ProjectPath} is not known. Reference it from the AppHost, and give it one TargetFramework.");

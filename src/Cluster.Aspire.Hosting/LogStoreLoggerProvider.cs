@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>Keeps what Aspire logs beside the logs of its resources, under the name <c>apphost</c>.</summary>
+/// <summary>Writes Aspire's own log to the log store, under the name <c>apphost</c>.</summary>
 internal sealed class LogStoreLoggerProvider(LogStore store) : ILoggerProvider
 {
     public ILogger CreateLogger(string categoryName) => new StoreLogger(store);

@@ -6,7 +6,7 @@ using Cluster.LocalHosting.Servers;
 
 namespace Cluster.AspireHosting;
 
-/// <summary>A store as Orleans' configuration names it.</summary>
+/// <summary>A storage provider in Orleans' configuration.</summary>
 internal sealed record Store(string Name, string ProviderType, ReferenceExpression ConnectionString)
 {
     public static Store InFolder(string name, string folder) =>
@@ -81,7 +81,7 @@ internal static class StorageExtensions
             cluster.Use(await cluster.ApplicationBuilder.AddServerAsync(name, driver), driver.ProviderType);
     }
 
-    /// <summary>Containers with volumes and a password of the data folder's own, so that each folder finds its data again.</summary>
+    /// <summary>Adds containers. Each data folder has its own volumes and password, so its data survives across runs.</summary>
     private static async Task AddContainersAsync(this IResourceBuilder<ClusterResource> cluster, string folder, ProcessLauncher programs)
     {
         var builder = cluster.ApplicationBuilder;

@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Sizes as people write them. Read: <c>65536</c>, <c>64k</c>, <c>16MiB</c>, <c>1g</c> (powers of 1024). Written: powers of 1000, as disks
-/// and networks are measured, so that a rate times a time is a size.
+/// Parses sizes such as <c>65536</c>, <c>64k</c>, <c>16MiB</c> and <c>1g</c> in powers of 1024. Formats sizes and rates in powers of 1000,
+/// as disks and networks are measured, so that a rate times a duration equals the size.
 /// </summary>
 internal static class ByteSize
 {

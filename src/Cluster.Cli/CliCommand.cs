@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli;
 
-/// <summary>A command with its examples; what it does is in <see cref="RunAsync"/>, which throws to fail.</summary>
+/// <summary>A command with usage examples. <see cref="RunAsync"/> reports failure by throwing.</summary>
 internal abstract class CliCommand : Command
 {
     protected CliCommand(string name, string description) : base(name, description)
@@ -19,6 +19,6 @@ internal abstract class CliCommand : Command
     public virtual TimeSpan? TerminationTimeoutOf(CommandContext context) => TerminationTimeout;
 
     /// <summary>Runs the command and returns its exit code.</summary>
-    /// <exception cref="CommandFailedException">It failed, with the exit code and the message to show.</exception>
+    /// <exception cref="CommandFailedException">The command failed.</exception>
     public abstract Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken);
 }

@@ -52,11 +52,11 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
         }
     }
 
-    /// <summary>Writes the command's one document; <paramref name="type"/> is of <see cref="CliJson.Documents"/>.</summary>
+    /// <summary>Writes the command's JSON document. Take <paramref name="type"/> from <see cref="CliJson.Documents"/>.</summary>
     public void WriteDocument<T>(T document, JsonTypeInfo<T> type) =>
         Terminal.Output.WriteLine(JsonSerializer.Serialize(document, type));
 
-    /// <summary>Writes one line of a followed stream, at once; <paramref name="type"/> is of <see cref="CliJson.Lines"/>.</summary>
+    /// <summary>Writes one JSON line immediately. Take <paramref name="type"/> from <see cref="CliJson.Lines"/>.</summary>
     public void WriteJsonLine<T>(T document, JsonTypeInfo<T> type)
     {
         Terminal.Output.WriteLine(JsonSerializer.Serialize(document, type));

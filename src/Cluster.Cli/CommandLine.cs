@@ -71,7 +71,7 @@ internal sealed class CommandLine
     /// <summary>All commands with their options.</summary>
     public RootCommand Root { get; }
 
-    /// <summary>How to reach the silos; tests put a cluster of their own here.</summary>
+    /// <summary>Connects to the silos. Tests substitute their own cluster.</summary>
     public Func<ClusterLocation, TextWriter?, CancellationToken, Task<ClusterConnection>> ConnectAsync { get; init; } =
         ClusterConnection.OpenAsync;
 

@@ -1,6 +1,6 @@
 namespace Cluster.Cli;
 
-/// <summary>Durations in the one or two units that a person reads at a glance.</summary>
+/// <summary>Formats durations with at most two units.</summary>
 internal static class Duration
 {
     public static string Format(TimeSpan duration) => duration switch

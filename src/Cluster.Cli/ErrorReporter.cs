@@ -13,16 +13,14 @@ namespace Cluster.Cli;
 /// <summary>Turns failures into a message (or a JSON document) on stderr and an exit code.</summary>
 internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
 {
-    /// <summary>The command line itself was wrong.</summary>
+    /// <summary>Reports a usage error.</summary>
     public int Report(UsageError wrong)
     {
         Write(ExitCode.Usage, wrong.Message, $"{wrong.Question} Run '{wrong.Command} --help' for usage.".TrimStart(), null);
         return ExitCode.Usage;
     }
 
-    /// <summary>The command failed.</summary>
-    /// <param name="exception">Why.</param>
-    /// <param name="parsed">The command line, or null when it was not understood.</param>
+    /// <summary>Reports a failed command. The parse result is null if parsing failed.</summary>
     public int Report(Exception exception, ParseResult? parsed)
     {
         var (exitCode, message) = Describe(exception);
@@ -62,7 +60,7 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
         _ => "failed",
     };
 
-    /// <summary>Where to look for what was not found.</summary>
+    /// <summary>Suggests the command that lists items of the missing kind.</summary>
     private static string? Hint(Exception exception) => exception switch
     {
         JobNotFoundException => "Run 'cluster jobs' to list the jobs.",

@@ -3,7 +3,7 @@ namespace Cluster.Cli;
 /// <summary>The CLI's exit codes. Scripts rely on them, so their meanings must not change.</summary>
 internal static class ExitCode
 {
-    /// <summary>Done.</summary>
+    /// <summary>The command succeeded.</summary>
     public const int Ok = 0;
 
     /// <summary>The operation was refused or failed; nothing is in doubt.</summary>

@@ -19,7 +19,7 @@ internal sealed class Interruption : IDisposable
     /// <param name="terminalAttached">
     /// True when a terminal sends its signals to the child as well, so that it must not get them twice.
     /// </param>
-    /// <param name="cancellationToken">Cancels too.</param>
+    /// <param name="cancellationToken">An additional source of cancellation.</param>
     public Interruption(bool terminalAttached, CancellationToken cancellationToken)
     {
         _terminalAttached = terminalAttached;
@@ -33,7 +33,7 @@ internal sealed class Interruption : IDisposable
         ];
     }
 
-    /// <summary>Cancelled by the first signal.</summary>
+    /// <summary>Canceled by the first signal.</summary>
     public CancellationToken Token => _cancelled.Token;
 
     /// <summary>Forwards signals to a child, including one that has already arrived.</summary>

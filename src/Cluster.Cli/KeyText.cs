@@ -4,8 +4,7 @@ using System.Text;
 namespace Cluster.Cli;
 
 /// <summary>
-/// Keys come from files that anyone may have written: shown on a terminal, their control characters must not move its cursor,
-/// and a word of 100 kB must not fill it.
+/// Makes untrusted keys safe for a terminal, so that control characters cannot move the cursor and long keys cannot fill the screen.
 /// </summary>
 internal static class KeyText
 {

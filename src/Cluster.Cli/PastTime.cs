@@ -4,17 +4,16 @@ using System.Text.RegularExpressions;
 namespace Cluster.Cli;
 
 /// <summary>
-/// A moment in the past as people write it: <c>15m</c> for 15 minutes ago, with s, m, h or d; or a date with or without a time, in UTC
-/// unless it says otherwise.
+/// Parses a past time: an age in s, m, h or d, such as <c>15m</c>, or a date with an optional time, in UTC unless it has an offset.
 /// </summary>
 internal static partial class PastTime
 {
-    /// <summary>What can be written, for messages.</summary>
+    /// <summary>The accepted formats, for error messages.</summary>
     public const string Forms = "an age such as 15m, 2h or 7d, or a time such as 2026-01-31T12:00Z";
 
     private const double LongestDays = 36_500;
 
-    /// <summary>The moment that a text means, or null when it means none.</summary>
+    /// <summary>Returns null if the text is not valid.</summary>
     public static DateTimeOffset? Parse(string text, DateTimeOffset now)
     {
         if (Span().Match(text) is { Success: true } span)

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli;
 
-/// <summary>Tables without lines: easy on the eye, and easy on <c>grep</c> and <c>awk</c>.</summary>
+/// <summary>Creates borderless tables, which work with <c>grep</c> and <c>awk</c>.</summary>
 internal static class PlainTable
 {
     public static Table Create(params string[] columns)

@@ -33,7 +33,7 @@ internal sealed class Terminal
     /// <summary>Where a prompt reads keys and draws; null for the process's own console.</summary>
     public IConsole? PromptConsole { get; init; }
 
-    /// <summary>Whether a person types and reads here, so that there can be a prompt.</summary>
+    /// <summary>Whether both input and output are interactive, as a prompt requires.</summary>
     public bool HasPerson => IsInputInteractive && IsOutputInteractive;
 
     public required string WorkingDirectory { get; init; }
@@ -75,12 +75,12 @@ internal sealed class Terminal
     }
 
     /// <summary>
-    /// A Spectre console over <see cref="Output"/>, with colours on a terminal. A terminal that is too narrow for a table folds its lines,
-    /// which is easier to read than columns that are folded each by itself.
+    /// A Spectre console over <see cref="Output"/>, with colors on a terminal. A narrow terminal wraps a table's whole lines, which is
+    /// easier to read than individually wrapped columns.
     /// </summary>
     public IAnsiConsole OutputConsole() => CreateConsole(Output, IsOutputInteractive, isLive: false);
 
-    /// <summary>A console for a display that is drawn again and again, see <see cref="Cropped"/>.</summary>
+    /// <summary>A console for live displays. See <see cref="Cropped"/>.</summary>
     public IAnsiConsole LiveOutputConsole() => CreateConsole(Output, IsOutputInteractive, isLive: true);
 
     /// <summary>The same over <see cref="Error"/>.</summary>

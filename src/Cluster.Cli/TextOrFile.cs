@@ -1,6 +1,6 @@
 namespace Cluster.Cli;
 
-/// <summary>An option's value that is a text, or <c>@FILE</c> for the text in a file.</summary>
+/// <summary>Reads an option value that is either literal text or <c>@FILE</c>.</summary>
 internal static class TextOrFile
 {
     /// <exception cref="CommandFailedException">The file cannot be read (exit code 2).</exception>

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli;
 
-/// <summary><c>--since</c> and <c>--until</c>: the time that a list is about.</summary>
+/// <summary><c>--since</c> and <c>--until</c>: a list's time range.</summary>
 internal sealed class TimeOption : Option<string?>
 {
     public TimeOption(string name, string description) : base(name)

@@ -26,7 +26,7 @@ internal static partial class TypedWords
 
     /// <summary>Rewrites a message for the CLI user.</summary>
     /// <param name="message">The message of an exception.</param>
-    /// <param name="parsed">The command line, or null when it was not understood.</param>
+    /// <param name="parsed">The command line, or null if parsing failed.</param>
     public static string Of(string message, ParseResult? parsed)
     {
         if (parsed is null)

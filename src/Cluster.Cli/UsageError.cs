@@ -6,21 +6,19 @@ using System.Text.Json;
 
 namespace Cluster.Cli;
 
-/// <summary>What is wrong with a command line, in the words that were typed.</summary>
+/// <summary>A command-line error, described with the names that the user typed.</summary>
 /// <param name="Command">The command as it is typed: <c>cluster lock show</c>.</param>
-/// <param name="Message">What is wrong.</param>
-/// <param name="Question">What may have been meant, or nothing.</param>
+/// <param name="Message">The error message.</param>
+/// <param name="Question">A suggested correction, if any.</param>
 internal sealed record UsageError(string Command, string Message, string Question)
 {
-    /// <summary>The first thing that is wrong, or null when nothing is.</summary>
-    /// <param name="parsed">The command line as it was understood.</param>
-    /// <param name="args">The command line as it was typed.</param>
+    /// <summary>Returns the first error in a command line, or null.</summary>
     public static UsageError? Find(ParseResult parsed, IReadOnlyList<string> args)
     {
         var command = parsed.CommandResult;
         if (parsed.Action is not ParseErrorAction && parsed.Action != command.Command.Action)
         {
-            // Help is shown whatever else the line says.
+            // A help request takes precedence over errors.
             return null;
         }
 
@@ -121,7 +119,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
             : message.Contains(name, StringComparison.Ordinal) ? message : $"{name} {value.Value}: {message}";
     }
 
-    /// <summary>The values that an option is limited to, if it is.</summary>
+    /// <summary>An option's allowed values, if they are restricted.</summary>
     private static IReadOnlyList<string> Values(Option option)
     {
         var values = option.GetCompletions(CompletionContext.Empty).Select(value => value.Label);

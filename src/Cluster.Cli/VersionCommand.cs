@@ -4,7 +4,7 @@ using Cluster.Cli.Json;
 
 namespace Cluster.Cli;
 
-/// <summary><c>cluster version</c>: what is installed, for bug reports and scripts.</summary>
+/// <summary><c>cluster version</c>: the installed versions, for bug reports and scripts.</summary>
 internal sealed class VersionCommand() : CliCommand("version", "Prints the versions of the CLI and its runtime.")
 {
     public static string Current { get; } =

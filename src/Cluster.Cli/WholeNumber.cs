@@ -10,7 +10,7 @@ internal static class WholeNumber
     public static Func<ArgumentResult, int> InRange(string name, int least, int greatest) =>
         result => Parse(result, name, least, greatest) ?? 0;
 
-    /// <summary>The same where the number may be left out.</summary>
+    /// <summary>A parser for an optional integer.</summary>
     public static Func<ArgumentResult, int?> OptionalInRange(string name, int least, int greatest) =>
         result => Parse(result, name, least, greatest);
 

@@ -5,7 +5,7 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Data.Kafka;
 
-/// <summary>Makes Kafka clients from the silo's configuration, and sends their messages to the silo's log.</summary>
+/// <summary>Creates Kafka clients from the silo's configuration, and forwards their logs to the silo's log.</summary>
 internal sealed partial class KafkaClients(IConfiguration configuration, ILogger<KafkaClients> logger)
 {
     private static readonly TimeSpan MetadataTimeout = TimeSpan.FromSeconds(5);
@@ -19,7 +19,7 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
     /// <exception cref="ClusterException">There is no such connection string.</exception>
     public IReadOnlyDictionary<string, string> SettingsOf(string brokers)
     {
-        // Shells allow no dots in the names of variables.
+        // Underscores replace dots, which shells do not allow in variable names.
         var settings = configuration.GetSection($"Cluster:Kafka:{brokers}").GetChildren()
             .ToDictionary(setting => setting.Key.Replace('_', '.').ToLowerInvariant(), setting => setting.Value ?? "");
         settings["bootstrap.servers"] = configuration.GetConnectionString(brokers)
@@ -76,7 +76,7 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
         return new ProducerBuilder<string?, byte[]>(config).SetLogHandler(Log).SetErrorHandler((_, error) => Report(error, failed)).Build();
     }
 
-    /// <summary>"All brokers are down" follows the errors that say why.</summary>
+    /// <summary>Ignores "all brokers are down", which would overwrite the preceding error with the actual cause.</summary>
     private static void Report(Error error, Action<string> failed)
     {
         if (error.Code != ErrorCode.Local_AllBrokersDown)

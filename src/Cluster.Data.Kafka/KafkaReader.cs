@@ -71,7 +71,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         {
             (_isAtEnd, _failure) = (result.IsPartitionEOF, null);
 
-            // A message without a value deletes its key from a compacted topic, and is no event.
+            // Skip tombstones, which only delete a key from a compacted topic.
             if (result.Message?.Value is { } value)
             {
                 Add(events, value, result.Offset);
@@ -93,7 +93,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
 
     private void ProbeIfDue()
     {
-        // A consumer reports neither that a broker has fallen silent nor that it is back.
+        // The consumer does not report when a broker stops responding or recovers.
         if (_probe.IsCompleted && _time.GetElapsedTime(_probed) >= ProbePeriod)
         {
             _probed = _time.GetTimestamp();
@@ -153,12 +153,12 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
-            // The others come from field names that are not UTF-8, and from constructors that check their arguments.
+            // The non-JSON exceptions come from field names that are not UTF-8, and from constructors that validate arguments.
             var error = $"The message does not fit {(Parse is null ? TypeNames.Of(typeof(T)) : "the stream's columns")}: {e.Message}";
             Bad = new(Encoding.UTF8.GetString(value), $"{Title}, offset {offset}", error);
         }
     }
 
-    /// <summary>The end of the partition, and a timestamp from before the broker was asked for it.</summary>
+    /// <summary>The partition's end offset, and a timestamp taken before it was requested.</summary>
     private sealed record ProbedEnd(long Offset, long AskedAt);
 }

@@ -12,7 +12,7 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Data.Kafka;
 
-/// <summary>Produces a message for each item. An epoch that another sink publishes again is produced again, with the same ids.</summary>
+/// <summary>Produces one message per item. If another instance republishes an epoch, the duplicates have the same IDs.</summary>
 internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, KafkaClients clients) : IStreamSink<T>
 {
     /// <summary>librdkafka queues 100,000 messages at most.</summary>
@@ -20,7 +20,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
 
     private const string IdHeader = "cluster-id";
 
-    /// <summary>What librdkafka adds to a message with one header before it compares the size with its limit.</summary>
+    /// <summary>The overhead, in bytes, that librdkafka counts toward the size limit for a message with one header.</summary>
     private const int Framing = 39;
 
     private readonly IReadOnlyDictionary<string, string> _settings = clients.SettingsOf(topic.Brokers);
@@ -30,7 +30,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         ?? throw new ClusterException($"{TypeNames.Of(typeof(T))} has no property {topic.Key} for the keys of {topic.Topic}. "
             + $"It has {string.Join(", ", typeof(T).GetProperties().Select(property => property.Name))}.");
 
-    /// <summary>The messages of an epoch that has refused items, by their content. The next attempt finds which were delivered.</summary>
+    /// <summary>The current epoch's messages by content, so that a retry skips those already delivered.</summary>
     private readonly Dictionary<string, Outgoing> _pending = [];
 
     private IProducer<string?, byte[]>? _producer;
@@ -78,7 +78,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         return default;
     }
 
-    /// <summary>The messages that overtook an earlier one of their key. They go again, so that the newest value comes last.</summary>
+    /// <summary>Finds messages that overtook an earlier one with the same key. They are resent so that the newest value is last.</summary>
     private static List<Outgoing> Overtaken(List<Outgoing> messages)
     {
         var (overtaken, newest) = (new List<Outgoing>(), new Dictionary<string, long>());
@@ -106,7 +106,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         }
     }
 
-    /// <summary>A broker refuses a whole batch for one message, so refused messages are halved until each stands alone.</summary>
+    /// <summary>A broker rejects a whole batch for one bad message, so rejected batches are bisected to isolate it.</summary>
     private async Task SendAsync(Outgoing[] messages, CancellationToken cancellationToken)
     {
         await Task.WhenAll(messages.Select(message => SendAsync(message, cancellationToken))).ConfigureAwait(false);
@@ -150,8 +150,8 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     }
 
     /// <summary>
-    /// An id names the message's content, so it stays the same when other items are left out. Older silos number an epoch's messages, and
-    /// streams that they started keep doing so.
+    /// Derives each ID from the message's content, so that it is stable when other items are skipped. Streams started by older silos keep
+    /// numbering each epoch's messages sequentially.
     /// </summary>
     private List<Outgoing> MessagesOf(long epoch, IReadOnlyList<T> items)
     {
@@ -176,7 +176,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     {
         public int Size => Encoding.UTF8.GetByteCount(Key ?? "") + Value.Length + IdHeader.Length + Id.Length + Framing;
 
-        /// <summary>When it was sent among the sink's messages, or 0 if it has not been delivered.</summary>
+        /// <summary>The sequence number of the last send, or 0 if the message has not been delivered.</summary>
         public long Turn { get; set; }
 
         public string? Refusal { get; set; }

@@ -10,10 +10,10 @@ internal sealed class DashboardCounters : IIncomingGrainCallFilter, ILifecyclePa
 
     private Lazy<Task>? _started;
 
-    /// <summary>Call this after <c>AddDashboard</c>. If Orleans registers its collector differently, that runs from the start.</summary>
+    /// <summary>Call this after <c>AddDashboard</c>. If the collector's registration is not found, it is not deferred.</summary>
     public static void Defer(IServiceCollection services)
     {
-        // This is the interval of the activations, processor and memory that it samples from the start.
+        // Activations, CPU and memory are still sampled from startup, at this interval.
         services.Configure<DashboardOptions>(dashboard => dashboard.CounterUpdateIntervalMs = 5000);
         var registered = services.SkipWhile(service => service.ServiceType.FullName != Collector)
             .FirstOrDefault(service => service.ServiceType == typeof(ILifecycleParticipant<ISiloLifecycle>));

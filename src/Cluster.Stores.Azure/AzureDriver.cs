@@ -93,7 +93,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         }
         catch (RequestFailedException e) when (e.ErrorCode == "SnapshotsPresent")
         {
-            // The first request omits the option, which a folder of a hierarchical namespace does not take.
+            // The first request omits this option, because folders in a hierarchical namespace reject it.
             await Blob(key).DeleteIfExistsAsync(DeleteSnapshotsOption.IncludeSnapshots, null, cancellationToken).ConfigureAwait(false);
         }
     }
@@ -139,7 +139,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         }
         catch (RequestFailedException e) when (e.ErrorCode == "InvalidBlobOrBlock")
         {
-            // All block IDs of a blob have one length, and another tool has chosen it.
+            // All block IDs of a blob must have the same length, and another tool has already staged or committed blocks.
             BlockList blocks = await blob.GetBlockListAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
             var length = blocks.UncommittedBlocks.Concat(blocks.CommittedBlocks)
                 .Select(block => Convert.FromBase64String(block.Name).Length).FirstOrDefault(id.Length);
@@ -194,7 +194,9 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         _ => null,
     };
 
-    /// <summary>After the first line come the response's headers, or the reasons why no credentials were found.</summary>
+    /// <summary>
+    /// Drops the response headers after the first line. Authentication errors list their causes there, so they stay whole.
+    /// </summary>
     public string CauseOf(Exception failure) => failure is AuthenticationFailedException ? failure.Message : failure.Message.Split('\n')[0];
 
     private static string Version(ETag etag) => etag.ToString().Trim('"');
@@ -231,7 +233,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
         }
         catch (RequestFailedException e) when (e.Status == 404)
         {
-            // The response to HEAD has no body that would say so.
+            // A HEAD response has no body, and thus no error message.
             throw new RequestFailedException(e.Status, $"The container {settings.Bucket} does not exist.", e.ErrorCode, e);
         }
     }

@@ -204,7 +204,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
 
     private static AmazonS3Client Connect(StoreSettings settings)
     {
-        // The address comes first. Without one, the SDK would ask the machine's metadata service for a region.
+        // Set the endpoint first. Without one, the SDK would query the instance metadata service for a region.
         var options = settings.Options;
         var config = settings.Endpoint is { } endpoint
             ? new AmazonS3Config { ServiceURL = endpoint.AbsoluteUri, AuthenticationRegion = options.Region, ForcePathStyle = true }
@@ -255,7 +255,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
             }
             catch (AmazonS3Exception e) when (e.ErrorCode == "ConditionalRequestConflict" && attempt < MaxAttempts)
             {
-                // Another write of this key is under way, and may still fail.
+                // A concurrent write to this key is in progress, and may still fail.
                 await Task.Delay(50 * attempt, cancellationToken).ConfigureAwait(false);
             }
             catch (AmazonS3Exception e) when (e.StatusCode == HttpStatusCode.TooManyRequests && attempt < MaxAttempts)
@@ -295,7 +295,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         }
         catch (AmazonS3Exception e) when (MayBeMissing(e))
         {
-            // A listed key is forbidden, or another writer has just created it.
+            // If the key is listed, either access is denied or another writer has just created it.
             return await IsListedAsync(key, cancellationToken).ConfigureAwait(false)
                 ? await _client.GetObjectMetadataAsync(settings.Bucket, Full(key), cancellationToken).ConfigureAwait(false)
                 : null;

@@ -20,7 +20,7 @@ public sealed class LocalCluster : IAsyncDisposable
     private readonly LocalClusterOptions _options;
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-local-").FullName;
 
-    // A silo that is down stays here, with null.
+    // The value is null for a killed silo.
     private readonly ConcurrentDictionary<string, TestHost?> _silos = new();
     private readonly ConcurrentQueue<TestHost> _clients = new();
     private readonly ConcurrentQueue<ClusterException> _failures = new();
@@ -148,7 +148,7 @@ public sealed class LocalCluster : IAsyncDisposable
             // The lambdas of pipelines are in the test's own assemblies.
             ["Cluster:Data:JobAssemblies"] = AppContext.BaseDirectory,
 
-            // A killed silo reports its own end. Short probes would only evict living ones on a busy machine.
+            // A killed silo marks itself dead. A short timeout would only evict healthy silos on a busy machine.
             ["Cluster:Silo:ProbeTimeout"] = "00:00:05",
         };
         _silos[name] = await StartHostAsync(name, settings, ConfigureSilo, cancellationToken).ConfigureAwait(false);
@@ -178,7 +178,7 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(_isDisposed == 1, this);
 
-        // Off the test framework's synchronization context, which the host's loops would otherwise keep.
+        // Leave the test framework's synchronization context, which the host's loops would otherwise capture.
         return Task.Run(
             async () =>
             {

@@ -3,13 +3,13 @@ using System.Net.Sockets;
 
 namespace Cluster.Testing;
 
-/// <summary>Hands out free loopback ports in turn, from below the range that systems use for outgoing connections.</summary>
+/// <summary>Allocates free loopback ports round-robin, below the ephemeral range.</summary>
 internal static class Ports
 {
     private const int First = 12_000;
     private const int Count = 3_000;
 
-    // A random start keeps test processes apart: a port is free for a moment between this check and its silo's start.
+    // A random start makes collisions between test processes unlikely: a port is unbound between this check and its silo's start.
     private static int _last = Random.Shared.Next(Count);
 
     public static int Take()
@@ -25,7 +25,7 @@ internal static class Ports
             }
             catch (SocketException e) when (e.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied)
             {
-                // Another program's: try the next.
+                // The port is in use. Try the next one.
             }
         }
 

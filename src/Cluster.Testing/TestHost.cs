@@ -38,14 +38,14 @@ internal sealed class TestHost : IHostLifetime, IFatalErrorHandler
         }
     }
 
-    /// <summary>Stops the host without time for a hand-over.</summary>
+    /// <summary>Stops the host immediately, without a handover.</summary>
     public Task KillAsync() => _ending.Value;
 
     bool IFatalErrorHandler.IsUnexpected(Exception exception) => true;
 
     void IFatalErrorHandler.OnFatalException(object? sender, string? context, Exception? exception)
     {
-        // A silo that is being killed finds itself dead, and its loops fail.
+        // Fatal errors are expected during a kill: the silo sees itself declared dead, and its loops fail.
         if (_ending.IsValueCreated)
             return;
         _failed(context, exception);
@@ -64,7 +64,7 @@ internal sealed class TestHost : IHostLifetime, IFatalErrorHandler
         }
         catch (Exception e) when (IsCancellation(e))
         {
-            // Services that were given no time say so.
+            // Expected, because the token was already canceled.
         }
         finally
         {

@@ -74,7 +74,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
         }
         catch (PostgresException failure) when (!IsLost(failure))
         {
-            // PostgreSQL rolls back what it refuses to prepare.
+            // PostgreSQL rolls back a transaction that it cannot prepare.
             _state = State.Over;
             throw;
         }

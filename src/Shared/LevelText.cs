@@ -6,7 +6,7 @@ namespace Cluster.Shared;
 /// <summary>Parses the consistency levels that the CLI and the HTTP API take. Each has its own way to pass a session.</summary>
 internal static class LevelText
 {
-    /// <summary>The level, or null when the text names none.</summary>
+    /// <summary>Returns null if the text is not a valid level.</summary>
     public static ConsistencyLevel? Parse(string text) => text.ToLowerInvariant().Split(':', 2) switch
     {
         ["strong"] => ConsistencyLevel.Strong,

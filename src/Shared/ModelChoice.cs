@@ -2,7 +2,7 @@ using Cluster.Learning;
 
 namespace Cluster.Shared;
 
-/// <summary>Makes pipelines from what a user chose in the CLI or the dashboard, and ranks them by cross-validation.</summary>
+/// <summary>Builds pipelines from the user's choices in the CLI or the dashboard, and ranks them by cross-validation.</summary>
 /// <param name="IsScaled">Whether numbers are standardized.</param>
 /// <param name="HasDates">Whether the parts of dates are features.</param>
 /// <param name="RandomState">The estimator's random state.</param>
@@ -28,7 +28,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
         Apply(Prepare(ModelPreset.Estimator(name, isClass, RandomState), schema, target), Pairs());
 
     /// <summary>
-    /// The model of a name, or all that fit for <see cref="Auto"/>, the best first. One model is cross-validated only if folds are given.
+    /// Returns the named model, or all suitable ones for <see cref="Auto"/>, best first. A single model is cross-validated only with folds.
     /// </summary>
     /// <exception cref="LearningFailedException">No model can learn from the table.</exception>
     public async Task<IReadOnlyList<ModelTrial>> RankAsync(
@@ -39,7 +39,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
         if (name != Auto && folds is null)
             return trials;
 
-        // R² means nothing for a single row.
+        // R² is undefined for a single row.
         var count = folds ?? DefaultFolds;
         if (count > train.Rows / 2)
             throw new ArgumentException($"{train.Rows} training rows are too few for {count} folds of two rows or more. Use fewer folds.");
@@ -66,7 +66,7 @@ internal sealed record ModelChoice(bool IsScaled, bool HasDates, uint RandomStat
 
     private static bool IsWeight(string setting) => setting.EndsWith("weight", StringComparison.OrdinalIgnoreCase);
 
-    // Each model gets the settings that it has.
+    // Each model receives only the settings that it supports.
     private List<ModelTrial> Candidates(LearningTable train, string target, bool isClass)
     {
         var (trials, settings) = (new List<ModelTrial>(), Pairs());

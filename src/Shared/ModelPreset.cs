@@ -36,7 +36,7 @@ internal static class ModelPreset
     public static string Default(TableSchema schema, string target, bool isClass) =>
         !schema.Columns.Any(column => column.IsFreeText && column.Name != target) ? "forest" : isClass ? "logistic" : "ridge";
 
-    /// <summary>The estimator of a name.</summary>
+    /// <summary>Creates the named estimator.</summary>
     /// <param name="name">One of <see cref="Names"/>.</param>
     /// <param name="isClass">Whether trees and forests predict classes.</param>
     /// <param name="state">The random state of trees and forests.</param>
@@ -48,10 +48,10 @@ internal static class ModelPreset
         return estimator;
     }
 
-    /// <summary>The steps that make features of a table's columns.</summary>
+    /// <summary>Creates the steps that convert a table's columns to features.</summary>
     /// <param name="schema">The columns.</param>
-    /// <param name="target">The one to predict.</param>
-    /// <param name="isScaled">Whether number columns are brought to the same scale.</param>
+    /// <param name="target">The column to predict.</param>
+    /// <param name="isScaled">Whether numeric columns are standardized.</param>
     /// <param name="estimator">The estimator that follows the steps.</param>
     public static IEnumerable<PipelineStep> Steps(TableSchema schema, string? target, bool isScaled, Estimator estimator)
     {
@@ -84,6 +84,6 @@ internal static class ModelPreset
         }
     }
 
-    /// <summary>A name with its estimators for classes and for numbers.</summary>
+    /// <summary>A model name with its classifier and regressor.</summary>
     public sealed record Model(string Name, Estimator? Classifier, Estimator? Regressor);
 }

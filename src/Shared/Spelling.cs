@@ -10,12 +10,12 @@ internal static class Spelling
         Near(word, known, length) is { Count: > 0 } near ? $"Did you mean {string.Join(" or ", near.Select(one => $"'{one}'"))}?" : "";
 
     /// <summary>
-    /// The known words that are nearest to one, if they differ in few letters or begin with it. A word that differs in its number only,
-    /// such as silo-9, is no misspelling.
+    /// Returns the closest known words that are within a few edits of the word or start with it. A word that differs only in its number,
+    /// such as silo-9, is not a misspelling.
     /// </summary>
     /// <param name="word">The word.</param>
     /// <param name="known">The candidates.</param>
-    /// <param name="length">The length of which a third may be wrong; by default the word's length.</param>
+    /// <param name="length">The allowed edit distance is a third of this. The default is the word's length.</param>
     public static IReadOnlyList<string> Near(string word, IEnumerable<string> known, int? length = null)
     {
         var candidates = known.Distinct(StringComparer.Ordinal).ToList();

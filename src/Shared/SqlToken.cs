@@ -61,7 +61,7 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
     /// <summary>Whether this is the given keyword or symbol.</summary>
     public bool Is(string text) => text.Equals(Text, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The kind is null for what is skipped, and the end is -1 if there is none.</summary>
+    /// <summary>The kind is null for white space and comments. The end is -1 for an unterminated token.</summary>
     private static (SqlTokenKind? Kind, int End) Next(string text, int at) => text.AsSpan(at) switch
     {
         ['-', '-', ..] => (null, text.IndexOfAny(['\n', '\r'], at) is >= 0 and var end ? end : text.Length),

@@ -41,7 +41,7 @@ internal sealed class BackupCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Keeps a store path as it is, so that the client can refuse it by name.</summary>
+    /// <summary>Leaves a store path unchanged, so that the client's error shows it as typed.</summary>
     public static string PathOf(CommandContext context, Argument<string> file)
     {
         var path = context.Arguments.GetRequiredValue(file);

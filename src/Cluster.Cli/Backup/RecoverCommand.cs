@@ -4,7 +4,7 @@ using Cluster.Cli.Json;
 
 namespace Cluster.Cli.Backup;
 
-/// <summary><c>cluster recover</c>: continues from the disks that are left.</summary>
+/// <summary><c>cluster recover</c>: recovers from the surviving disks.</summary>
 internal sealed class RecoverCommand : CliCommand
 {
     private readonly Option<bool> _yes = new("--yes", "-y") { Description = "Do not ask for confirmation." };

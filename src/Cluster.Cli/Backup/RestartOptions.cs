@@ -4,7 +4,7 @@ using Cluster.Backup;
 
 namespace Cluster.Cli.Backup;
 
-/// <summary>What <c>restore</c> and <c>recover</c> share: their options, and the wait for the silos' restart.</summary>
+/// <summary>The options of <c>restore</c> and <c>recover</c>, and their wait for the silos to restart.</summary>
 internal sealed class RestartOptions
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -43,8 +43,8 @@ internal sealed class RestartOptions
 
     public long TokensAbove(CommandContext context) => context.Arguments.GetValue(_tokensAbove);
 
-    /// <summary>Follows a restore that was ordered. Returns whether it is done: false only with <c>--no-wait</c>.</summary>
-    /// <exception cref="CommandFailedException">It was abandoned (exit code 1), or has not ended in time (exit code 4).</exception>
+    /// <summary>Waits for a requested restore to complete. Returns false only with <c>--no-wait</c>.</summary>
+    /// <exception cref="CommandFailedException">The restore was abandoned (exit code 1), or timed out (exit code 4).</exception>
     public async Task<bool> WaitAsync(CommandContext context, Guid restore, CancellationToken cancellationToken)
     {
         context.WriteNote("All silos are stopping. Start them again unless a supervisor restarts them.");

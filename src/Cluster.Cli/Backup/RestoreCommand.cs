@@ -5,7 +5,7 @@ using Cluster.Sql;
 
 namespace Cluster.Cli.Backup;
 
-/// <summary><c>cluster restore FILE</c>: continues from a backup.</summary>
+/// <summary><c>cluster restore FILE</c>: restores a backup.</summary>
 internal sealed class RestoreCommand : CliCommand
 {
     private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine, written by 'cluster backup'." };

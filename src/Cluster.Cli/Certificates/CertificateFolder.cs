@@ -3,12 +3,10 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cluster.Cli.Certificates;
 
-/// <summary>
-/// A folder with an issuer and the certificates that it has issued: for a first try, for tests, and for a cluster that has no other issuer.
-/// </summary>
+/// <summary>A folder with an issuer and its certificates, for trials, tests, and clusters without a certificate authority.</summary>
 internal sealed class CertificateFolder(string path, TimeProvider time)
 {
-    /// <summary>The name that an issuer's files have, and no certificate's can.</summary>
+    /// <summary>The file name reserved for the issuer.</summary>
     public const string IssuerName = "issuer";
 
     private const int IssuerYears = 10;
@@ -24,9 +22,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
 
     public string FileOf(string name) => Path.Combine(path, name + ".pem");
 
-    /// <summary>
-    /// Writes NAME.pem, the certificate with its key, for each name. It replaces earlier ones, and makes the issuer where there is none.
-    /// </summary>
+    /// <summary>Writes or replaces NAME.pem, a certificate with its key, for each name. Creates the issuer if needed.</summary>
     /// <returns>The certificates' expiry time.</returns>
     public DateTimeOffset Issue(IEnumerable<string> names, TimeSpan validity)
     {
@@ -113,7 +109,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         }
     }
 
-    /// <summary>A positive number of at most 20 bytes, as RFC 5280 wants it.</summary>
+    /// <summary>A positive number of at most 20 bytes, as RFC 5280 requires.</summary>
     private static byte[] SerialNumber()
     {
         var number = RandomNumberGenerator.GetBytes(16);
@@ -121,7 +117,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         return number;
     }
 
-    /// <summary>Writes beside the file and renames: a process that reads it meanwhile finds the old certificate or the new one.</summary>
+    /// <summary>Replaces the file atomically, so that a concurrent reader sees either the old certificate or the new one.</summary>
     private static void Write(string file, string text, bool isSecret)
     {
         var written = $"{file}.{Environment.ProcessId}.new";

@@ -3,7 +3,7 @@ using Cluster.Cli.Json;
 
 namespace Cluster.Cli.Certificates;
 
-/// <summary><c>cluster certificates</c>: what a cluster needs for encrypted connections, where no other issuer is at hand.</summary>
+/// <summary><c>cluster certificates</c>: creates TLS certificates for a cluster without a certificate authority.</summary>
 internal sealed class CertificatesCommand : CliCommand
 {
     private const string SiloName = "silo";

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Cli.Connection;
 
 /// <summary>
-/// A client of the silos for the life of one command. It is put together without a generic host: a command has no configuration files,
-/// no console lifetime and no time to spare.
+/// A cluster client for the lifetime of one command. It avoids the generic host to start faster, since a command needs neither
+/// configuration files nor a console lifetime.
 /// </summary>
 internal sealed class ClusterConnection : IAsyncDisposable
 {
-    /// <summary>How long joining may take: a silo that runs answers in well under a second.</summary>
+    /// <summary>A running silo responds in well under a second.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(15);
 
     private readonly IAsyncDisposable? _owned;

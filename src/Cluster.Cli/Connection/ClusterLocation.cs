@@ -5,8 +5,8 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.Cli.Connection;
 
 /// <summary>
-/// Which cluster a command means. In this order: the folder of <c>--data</c>; what the environment names (the variables that an AppHost
-/// gives its processes, or those of <c>cluster env</c>); the nearest <c>.cluster</c> folder above the working directory whose AppHost runs.
+/// Locates the target cluster. In order of precedence: the <c>--data</c> folder, the environment variables from an AppHost or <c>cluster
+/// env</c>, and the nearest <c>.cluster</c> folder with a running AppHost in or above the working directory.
 /// </summary>
 internal sealed class ClusterLocation
 {
@@ -74,7 +74,7 @@ internal sealed class ClusterLocation
             return new ConfigurationBuilder().AddEnvironmentVariables().Build();
         }
 
-        // The AppHost's processes have these from its environment, and no file repeats them.
+        // The AppHost's processes inherit these settings from its environment, so they are in no file.
         var tls = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection("Cluster:Tls").AsEnumerable();
         return File.Exists(ClientFilePath)
             ? new ConfigurationBuilder().AddJsonFile(ClientFilePath, optional: false, reloadOnChange: false).AddInMemoryCollection(tls)

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Cli.Connection;
 
-/// <summary>Writes the client's log, from warnings up, as plain lines to stderr: what <c>--verbose</c> shows.</summary>
+/// <summary>Writes the client's warnings and errors to stderr, for <c>--verbose</c>.</summary>
 internal sealed class WriterLoggerProvider(TextWriter writer) : ILoggerProvider
 {
     public ILogger CreateLogger(string categoryName) => new WriterLogger(TextWriter.Synchronized(writer), categoryName);

@@ -14,7 +14,7 @@ internal sealed class FilesCommand : Command
         Add(new FilesRemoveCommand());
     }
 
-    /// <summary>Returns the file or folder that a path names (null for a glob), and the files that it stands for.</summary>
+    /// <summary>Returns the file or folder at a path (null for a glob), and the files that the path matches.</summary>
     public static async Task<(FileEntry? Named, IReadOnlyList<FileEntry> Files)> ExpandAsync(
         ClusterFiles files, string path, CancellationToken cancellationToken)
     {

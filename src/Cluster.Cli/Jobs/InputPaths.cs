@@ -6,7 +6,7 @@ internal static class InputPaths
     private static readonly char[] GlobCharacters = ['*', '?'];
 
     /// <summary>Makes each local path absolute. The silos check store paths.</summary>
-    /// <exception cref="CommandFailedException">A path names nothing (exit code 2).</exception>
+    /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>
     public static IReadOnlyList<string> Resolve(IEnumerable<string> paths, Terminal terminal) =>
         [.. paths.Select(path => StorePaths.IsStorePath(path) ? path : Resolve(path, terminal))];
 

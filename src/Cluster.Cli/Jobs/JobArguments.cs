@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>The arguments that every job takes, and what is made of them.</summary>
+/// <summary>The arguments common to all jobs, and their conversion to job options.</summary>
 internal sealed class JobArguments
 {
     private const long SmallestSplit = 64 << 10;
@@ -81,8 +81,8 @@ internal sealed class JobArguments
         command.Add(_partitions);
     }
 
-    /// <summary>The options of a word count, without what a word is.</summary>
-    /// <exception cref="CommandFailedException">A path names nothing (exit code 2).</exception>
+    /// <summary>Creates word count options, except for the word definition.</summary>
+    /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>
     public WordCountOptions WordCount(CommandContext context) => new()
     {
         Paths = Paths(context),
@@ -94,8 +94,8 @@ internal sealed class JobArguments
         Encoding = context.Arguments.GetValue(_encoding),
     };
 
-    /// <summary>The options of a job of the user's own.</summary>
-    /// <exception cref="CommandFailedException">A path names nothing (exit code 2).</exception>
+    /// <summary>Creates the options of a custom job.</summary>
+    /// <exception cref="CommandFailedException">A path does not exist (exit code 2).</exception>
     public MapReduceOptions MapReduce(CommandContext context, string mapper, string reducer) => new()
     {
         Mapper = mapper,

@@ -64,7 +64,7 @@ internal static class JobAssembly
         }
         catch (IOException) when (Directory.Exists(folder))
         {
-            // Another command was quicker with the same content.
+            // Another command has just copied the same content.
             Directory.Delete(draft, recursive: true);
         }
 

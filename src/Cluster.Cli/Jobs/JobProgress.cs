@@ -4,7 +4,7 @@ using Spectre.Console;
 namespace Cluster.Cli.Jobs;
 
 /// <summary>
-/// Shows a job's stages on stderr while it runs: a live table on a terminal, a line now and then otherwise, nothing with <c>--json</c>.
+/// Shows a job's progress on stderr: a live table on a terminal, periodic lines otherwise, and nothing with <c>--json</c>.
 /// </summary>
 internal static class JobProgress
 {

@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>A job's progress for logs and pipes: a line when a stage ends, and every few seconds for the one under way.</summary>
+/// <summary>Formats a job's progress for logs and pipes: a line when a stage ends, and every few seconds while it runs.</summary>
 internal sealed class JobProgressLines(TimeProvider time)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

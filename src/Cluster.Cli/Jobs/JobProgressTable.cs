@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>A job's stages as a live table: name, bar, part, tasks, bytes and bytes a second.</summary>
+/// <summary>A live table of a job's stages: name, progress bar, percentage, tasks, bytes and throughput.</summary>
 internal static class JobProgressTable
 {
     private const int BarWidth = 32;

@@ -15,7 +15,7 @@ internal sealed class JobRun
         Description = "Start the job, print its ID and return. Check it with 'cluster jobs show ID'.",
     };
 
-    /// <summary>Longer than a start and <see cref="CancelTimeout"/>, so that the command itself says how the cancelling went.</summary>
+    /// <summary>Exceeds a job's start plus <see cref="CancelTimeout"/>, so that the command can report the outcome.</summary>
     public static TimeSpan TerminationTimeout => CancelTimeout + TimeSpan.FromSeconds(15);
 
     public void AddTo(Command command) => command.Add(_noWait);

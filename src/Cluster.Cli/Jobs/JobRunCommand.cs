@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary><c>cluster job run</c>: runs a mapper and a reducer from an assembly of the user's own.</summary>
+/// <summary><c>cluster job run</c>: runs a mapper and a reducer from the user's assembly.</summary>
 internal sealed class JobRunCommand : CliCommand
 {
     private readonly JobArguments _job = new();

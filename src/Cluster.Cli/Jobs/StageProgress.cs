@@ -2,10 +2,10 @@ using Cluster.Data;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>What is shown of a stage: how far it is, and how fast.</summary>
+/// <summary>Computes a stage's progress and throughput.</summary>
 internal static class StageProgress
 {
-    /// <summary>Part done, 0 to 1: by bytes where their number is known, else by tasks.</summary>
+    /// <summary>The completed fraction, from 0 to 1: by bytes if the total is known, otherwise by tasks.</summary>
     public static double Fraction(StageStatus stage)
     {
         if (stage.FinishedAt is not null)
@@ -29,7 +29,7 @@ internal static class StageProgress
             return null;
         }
 
-        // The silo's clock and ours may differ a little when it has only just started.
+        // Clock skew between the silo and this process matters when the stage has just started.
         var elapsed = (stage.FinishedAt ?? now) - started;
         return elapsed > TimeSpan.FromMilliseconds(1) ? ByteSize.FormatRate(stage.Bytes, elapsed) : null;
     }

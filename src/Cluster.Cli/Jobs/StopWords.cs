@@ -3,14 +3,14 @@ using System.Text.Json;
 
 namespace Cluster.Cli.Jobs;
 
-/// <summary>Words to leave out: the list of a language (from stopwords-iso, embedded), or a file with one word a line.</summary>
+/// <summary>Loads stop words from an embedded language list (from stopwords-iso), or from a file with one word per line.</summary>
 internal static class StopWords
 {
     /// <summary>For files without a byte-order mark; one that has a mark is read in the encoding that it names.</summary>
     private static readonly Encoding StrictUtf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Reads all lists that were named, each word once.</summary>
-    /// <exception cref="CommandFailedException">A name is neither a language nor a file, or the file is no text (exit code 2).</exception>
+    /// <exception cref="CommandFailedException">A name is neither a language nor a valid text file (exit code 2).</exception>
     public static IReadOnlyList<string> Read(IReadOnlyCollection<string> names, Terminal terminal)
     {
         if (names.Count == 0)
@@ -30,7 +30,7 @@ internal static class StopWords
 
     private static IReadOnlyList<string> Read(string name, JsonElement languages, Terminal terminal)
     {
-        // A language goes first; a file of such a name can be given as ./en.
+        // Languages take precedence. A file with the same name can be specified as ./en.
         if (languages.TryGetProperty(name, out var words))
         {
             return [.. words.EnumerateArray().Select(word => word.GetString()!)];

@@ -30,12 +30,12 @@ internal sealed record BackupDocument(
         backup.Checksum);
 }
 
-/// <summary>A restore that was ordered.</summary>
+/// <summary>The output of <c>restore</c>.</summary>
 /// <param name="IsDone">False with <c>--no-wait</c>.</param>
 /// <param name="UnreadableTables">The tables that cannot be read after the restore, or null if they were not checked.</param>
 internal sealed record RestoreDocument(BackupDocument Backup, bool IsDone, IReadOnlyList<string>? UnreadableTables);
 
-/// <summary>What a recovery keeps and loses.</summary>
+/// <summary>The output of <c>recover</c>: the data that is kept and lost.</summary>
 /// <param name="IsOrdered">False with <c>--dry-run</c>.</param>
 /// <param name="IsDone">False with <c>--no-wait</c>, too.</param>
 internal sealed record RecoverDocument(

@@ -17,7 +17,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Cli.Json;
 
-/// <summary>The JSON that the command writes: camel case, enumerations by name, text as it is rather than escaped.</summary>
+/// <summary>The CLI's JSON format: camel case, enums by name, and minimal escaping.</summary>
 [JsonSerializable(typeof(ActionDocument))]
 [JsonSerializable(typeof(BackupDocument))]
 [JsonSerializable(typeof(RestoreDocument))]
@@ -71,7 +71,7 @@ internal sealed partial class CliJson : JsonSerializerContext
     /// <summary>Indented, for the one document of a command.</summary>
     public static CliJson Documents { get; } = new(CreateOptions(indented: true));
 
-    /// <summary>One document a line, for what is followed.</summary>
+    /// <summary>One document per line, for streaming output.</summary>
     public static CliJson Lines { get; } = new(CreateOptions(indented: false));
 
     private static JsonSerializerOptions CreateOptions(bool indented) => new(JsonSerializerDefaults.Web)

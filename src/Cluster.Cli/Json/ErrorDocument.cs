@@ -1,4 +1,4 @@
 namespace Cluster.Cli.Json;
 
-/// <summary>What stderr carries with <c>--json</c> when a command fails.</summary>
+/// <summary>The error that a failed command writes to stderr with <c>--json</c>.</summary>
 internal sealed record ErrorDocument(ErrorDetail Error);

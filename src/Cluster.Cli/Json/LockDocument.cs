@@ -16,7 +16,7 @@ internal sealed record LockDocument(
         ],
         [.. status.Waiters.Select(w => new Waiter(w.Client, w.Mode, w.Permits, w.Position, w.WaitingFor.TotalSeconds, w.Owner))]);
 
-    /// <summary>Decimal digits in a string: most readers of JSON would round a number that needs more than 53 bits.</summary>
+    /// <summary>Formats a token as a decimal string, because most JSON parsers round numbers of more than 53 bits.</summary>
     public static string Token(long token) => token.ToString(CultureInfo.InvariantCulture);
 
     /// <param name="FencingToken">Decimal digits, in a string because it may need more than 53 bits.</param>

@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Cli.Json;
 
-/// <summary>Which level met a target, and how all did.</summary>
+/// <summary>The recommended consistency levels, and the measurements of all levels.</summary>
 /// <param name="Read">For reads; null when no level met the target.</param>
 /// <param name="Write">For writes; null when no level met the target.</param>
 /// <param name="Levels">The cheapest first.</param>

@@ -2,16 +2,14 @@ using Cluster.Registers;
 
 namespace Cluster.Cli.Json;
 
-/// <summary>What a register holds.</summary>
+/// <summary>A register's value and metadata.</summary>
 /// <param name="Value">The formatted value. Null if the value is null or has no text form; see its type and size.</param>
 /// <param name="StaleSeconds">How stale the value may be; null if unknown.</param>
 /// <param name="VersionsBehind">How many newer versions it may have missed; null if unknown.</param>
 /// <param name="Session">The updated session token; null without a session.</param>
-/// <param name="Type">
-/// The name of the type that the value was written as; null when the register is absent or an earlier version did not note it.
-/// </param>
-/// <param name="Bytes">The value's size; null when the register is absent, and of what was just written.</param>
-/// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
+/// <param name="Type">The value's type name; null if the register is absent or an earlier version did not record it.</param>
+/// <param name="Bytes">The value's size; null if the register is absent or the value was just written.</param>
+/// <param name="Lease">The ID of the value's lease, or null.</param>
 internal sealed record RegisterDocument(
     string Name,
     bool Exists,
@@ -29,7 +27,7 @@ internal sealed record RegisterDocument(
     public static RegisterDocument From(string name, RegisterValue<AnyValue> read, RegisterSession? session = null) =>
         From(name, read, read.Value?.Text, session, read.Value is { Type.Length: > 0 } value ? value.Type : null, read.Value?.Bytes);
 
-    /// <summary>A text that was just written.</summary>
+    /// <summary>Describes a string that was just written.</summary>
     public static RegisterDocument From(string name, RegisterValue<string> written) =>
         From(name, written, written.Value, null, nameof(String), null);
 

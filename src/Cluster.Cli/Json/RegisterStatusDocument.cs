@@ -4,8 +4,8 @@ namespace Cluster.Cli.Json;
 
 /// <summary>A register and its replicas.</summary>
 /// <param name="Version">The newest version that a replica holds.</param>
-/// <param name="Agrees">Whether all replicas that were reached hold the same.</param>
-/// <param name="Home">The silo that carries out strong operations.</param>
+/// <param name="Agrees">Whether all reachable replicas have the same state.</param>
+/// <param name="Home">The silo that runs strong operations.</param>
 internal sealed record RegisterStatusDocument(
     string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home,
     IReadOnlyList<RegisterStatusDocument.Replica> Replicas)
@@ -21,7 +21,7 @@ internal sealed record RegisterStatusDocument(
         ]);
 
     /// <param name="IsReachable">Whether the silo responded. If not, the other fields are unknown.</param>
-    /// <param name="BehindSeconds">0 when it is not behind, null when it is not known for how long.</param>
+    /// <param name="BehindSeconds">The replica's lag: 0 if it is up to date, null if unknown.</param>
     internal sealed record Replica(
         string Silo,
         bool IsReachable,

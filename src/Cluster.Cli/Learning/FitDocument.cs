@@ -2,27 +2,27 @@ using Cluster.Learning;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary>What <c>learning fit --json</c> writes.</summary>
+/// <summary>The output of <c>learning fit --json</c>.</summary>
 /// <param name="Model">The kind of model, as <c>--model</c> names it.</param>
 /// <param name="Target">The predicted column.</param>
-/// <param name="Score">The share of right predictions on the rows held out, or R² where numbers are predicted.</param>
-/// <param name="TrainRows">How many rows were learned from.</param>
+/// <param name="Score">The accuracy on the held-out rows, or R² for regression.</param>
+/// <param name="TrainRows">The number of training rows.</param>
 /// <param name="TestRows">How many rows were held out.</param>
 /// <param name="Rounds">How many passes over the table the training took.</param>
-/// <param name="MeanSquaredError">The mean of the squared errors; null for classes.</param>
-/// <param name="MeanAbsoluteError">The mean of the errors' magnitudes; null for classes.</param>
+/// <param name="MeanSquaredError">Null for classification.</param>
+/// <param name="MeanAbsoluteError">Null for classification.</param>
 /// <param name="RocAuc">See <see cref="ModelScore.RocAuc"/>.</param>
 /// <param name="AveragePrecision">See <see cref="ModelScore.AveragePrecision"/>.</param>
 /// <param name="LogLoss">See <see cref="ModelScore.LogLoss"/>.</param>
 /// <param name="Curves">See <see cref="ModelScore.Curves"/>.</param>
-/// <param name="Classes">The scores of each class; empty for numbers.</param>
+/// <param name="Classes">The scores of each class; empty for regression.</param>
 /// <param name="ConfusionMatrix">For each true class, how many rows were predicted as each class.</param>
 /// <param name="Features">The names of the features after all preparation.</param>
-/// <param name="Coefficients">Those of a linear model by function and feature; else empty.</param>
+/// <param name="Coefficients">A linear model's coefficients by function and feature; otherwise empty.</param>
 /// <param name="Intercepts">The intercept of each function.</param>
-/// <param name="FeatureImportances">Those of trees, also boosted ones; else empty.</param>
-/// <param name="Iterations">Those of gradient boosting; else null.</param>
-/// <param name="Warnings">What in the table may not have been read as it was meant.</param>
+/// <param name="FeatureImportances">Empty unless the model consists of trees.</param>
+/// <param name="Iterations">The number of gradient boosting iterations; null for other models.</param>
+/// <param name="Warnings">Possible misinterpretations of the table's data.</param>
 internal sealed record FitDocument(
     string Model,
     string Target,

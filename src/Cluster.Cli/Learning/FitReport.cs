@@ -8,8 +8,8 @@ namespace Cluster.Cli.Learning;
 /// <summary>The data and results of a training.</summary>
 /// <param name="All">The table as it was read.</param>
 /// <param name="Table">The rows that have a target.</param>
-/// <param name="Report">What the training found.</param>
-/// <param name="Score">How good the model is on rows that it has not seen.</param>
+/// <param name="Report">The training results.</param>
+/// <param name="Score">The model's score on the held-out rows.</param>
 internal sealed record Fitted(LearningTable All, LearningTable Table, ModelReport Report, ModelScore Score);
 
 /// <summary>Prints a trained model's scores, confusion matrix and most important features.</summary>
@@ -55,7 +55,7 @@ internal static class FitReport
         }
     }
 
-    /// <summary>Writes what the model learned from.</summary>
+    /// <summary>Describes the training data.</summary>
     public static void WriteTraining(Terminal terminal, LearningTable all, LearningTable table, ModelReport report)
     {
         if (report.PCA is { ExplainedVarianceRatio: var shares })
@@ -75,7 +75,7 @@ internal static class FitReport
         }
     }
 
-    /// <summary>What was done to the table before the training, in a line.</summary>
+    /// <summary>Summarizes the preprocessing in one line.</summary>
     private static string Preparation(LearningTable all, LearningTable table, ModelReport report)
     {
         var features = table.Schema.Columns.Where(column => column.Name != report.Target).ToList();
@@ -104,7 +104,7 @@ internal static class FitReport
                 : "";
     }
 
-    /// <summary>The scores of each class, and beside them how many of its rows were taken for which class.</summary>
+    /// <summary>The scores of each class, next to its row of the confusion matrix.</summary>
     private static Table Classes(ModelScore score)
     {
         var table = PlainTable.Create("CLASS");

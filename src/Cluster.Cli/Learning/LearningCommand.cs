@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary><c>cluster learning</c>: machine learning on tables in files, and the models that came of it.</summary>
+/// <summary><c>cluster learning</c>: trains and serves models.</summary>
 internal sealed class LearningCommand : Command
 {
     public LearningCommand() : base("learning", "Trains models on tables in CSV and Parquet files, as scikit-learn does, and serves them.")

@@ -54,7 +54,7 @@ internal sealed class ModelsCommand : CliCommand
     }
 }
 
-/// <summary><c>cluster learning use NAME VERSION</c>: answers with another version.</summary>
+/// <summary><c>cluster learning use NAME VERSION</c>: switches the served version.</summary>
 internal sealed class UseVersionCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();

@@ -4,7 +4,7 @@ using Cluster.Learning;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary><c>cluster learning predict NAME COLUMN=VALUE...</c> or <c>NAME FILE --output FILE</c>: asks a published model.</summary>
+/// <summary><c>cluster learning predict NAME COLUMN=VALUE...</c> or <c>NAME FILE --output FILE</c>: runs a published model.</summary>
 internal sealed class PredictCommand : CliCommand
 {
     private readonly ModelNameArgument _name = new();
@@ -63,7 +63,7 @@ internal sealed class PredictCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var (models, name) = (connection.Client.Models, context.Arguments.GetRequiredValue(_name));
 
-        // Both a column's name and its value may contain the sign. Then only the model knows where the name ends.
+        // Both the column name and the value may contain '='. Only the model's column names can then resolve the split.
         var inputs = Array.Exists(values, value => value.AsSpan().Count('=') > 1)
             ? (await models.DescribeAsync(name, cancellationToken)).Inputs
             : [];
@@ -85,7 +85,7 @@ internal sealed class PredictCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    // A model for texts would otherwise predict the name of the file.
+    // A text model would otherwise treat the file name as its input.
     private static bool IsTableFile(string value, Terminal terminal) =>
         StorePaths.IsStorePath(value) || (Path.GetExtension(value).Any(char.IsAsciiLetter) && File.Exists(terminal.FullPath(value)));
 
@@ -95,7 +95,7 @@ internal sealed class PredictCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var (models, name) = (connection.Client.Models, context.Arguments.GetRequiredValue(_name));
 
-        // A wrong name must not wait for a large table to be read.
+        // Fail on a wrong model name before reading a large table.
         await models.DescribeAsync(name, cancellationToken);
         var table = await _table.ReadAsync(context, connection.Client.Learning, cancellationToken);
         var options = new PredictionOptions

@@ -5,7 +5,7 @@ using Cluster.Sql;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary>The arguments that name a table, and what is said of its files.</summary>
+/// <summary>The arguments that select a table and describe its file format.</summary>
 internal sealed class TableArguments
 {
     private readonly Argument<string[]> _paths = new("PATH")
@@ -129,7 +129,7 @@ internal sealed class TableArguments
         });
     }
 
-    /// <summary>Reads what the table holds, without the columns that are left out.</summary>
+    /// <summary>Reads the table, without the excluded columns.</summary>
     public async Task<LearningTable> ReadAsync(CommandContext context, ClusterLearning learning, CancellationToken cancellationToken)
     {
         var table = await ReadAsync(
@@ -137,7 +137,7 @@ internal sealed class TableArguments
         return table.Drop(context.Arguments.GetValue(_drop) ?? []);
     }
 
-    /// <summary>Calls the reader for what the arguments name: a query, a table or files.</summary>
+    /// <summary>Calls the reader for the selected source: a query, a table or files.</summary>
     public async Task<T> ReadAsync<TOptions, T>(
         CommandContext context, TOptions options, Func<SqlQuery, TOptions, CancellationToken, Task<T>> readQuery,
         Func<string, TOptions, CancellationToken, Task<T>> readTable,
@@ -173,7 +173,7 @@ internal sealed class TableArguments
         UnclearAsStrings = UnclearAsStrings,
     };
 
-    /// <summary>An option that takes a name each time.</summary>
+    /// <summary>Creates a repeatable option with one name per occurrence.</summary>
     public static Option<string[]> Names(string name, string description, string helpName) =>
         new(name) { Description = $"{description} Can be repeated.", HelpName = helpName, DefaultValueFactory = _ => [] };
 }

@@ -96,5 +96,5 @@ internal sealed class PcaCommand() : UnsupervisedCommand("pca", "Finds the princ
     protected override UnsupervisedEstimator Estimator(CommandContext context) => new PCA();
 }
 
-/// <summary>What <c>learning kmeans</c> and <c>learning pca</c> write with <c>--json</c>.</summary>
+/// <summary>The JSON output of <c>learning kmeans</c> and <c>learning pca</c>.</summary>
 internal sealed record UnsupervisedDocument(long Rows, int Rounds, KMeansReport? KMeans, PCAReport? Pca, IReadOnlyList<string> Warnings);

@@ -4,7 +4,7 @@ using static Cluster.Cli.Learning.FitReport;
 
 namespace Cluster.Cli.Learning;
 
-/// <summary>Clusters or principal components for a person: one column for each, and one row for each feature.</summary>
+/// <summary>Prints clusters or principal components, with a column for each and a row for each feature.</summary>
 internal static class UnsupervisedReport
 {
     private const int MaxColumns = 8;

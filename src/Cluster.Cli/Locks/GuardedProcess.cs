@@ -25,7 +25,7 @@ internal sealed class GuardedProcess : IDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Starts a command with further variables in its environment; it has this process's input and output.</summary>
+    /// <summary>Starts a command with additional environment variables. It inherits the standard streams.</summary>
     /// <exception cref="CommandFailedException">The command is not found (exit code 127) or not executable (126).</exception>
     public static GuardedProcess Start(IReadOnlyList<string> command, string folder, IReadOnlyDictionary<string, string> variables)
     {

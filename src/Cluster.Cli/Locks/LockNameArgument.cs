@@ -19,9 +19,9 @@ internal sealed class LockNameArgument : Argument<string>
         });
     }
 
-    /// <summary>For commands that look at one lock: a semaphore may have the same name.</summary>
+    /// <summary>Creates the option that selects a semaphore, which may have the same name as a lock.</summary>
     public static Option<bool> SemaphoreOption() => new("--semaphore") { Description = "NAME is a semaphore, not a lock." };
 
-    /// <summary>A name as a terminal may show it.</summary>
+    /// <summary>Sanitizes a name for the terminal.</summary>
     public static string Display(string name) => KeyText.Display(name, 80);
 }

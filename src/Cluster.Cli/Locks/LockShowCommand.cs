@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Locks;
 
-/// <summary><c>cluster lock show NAME</c>: who holds a lock and who waits for it.</summary>
+/// <summary><c>cluster lock show NAME</c>: a lock's holders and waiters.</summary>
 internal sealed class LockShowCommand : CliCommand
 {
     private readonly LockNameArgument _name = new();

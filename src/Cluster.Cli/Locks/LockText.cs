@@ -3,7 +3,7 @@ using Cluster.Locks;
 
 namespace Cluster.Cli.Locks;
 
-/// <summary>Locks in words.</summary>
+/// <summary>Formats locks for display.</summary>
 internal static class LockText
 {
     /// <summary>A client process, and the owner in it when it has a name.</summary>

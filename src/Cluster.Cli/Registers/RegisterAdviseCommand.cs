@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Registers;
 
-/// <summary><c>cluster register advise</c>: the cheapest level that met a target, by what silos have observed.</summary>
+/// <summary><c>cluster register advise</c>: the cheapest level that met a target in the silos' measurements.</summary>
 internal sealed class RegisterAdviseCommand : CliCommand
 {
     private const int MaxMilliseconds = 1_000_000_000;

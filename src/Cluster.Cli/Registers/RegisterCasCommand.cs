@@ -4,7 +4,7 @@ using Cluster.Registers;
 
 namespace Cluster.Cli.Registers;
 
-/// <summary><c>cluster register cas NAME VERSION VALUE</c>: writes a register if it still has a version.</summary>
+/// <summary><c>cluster register cas NAME VERSION VALUE</c>: writes a register if it has the expected version.</summary>
 internal sealed class RegisterCasCommand : CliCommand
 {
     private readonly RegisterNameArgument _name = new();

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli.Registers;
 
-/// <summary><c>cluster register</c>: the cluster's registers, with texts as their values.</summary>
+/// <summary><c>cluster register</c>: the cluster's registers, with string values.</summary>
 internal sealed class RegisterCommand : Command
 {
     public RegisterCommand() : base("register", "Reads, writes and watches replicated registers.")

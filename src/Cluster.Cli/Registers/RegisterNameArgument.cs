@@ -18,6 +18,6 @@ internal sealed class RegisterNameArgument : Argument<string>
         });
     }
 
-    /// <summary>A name as a terminal may show it.</summary>
+    /// <summary>Sanitizes a name for the terminal.</summary>
     public static string Display(string name) => KeyText.Display(name, 80);
 }

@@ -4,10 +4,10 @@ using Cluster.Registers;
 
 namespace Cluster.Cli.Registers;
 
-/// <summary>Registers in words.</summary>
+/// <summary>Formats registers for display.</summary>
 internal static class RegisterText
 {
-    /// <summary>Stands for the version of an absent register.</summary>
+    /// <summary>The placeholder for the version of an absent register.</summary>
     public const string Absent = "none";
 
     public static RegisterVersion ParseVersion(ArgumentResult result)
@@ -24,7 +24,7 @@ internal static class RegisterText
         }
     }
 
-    /// <summary>What a comparison of versions found instead.</summary>
+    /// <summary>Describes the actual version after a failed comparison.</summary>
     public static string Found<T>(string name, RegisterValue<T> current) =>
         $"{RegisterNameArgument.Display(name)} {(current.Exists ? "has" : "is absent, at")} version {current.Version}";
 
@@ -50,7 +50,7 @@ internal static class RegisterText
 
     public static string Version(RegisterVersion version) => version == RegisterVersion.None ? "-" : version.ToString();
 
-    /// <summary>How many of the replicas hold the newest.</summary>
+    /// <summary>Summarizes whether the replicas are up to date.</summary>
     public static string Agreement(RegisterStatus register)
     {
         var (behind, silent) =

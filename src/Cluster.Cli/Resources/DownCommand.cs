@@ -3,7 +3,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>cluster down</c>: ends the AppHost and all that it started.</summary>
+/// <summary><c>cluster down</c>: stops the AppHost and all its processes.</summary>
 internal sealed class DownCommand : CliCommand
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
@@ -62,7 +62,7 @@ internal sealed class DownCommand : CliCommand
         }
     }
 
-    /// <summary>An AppHost known by its address alone has ended when nothing answers there.</summary>
+    /// <summary>Without a process ID, the AppHost counts as exited once its address stops responding.</summary>
     private static async Task<bool> IsRunningAsync(ControlClient control, CancellationToken cancellationToken)
     {
         if (control.Info.ProcessId > 0)

@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>cluster logs RESOURCE</c>: what a resource, or every replica of a group, has written.</summary>
+/// <summary><c>cluster logs RESOURCE</c>: the output of a resource, or of all replicas in a group.</summary>
 internal sealed class LogsCommand : CliCommand
 {
     private readonly Argument<string> _name = ResourceArgument.Create(
@@ -56,7 +56,7 @@ internal sealed class LogsCommand : CliCommand
         }
         catch (OperationCanceledException) when (follow && cancellationToken.IsCancellationRequested)
         {
-            // Ctrl+C is how a person stops following.
+            // Ctrl+C is the normal way to stop following.
             return ExitCode.Cancelled;
         }
 

@@ -69,7 +69,7 @@ internal sealed class ResourceActionCommand : CliCommand
     {
         ResourceWatch.ThrowIfAnyFailed([resource]);
 
-        // A program that has done its work (the tour) is as good as one that runs.
+        // A program that ran to completion, such as the tour, also counts as started.
         return resource.State is ResourceState.Running || resource is { State: ResourceState.Exited, ExitCode: 0 };
     }
 

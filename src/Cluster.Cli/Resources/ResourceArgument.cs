@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>The name of a resource or of a group, completed by the shell from what runs.</summary>
+/// <summary>A resource or group name, with shell completions from the running cluster.</summary>
 internal static class ResourceArgument
 {
     private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(1);
@@ -51,7 +51,7 @@ internal static class ResourceArgument
         }
         catch (Exception e) when (e is ControlException or OperationCanceledException)
         {
-            // A shell that completes a word has no use for an error.
+            // Ignore errors during shell completion.
             return [];
         }
     }

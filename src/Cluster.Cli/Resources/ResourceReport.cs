@@ -3,7 +3,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>Shows what has become of the resources that a command acted on.</summary>
+/// <summary>Prints the resulting state of the resources that a command affected.</summary>
 internal static class ResourceReport
 {
     public static void Write(CommandContext context, string action, string name, IReadOnlyList<ResourceStatus> resources)

@@ -63,7 +63,7 @@ internal static class ResourceWatch
     private static string Describe(ResourceStatus resource) =>
         resource.Reason is null ? $"{resource.Name} ({resource.State})" : $"{resource.Name} ({resource.State}: {resource.Reason})";
 
-    /// <summary>A resource that could not be started ends the waiting.</summary>
+    /// <summary>Ends the wait if a resource failed to start.</summary>
     /// <exception cref="CommandFailedException">One of them failed to start (exit code 1).</exception>
     public static void ThrowIfAnyFailed(IEnumerable<ResourceStatus> resources)
     {

@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>cluster scale GROUP N</c>: more or fewer replicas while the cluster runs.</summary>
+/// <summary><c>cluster scale GROUP N</c>: changes the number of running replicas.</summary>
 internal sealed class ScaleCommand : CliCommand
 {
     private readonly Argument<string> _group = ResourceArgument.Create("GROUP", "The group of replicas, such as silo.", r => [r.Group]);
@@ -53,7 +53,7 @@ internal sealed class ScaleCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>True when exactly <paramref name="count"/> replicas run and none is on its way in or out.</summary>
+    /// <summary>True when exactly <paramref name="count"/> replicas are running and none is starting or stopping.</summary>
     internal static bool IsScaled(IReadOnlyList<ResourceStatus> resources, string group, int count)
     {
         var members = resources.Where(r => r.Group == group && r.State != ResourceState.Exited).ToList();

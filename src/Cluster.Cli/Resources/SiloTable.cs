@@ -3,7 +3,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary>Silos as membership and they themselves report them.</summary>
+/// <summary>A table of the silos' membership state and self-reported status.</summary>
 internal static class SiloTable
 {
     public static Table Create(IReadOnlyList<SiloInfo> silos, DateTimeOffset now)

@@ -8,7 +8,7 @@ using Spectre.Console.Rendering;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>cluster status</c>: what runs, and what the silos say of themselves.</summary>
+/// <summary><c>cluster status</c>: the state of the resources and silos.</summary>
 internal sealed class StatusCommand : CliCommand
 {
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed class StatusCommand : CliCommand
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // Ctrl+C is how a person leaves a watch: nothing to report.
+            // Ctrl+C is the normal way to stop watching.
         }
 
         return ExitCode.Cancelled;

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cluster.Cli.Resources;
 
-/// <summary><c>--no-wait</c> and <c>--timeout</c>, for commands that ask for something that takes a while.</summary>
+/// <summary><c>--no-wait</c> and <c>--timeout</c>, for long-running operations.</summary>
 internal sealed class WaitOptions
 {
     private readonly Option<bool> _noWait = new("--no-wait") { Description = "Return as soon as the AppHost has accepted the request." };

@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Cli.Sagas;
 
-/// <summary>Sagas in words.</summary>
+/// <summary>Formats sagas for display.</summary>
 internal static class SagaText
 {
     /// <summary>Formats a table cell. An empty string stays empty.</summary>
@@ -22,7 +22,7 @@ internal static class SagaText
     public static string Name(SagaStepStatus step) =>
         step.Kind == SagaStepKind.Action ? step.Name : $"{step.Name} ({step.Kind.ToString().ToLowerInvariant()})";
 
-    /// <summary>What a step waits for, what ended its wait for a signal, or its child saga; null for other steps.</summary>
+    /// <summary>Describes a step's pending wait, the outcome of its signal wait, or its child saga. Null for other steps.</summary>
     public static string? Wait(SagaStepStatus step) => step switch
     {
         { Signal: { Payload: "null" } signal } => $"signal from {signal.By} at {Time(signal.At)}",

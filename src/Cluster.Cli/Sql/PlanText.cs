@@ -3,7 +3,7 @@ using Cluster.Sql;
 
 namespace Cluster.Cli.Sql;
 
-/// <summary>How the silos ran a query, as text.</summary>
+/// <summary>Formats a query's execution plan.</summary>
 internal static class PlanText
 {
     /// <summary>The reason, then a line for each part: its silo, how long it took, and what it read.</summary>

@@ -10,7 +10,7 @@ namespace Cluster.Cli.Sql;
 /// <summary><c>cluster sql [QUERY]</c>: runs queries and statements, and prints their results.</summary>
 internal sealed class SqlCommand : CliCommand
 {
-    /// <summary>As many rows as a person may want to scroll through.</summary>
+    /// <summary>The default row limit for table output.</summary>
     private const int ShownRows = 1000;
 
     private readonly Argument<string?> _query = new("QUERY")
@@ -119,7 +119,7 @@ internal sealed class SqlCommand : CliCommand
         var table = await client.Sql.QueryAsync(query, cancellationToken);
         if (context.Json)
         {
-            // A line for each row: good to read, and to search with grep.
+            // One line per row is readable and works with grep.
             var rows = string.Join(",\n  ", SqlJson.Lines(table));
             context.WriteLine(rows.Length == 0 ? "[]" : $"[\n  {rows}\n]");
         }

@@ -1,11 +1,11 @@
 namespace Cluster.Cli.Sql;
 
-/// <summary>The file that keeps the queries of the prompt between its runs. They may have secrets, so only its owner can read it.</summary>
+/// <summary>The prompt's history file. Queries may contain secrets, so only the owner can read it.</summary>
 internal static class SqlHistory
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Creates the file unless it is there, and returns its path; null, with a note, where there can be none.</summary>
+    /// <summary>Creates the file if needed and returns its path. Prints a note and returns null on failure.</summary>
     public static string? Prepare(Terminal terminal)
     {
         if (terminal.UserFolder.Length == 0)

@@ -3,8 +3,8 @@ using PrettyPrompt.Consoles;
 
 namespace Cluster.Cli.Sql;
 
-/// <summary>Several queries after each other: from a person at a prompt, or from a file or program that is piped in.</summary>
-/// <param name="terminal">Where they come from.</param>
+/// <summary>Runs a sequence of queries from an interactive prompt or from piped input.</summary>
+/// <param name="terminal">The source of the queries.</param>
 /// <param name="run">Runs a query and writes its result.</param>
 internal sealed class SqlSession(Terminal terminal, Func<string, CancellationToken, Task> run)
 {
@@ -68,7 +68,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
 
     private static bool IsLeave(string line) => line.Trim().TrimEnd(';') == Leave;
 
-    /// <summary>Runs the queries that have their semicolon, and returns what follows them.</summary>
+    /// <summary>Runs the queries that end with a semicolon, and returns the remaining text.</summary>
     private async Task<string> RunCompleteAsync(string text, CancellationToken cancellationToken)
     {
         while (SqlScript.EndOfFirst(text) is > 0 and var end)
@@ -84,7 +84,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         return text;
     }
 
-    /// <summary>The keys that mean something else than at other prompts.</summary>
+    /// <summary>The prompt's custom key bindings.</summary>
     private sealed class Keys : PromptCallbacks
     {
         private static readonly KeyPress NewLine = new(new ConsoleKeyInfo('\n', ConsoleKey.Enter, shift: true, alt: false, control: false));
@@ -97,7 +97,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
                     ? NewLine
                     : keyPress);
 
-        /// <summary>Ctrl+D leaves, as long as nothing is typed.</summary>
+        /// <summary>Ctrl+D exits if the input is empty.</summary>
         protected override IEnumerable<(KeyPressPattern Pattern, KeyPressCallbackAsync Callback)> GetKeyPressCallbacks() =>
             [
                 (new KeyPressPattern(ConsoleModifiers.Control, ConsoleKey.D), (text, _, _) =>

@@ -4,7 +4,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Cli.Transactions;
 
-/// <summary><c>cluster tx list</c>: transactions under way and the last that ended.</summary>
+/// <summary><c>cluster tx list</c>: active and recently finished transactions.</summary>
 internal sealed class TransactionListCommand : CliCommand
 {
     private readonly Option<string?> _state = new("--state")

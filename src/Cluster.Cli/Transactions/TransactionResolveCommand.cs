@@ -3,7 +3,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Cli.Transactions;
 
-/// <summary><c>cluster tx resolve NAME</c>: lets the participants find out now what became of a transaction.</summary>
+/// <summary><c>cluster tx resolve NAME</c>: makes the participants resolve a transaction immediately.</summary>
 internal sealed class TransactionResolveCommand : CliCommand
 {
     private readonly Argument<string> _name = TransactionShowCommand.NameArgument();

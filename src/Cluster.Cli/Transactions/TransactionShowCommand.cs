@@ -5,7 +5,7 @@ using Spectre.Console;
 
 namespace Cluster.Cli.Transactions;
 
-/// <summary><c>cluster tx show NAME</c>: what happened to a transaction.</summary>
+/// <summary><c>cluster tx show NAME</c>: a transaction's events.</summary>
 internal sealed class TransactionShowCommand : CliCommand
 {
     private readonly Argument<string> _name = NameArgument();

@@ -3,7 +3,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Cli.Transactions;
 
-/// <summary>Transactions in words.</summary>
+/// <summary>Formats transactions for display.</summary>
 internal static class TransactionText
 {
     public static string State(TransactionStatus status) =>

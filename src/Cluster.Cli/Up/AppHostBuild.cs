@@ -3,7 +3,7 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.Cli.Up;
 
-/// <summary>Builds an AppHost's project, and with it all that it starts.</summary>
+/// <summary>Builds an AppHost project and the projects that it starts.</summary>
 internal static class AppHostBuild
 {
     /// <summary>Returns the assembly to run.</summary>

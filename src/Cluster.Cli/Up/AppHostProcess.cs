@@ -8,8 +8,8 @@ namespace Cluster.Cli.Up;
 internal static class AppHostProcess
 {
     /// <summary>
-    /// In a session of its own, so that neither Ctrl+C nor closing the terminal reaches it, with its output in a file. A shell's
-    /// <c>exec</c> keeps the process id. The path of the log is <c>$0</c>, never part of the script's text.
+    /// Runs the AppHost in a new session, so that it survives Ctrl+C and a closed terminal, and redirects its output to a file. <c>exec</c>
+    /// preserves the process ID. The log path is passed as <c>$0</c>, never interpolated into the script.
     /// </summary>
     private const string DetachScript =
         """if command -v setsid >/dev/null 2>&1; then exec setsid "$@" >"$0" 2>&1 </dev/null; """
@@ -28,7 +28,7 @@ internal static class AppHostProcess
                 Environment = { [CommandText.Variable] = command },
             });
 
-    /// <summary>In the background, writing to <paramref name="logFile"/>.</summary>
+    /// <summary>Starts the AppHost in the background, with its output in <paramref name="logFile"/>.</summary>
     public static Process StartDetached(
         string assembly, string workingDirectory, IEnumerable<string> arguments, string command, string logFile)
     {
@@ -41,7 +41,7 @@ internal static class AppHostProcess
             });
         }
 
-        // A hidden console of its own; Windows' shell cannot both detach and keep the process id, so there is no file of its output.
+        // Use a hidden console. The Windows shell cannot both detach and preserve the process ID, so there is no log file.
         var info = new ProcessStartInfo(DotnetHost.Find())
         {
             WorkingDirectory = workingDirectory,

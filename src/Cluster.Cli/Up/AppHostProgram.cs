@@ -11,8 +11,8 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     public bool IsProject => !Path.EndsWith(".dll", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The one that <paramref name="project"/> names; else the nearest one of Cluster above the working directory, which runs where it was
-    /// found; else the one that the tool brings along.
+    /// Finds the AppHost to start: <paramref name="project"/> if specified, then the nearest Cluster AppHost in or above the working
+    /// directory, which runs where it was found, and finally the one bundled with the CLI.
     /// </summary>
     /// <exception cref="CommandFailedException">There is none, or more than one (exit code 2).</exception>
     public static AppHostProgram Find(string? project, string workingDirectory, string toolFolder)

@@ -15,7 +15,7 @@ internal sealed class AppHostStart(
 
     private readonly string _command = CommandText.OfThisProcess(context.Terminal.WorkingDirectory);
 
-    /// <summary>Runs it on this terminal until it ends, and returns its exit code.</summary>
+    /// <summary>Runs the AppHost in the foreground and returns its exit code.</summary>
     public async Task<int> AttachedAsync(Interruption interruption)
     {
         interruption.Token.ThrowIfCancellationRequested();
@@ -31,9 +31,9 @@ internal sealed class AppHostStart(
         return process.ExitCode is >= ExitCode.Ok and <= ExitCode.Usage ? process.ExitCode : ExitCode.Failed;
     }
 
-    /// <summary>Starts it in the background, waits until all of it is healthy, and reports.</summary>
+    /// <summary>Starts the AppHost in the background, waits until all resources are healthy, and prints the result.</summary>
     /// <exception cref="CommandFailedException">
-    /// It ended, a resource failed to start (exit code 1), or the time is up (exit code 4).
+    /// The AppHost exited or a resource failed to start (exit code 1), or the wait timed out (exit code 4).
     /// </exception>
     public async Task<int> DetachedAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
@@ -64,7 +64,7 @@ internal sealed class AppHostStart(
         }
     }
 
-    /// <summary>True when every resource runs, or was a program that has done its work.</summary>
+    /// <summary>True when every resource is running or has run to completion.</summary>
     internal static bool IsHealthy(IReadOnlyList<ResourceStatus> resources)
     {
         ResourceWatch.ThrowIfAnyFailed(resources);
@@ -119,7 +119,7 @@ internal sealed class AppHostStart(
         context.WriteLine($"End it: {command} down");
     }
 
-    /// <summary>With <c>--json</c>, stdout is for documents: what the AppHost prints goes to stderr.</summary>
+    /// <summary>With <c>--json</c>, stdout is reserved for JSON, so the AppHost's output goes to stderr.</summary>
     private async Task PumpToErrorAsync(Process process)
     {
         while (await process.StandardOutput.ReadLineAsync() is { } line)
@@ -156,7 +156,7 @@ internal sealed class AppHostStart(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // Stopped before it had started; its end is waited for by the caller.
+            // The AppHost was stopped during startup. The caller waits for it to exit.
         }
     }
 }

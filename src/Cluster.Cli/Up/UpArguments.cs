@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Cluster.Cli.Up;
 
-/// <summary>The AppHost's own options, so that <c>--help</c> and completion know them; all others are handed on as they are.</summary>
+/// <summary>Declares the AppHost's options for <c>--help</c> and completion. Other options are passed through unchanged.</summary>
 internal sealed class UpArguments
 {
     private static readonly Func<ArgumentResult, int?> Number = WholeNumber.OptionalInRange("--silos", 1, 32);
@@ -14,7 +14,7 @@ internal sealed class UpArguments
         Description = "How many silos to start. Default: 3. A range such as 3..6 scales with the load.",
         HelpName = "N",
 
-        // The AppHost looks at ranges itself.
+        // The AppHost validates ranges itself.
         CustomParser = silos => silos.Tokens[0].Value is var text && text.Contains("..", StringComparison.Ordinal)
             ? text
             : Number(silos)?.ToString(CultureInfo.InvariantCulture),

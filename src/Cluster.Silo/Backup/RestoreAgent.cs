@@ -78,7 +78,7 @@ internal sealed partial class RestoreAgent(
         {
             return (await orders.ReadAsync()).Order;
         }
-#pragma warning disable CA1031 // The health check of storage reports an outage. An order waits for this silo, however long that takes.
+#pragma warning disable CA1031 // The storage health check reports outages. A restore waits indefinitely for this silo.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -70,7 +70,7 @@ internal abstract class GrainDatabase(string name)
     {
         await using var command = connection.CreateCommand();
         command.Transaction = transaction;
-#pragma warning disable CA2100 // Scripts of this project.
+#pragma warning disable CA2100 // The scripts contain no user input.
         command.CommandText = sql;
 #pragma warning restore CA2100
         await command.ExecuteNonQueryAsync(cancellationToken);

@@ -81,7 +81,7 @@ public static class PipelineTest
             var simulated = new SimulatedEvents { Services = services };
             simulated.Add(all);
             var troubles = 1 + ((seed - 1) % MaxTroubles);
-#pragma warning disable CA5394 // The numbers are to be the same each time.
+#pragma warning disable CA5394 // The sequence must be reproducible.
             var simulation = new StreamSimulation(
                 StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard)
             {

@@ -94,7 +94,7 @@ internal sealed partial class ColumnFlow
         columns.ForEach(column => column.Peers.UnionWith(columns.Where(other => other != column)));
     }
 
-    /// <summary>Notes a test for equality.</summary>
+    /// <summary>Records an equality comparison.</summary>
     private void Match(Value left, Value right)
     {
         foreach (var (flow, other) in left.Flows.Select(flow => (flow, right)).Concat(right.Flows.Select(flow => (flow, left))))
@@ -116,7 +116,7 @@ internal sealed partial class ColumnFlow
         }
     }
 
-    /// <summary>Computes with all the expressions in a part of the tree.</summary>
+    /// <summary>Marks all expressions in a subtree as used in computations.</summary>
     private Value Operands(JsonNode? node, Scope scope) => Computed(node switch
     {
         JsonObject expression when expression.ContainsKey("class") => [Expression(expression, scope)],

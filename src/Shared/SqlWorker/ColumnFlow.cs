@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Cluster.Sql.Protocol;
 
-/// <summary>Follows the columns of files through a query's parse tree, and notes in each <see cref="FileColumn"/> how it is used.</summary>
+/// <summary>Traces file columns through a query's parse tree, and records their usage in each <see cref="FileColumn"/>.</summary>
 /// <param name="columnsOf">The columns of a table or table function in FROM; null if they are unknown.</param>
 /// <param name="isTextParameter">Whether a parameter's value is a string.</param>
 /// <param name="targetOf">The type that stores a result column, by its name and position; null unless the query fills a table.</param>
@@ -11,7 +11,7 @@ internal sealed partial class ColumnFlow(
 {
     private bool _isIncomplete;
 
-    /// <summary>What has happened to a column's values on their way.</summary>
+    /// <summary>How a column's values have been transformed so far.</summary>
     private enum Route
     {
         Unchanged,
@@ -26,7 +26,7 @@ internal sealed partial class ColumnFlow(
     /// <inheritdoc cref="WorkerRequest.DecimalColumns"/>
     public IReadOnlyList<string> DecimalColumns { get; init; } = [];
 
-    /// <summary>Returns false if the query has a construct that this class cannot follow, so that the notes are incomplete.</summary>
+    /// <summary>Returns false if the query has an unsupported construct, which leaves the recorded usage incomplete.</summary>
     public bool Follow(JsonObject query)
     {
         foreach (var (index, value) in Query(query, new Scope([], null), ignoresOrder: targetOf is not null).Index())
@@ -151,7 +151,7 @@ internal sealed partial class ColumnFlow(
         Operands(query["qualify"], scope with { SeesResults = true });
     }
 
-    /// <summary>The values that an item of ORDER BY or DISTINCT ON means. A name alone means a result before a column.</summary>
+    /// <summary>Resolves an ORDER BY or DISTINCT ON item. For a bare name, result columns take precedence over input columns.</summary>
     private List<Value> Ordered(JsonNode key, Scope scope) => Text(key, "class") switch
     {
         "STAR" => scope.Results,
@@ -323,7 +323,7 @@ internal sealed partial class ColumnFlow(
 
         public List<(string Name, List<Value> Columns)> Defined { get; init; } = [];
 
-        /// <summary>Whether a name may mean a result although a column has it, too.</summary>
+        /// <summary>Whether a name may refer to a result column even if an input column has the same name.</summary>
         public bool SeesResults { get; init; }
 
         /// <summary>Whether the query's text must not be edited here.</summary>

@@ -28,7 +28,7 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
     /// <summary>The columns of files that it is tested for equality with. They must all be read in the same way.</summary>
     public HashSet<FileColumn> Peers { get; } = [];
 
-    /// <summary>Whether a program reads it as a .NET decimal. That has no fixed scale, so the digits travel as text.</summary>
+    /// <summary>Whether a program reads the column as a .NET decimal. That has no fixed scale, so values are sent as text.</summary>
     public bool FillsDecimal { get; set; }
 
     /// <summary>Where the query's text names the column to compute with it, in bytes. A cast there can restore the inferred type.</summary>
@@ -75,7 +75,7 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
         ? type.Text
         : type.With(leaf => typeOf(WithParts().First(part => part.Type == leaf)) ?? leaf.Text));
 
-    /// <summary>Notes that the values are stored in a column of the given type.</summary>
+    /// <summary>Records that the values are stored in a column of the given type.</summary>
     public void StoreAs(SqlType target)
     {
         if (Parts.Length == 0 || target.Children.Count == 0)
@@ -95,7 +95,7 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
         }
     }
 
-    /// <summary>Notes that a result computed from the values is stored. It lacks whatever the inferred type has lost.</summary>
+    /// <summary>Records that a computed result is stored. It inherits any precision loss of the inferred type.</summary>
     public void ComputeFor(SqlType target)
     {
         foreach (var part in WithParts().Where(part => part.Parts.Length == 0))

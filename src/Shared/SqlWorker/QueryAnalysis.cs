@@ -12,7 +12,7 @@ namespace Cluster.Sql.Protocol;
 /// <param name="Inputs">The names of all columns that the tables of the outermost FROM have, with repetitions.</param>
 internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColumn> Columns, IReadOnlyList<string> Inputs)
 {
-    /// <summary>The property of a table in the tree that DuckDB itself does not know.</summary>
+    /// <summary>The name of a custom property on table nodes in DuckDB's tree.</summary>
     public const string Files = "cluster files";
 
     private static readonly JsonSerializerOptions Options = new() { MaxDepth = QueryTree.MaxDepth };
@@ -20,10 +20,10 @@ internal sealed record QueryAnalysis(JsonObject Query, IReadOnlyList<ResultColum
     /// <summary>Why the analysis is incomplete, so that the query runs whole; null when it is complete.</summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>Whether the whole query decides how its files are read, so that a subquery cannot be analysed alone.</summary>
+    /// <summary>Whether the whole query determines how its files are read, so that a subquery cannot be analyzed alone.</summary>
     public bool HasTargetTypes { get; init; }
 
-    /// <summary>Whether a statement writes the rows. That costs so much that even parts are worth copying lines for.</summary>
+    /// <summary>Whether a statement writes the rows. Writing is expensive enough to justify copying lines for the parts.</summary>
     public bool IsWritten { get; init; }
 
     /// <summary>Stays the same while the worker reuses this analysis, because the query and its files are unchanged.</summary>

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Cluster.Sql.Protocol;
 
-/// <summary>All that a query may read from stores. One silo lists it once, so that every part reads the same versions.</summary>
+/// <summary>A query's inputs in stores. One silo lists them once, so that every part reads the same versions.</summary>
 internal sealed class QueryInputs
 {
     private byte[]? _bytes;

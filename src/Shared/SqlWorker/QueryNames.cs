@@ -12,7 +12,7 @@ internal sealed record QueryNames(IReadOnlyList<QueryName> Names, IReadOnlyList<
 
 /// <summary>A table in FROM, or the first argument of a file reader.</summary>
 /// <param name="Place">Its place in the text; null within <c>query('...')</c>.</param>
-/// <param name="Paths">What it means as paths. Relative local paths are made absolute.</param>
+/// <param name="Paths">The paths that it may refer to. Relative local paths are made absolute.</param>
 internal sealed record QueryName(TextRange? Place, IReadOnlyList<string> Paths)
 {
     /// <summary>The name of the table or view that it may mean instead.</summary>
@@ -39,11 +39,11 @@ internal sealed record QueryName(TextRange? Place, IReadOnlyList<string> Paths)
 
     public VersionClause? At { get; init; }
 
-    /// <summary>A condition that every row meets that matters to the query; null if none is known.</summary>
+    /// <summary>A condition that holds for every row that the query needs; null if none is known.</summary>
     public RowFilter? Filter { get; init; }
 }
 
-/// <summary>Some characters of a query.</summary>
+/// <summary>A range of characters in a query.</summary>
 internal sealed record TextRange(int Start, int Length);
 
 /// <summary><c>AT (VERSION => n)</c>.</summary>

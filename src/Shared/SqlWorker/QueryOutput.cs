@@ -48,7 +48,7 @@ internal enum ColumnMatching
 
 internal sealed record TargetColumn(string Name, string Type, bool IsNullable);
 
-/// <summary>What a worker has written.</summary>
+/// <summary>The result of a worker's write.</summary>
 /// <param name="Files">The files. A table gets no empty ones.</param>
 /// <param name="Columns">The columns of a new table.</param>
 /// <param name="Warnings">Conversions that the user may not expect.</param>

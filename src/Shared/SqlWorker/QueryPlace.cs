@@ -2,14 +2,14 @@ using System.Text;
 
 namespace Cluster.Sql.Protocol;
 
-/// <summary>Shows a place in the query as DuckDB does: the line, and a mark under the character.</summary>
+/// <summary>Formats an error position as DuckDB does: the line, with a caret under the character.</summary>
 internal static class QueryPlace
 {
     private const int MaxShown = 120;
 
-    /// <param name="message">What is wrong there.</param>
+    /// <param name="message">The error message.</param>
     /// <param name="text">The query.</param>
-    /// <param name="position">The place, in bytes of UTF-8 from the start.</param>
+    /// <param name="position">The UTF-8 byte offset.</param>
     public static string Describe(string message, string text, int position)
     {
         var bytes = Encoding.UTF8.GetBytes(text);

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 namespace Cluster.Sql.Protocol;
 
 /// <summary>
-/// Trees of DuckDB's parser as text. They are deeper than JSON usually is: a sum of a thousand numbers has a thousand levels.
+/// Reads and writes DuckDB parse trees. They can be unusually deep for JSON: a sum of a thousand numbers has a thousand levels.
 /// </summary>
 internal static class QueryTree
 {
@@ -71,7 +71,7 @@ internal static class QueryTree
         ["expr"] = null,
     };
 
-    /// <summary>The arguments of a table function after its files. One that has no name has an empty one here.</summary>
+    /// <summary>A table function's arguments after the files. Positional arguments have an empty name.</summary>
     public static IEnumerable<(string Name, JsonNode Value)> Options(JsonObject table) =>
         (table["function"]?["children"]!.AsArray() ?? []).Skip(1).Select(option =>
             (string?)option!["type"] == "COMPARE_EQUAL" && option["left"]!["column_names"] is JsonArray and [var name]

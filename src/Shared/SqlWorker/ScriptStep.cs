@@ -4,7 +4,7 @@ namespace Cluster.Sql.Protocol;
 /// A step of a script: several queries that a worker runs on one connection. They read only the files that the silo has put into
 /// <see cref="WorkerRequest.StoredFolder"/>. The answer is a JSON list with a number or null for each step.
 /// </summary>
-/// <param name="Kind">What the step does.</param>
+/// <param name="Kind">The operation.</param>
 /// <param name="Name">The table or the file that it makes.</param>
 /// <param name="Text">One query, or the names of files with spaces between them.</param>
 internal sealed record ScriptStep(ScriptStepKind Kind, string Name, string Text)
@@ -30,6 +30,6 @@ internal enum ScriptStepKind
     /// <summary>Writes JSON lines.</summary>
     Lines,
 
-    /// <summary>Answers with the query's only value, a BIGINT.</summary>
+    /// <summary>Returns the query's single BIGINT value.</summary>
     Number,
 }

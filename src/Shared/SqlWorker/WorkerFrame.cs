@@ -14,7 +14,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     /// <summary>Content up to this size shares one write with the header, so that the reader wakes up once.</summary>
     private const int SmallBytes = 32 << 10;
 
-    /// <summary>Warnings about the files that were read. They travel in a frame of their own before this one.</summary>
+    /// <summary>Warnings about the input files. They are sent in a separate frame before this one.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
     public async Task WriteAsync(Stream stream, CancellationToken cancellationToken)
@@ -27,7 +27,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>The worker blocks on its streams: it then needs no thread pool.</summary>
+    /// <summary>The worker uses blocking I/O, so that it needs no thread pool.</summary>
     public void Write(Stream stream)
     {
         foreach (var piece in Pieces())
@@ -39,7 +39,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     }
 
     /// <summary>Reads the next frame.</summary>
-    /// <exception cref="EndOfStreamException">The other side has ended.</exception>
+    /// <exception cref="EndOfStreamException">The other process closed the stream.</exception>
     public static async Task<WorkerFrame> ReadAsync(Stream stream, CancellationToken cancellationToken)
     {
         var header = new byte[HeaderBytes];
@@ -79,7 +79,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     }
 }
 
-/// <summary>What a frame holds.</summary>
+/// <summary>The type of a frame's content.</summary>
 internal enum WorkerFrameKind : byte
 {
     /// <summary>A <see cref="WorkerRequest"/>.</summary>
@@ -91,7 +91,7 @@ internal enum WorkerFrameKind : byte
     /// <summary>Why the query failed, as text in UTF-8.</summary>
     Failure,
 
-    /// <summary>What the query reads, see <see cref="QueryAnalysis"/>.</summary>
+    /// <summary>A <see cref="QueryAnalysis"/>.</summary>
     Analysis,
 
     /// <summary>

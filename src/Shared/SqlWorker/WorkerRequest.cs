@@ -18,7 +18,7 @@ internal sealed record WorkerRequest
     /// <summary>The query as SQL text, or as the tree that DuckDB's parser gives.</summary>
     public required string Text { get; init; }
 
-    /// <summary>Whether <see cref="Text"/> is a tree. Such a query takes the parameters that it uses and leaves the others.</summary>
+    /// <summary>Whether <see cref="Text"/> is a parse tree. Such a query ignores unused parameters.</summary>
     public bool IsTree { get; init; }
 
     /// <summary>Whether <see cref="Text"/> is a JSON list of <see cref="ScriptStep"/>s.</summary>
@@ -49,13 +49,13 @@ internal sealed record WorkerRequest
     /// <summary>Stored rows that the query reads.</summary>
     public IReadOnlyList<RowsFile> Stored { get; init; } = [];
 
-    /// <summary>Whether a query that may read stores, tables or views gets <see cref="WorkerFrameKind.Names"/> for an answer.</summary>
+    /// <summary>Whether the response is <see cref="WorkerFrameKind.Names"/> if the query may read stores, tables or views.</summary>
     public bool ReportsNames { get; init; }
 
-    /// <summary>Whether the answer is <see cref="WorkerFrameKind.Names"/> whatever the query reads.</summary>
+    /// <summary>Whether the response is always <see cref="WorkerFrameKind.Names"/>.</summary>
     public bool OnlyNames { get; init; }
 
-    /// <summary>What the query may read from stores. With inputs, the text has no relative local path, and may omit parameters.</summary>
+    /// <summary>The query's inputs in stores. If set, the text has no relative local paths, and may omit parameters.</summary>
     public QueryInputs? Inputs { get; init; }
 
     /// <summary>The folder where the silo links the inputs for this worker; empty until a query has had inputs.</summary>
@@ -67,7 +67,7 @@ internal sealed record WorkerRequest
     /// <summary>Which of the stored rows are read: those with this value in <see cref="Bucket"/>; all when it is negative.</summary>
     public int OnlyBucket { get; init; } = -1;
 
-    /// <summary>What the query reads as <see cref="FileSlice.Table"/>, see <see cref="FileSlice.ToText"/>; empty for nothing.</summary>
+    /// <summary>The slice to read as <see cref="FileSlice.Table"/>, from <see cref="FileSlice.ToText"/>; empty for none.</summary>
     public string Slice { get; init; } = "";
 
     /// <summary>The names and types that the columns must have, see <see cref="ResultColumn.ToString"/>; none for any.</summary>

@@ -267,7 +267,7 @@ internal sealed class RegisterClient
             else if (call.Deadline <= Now)
                 call.EndUnanswered();
             else if (call.SentBy != Sender)
-                call.SentBy!.Collect([call]); // that silo may only have stalled, and is the one that can know
+                call.SentBy!.Collect([call]); // the silo may only have stalled, and it alone knows the outcome
             else if (call.MayHaveBeenOvertaken(Destination))
                 _ = Task.Delay(call.Pause, _client._time).ContinueWith(_ => Sender.Collect([call]), TaskScheduler.Default);
             else

@@ -70,7 +70,7 @@ public static class StepBarrier
         var connection = transaction.Connection ?? throw new ArgumentException("The transaction has ended.", nameof(transaction));
         using var command = connection.CreateCommand();
         command.Transaction = transaction;
-#pragma warning disable CA2100 // The texts are the constants above.
+#pragma warning disable CA2100 // The statements are the constants above.
         command.CommandText = sql;
 #pragma warning restore CA2100
         Add(command, "@key", key);

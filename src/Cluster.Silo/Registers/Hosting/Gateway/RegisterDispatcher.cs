@@ -325,7 +325,7 @@ internal sealed partial class RegisterDispatcher(
             ? reply with { Reason = problem.Reason }
             : reply;
 
-#pragma warning disable RS0030 // It is completed.
+#pragma warning disable RS0030 // The task has completed.
     private static RegisterReply Completed(Task<RegisterReply> reply) => reply.Result;
 #pragma warning restore RS0030
 
