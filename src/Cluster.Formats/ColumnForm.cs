@@ -4,7 +4,7 @@ using Traits = Cluster.Formats.ColumnSurvey.Traits;
 
 namespace Cluster.Formats;
 
-/// <summary>What a column holds.</summary>
+/// <summary>The kind of values in a column.</summary>
 internal enum ValueKind
 {
     /// <summary>Only empty fields and markers of missing values.</summary>
@@ -21,7 +21,7 @@ internal enum ValueKind
     Text,
 }
 
-/// <summary>What a column of a CSV file holds, and how its values are written.</summary>
+/// <summary>The type and text format of a CSV column.</summary>
 internal sealed record ColumnForm(ValueKind Kind)
 {
     /// <summary>Whether numbers have a decimal comma; null if undetermined.</summary>

@@ -8,16 +8,16 @@ internal enum NameMatch
     /// <summary>The same letters and digits: <c>margin %</c> for <c>Margin</c>.</summary>
     Letters,
 
-    /// <summary>The same but for case, spaces, underscores and hyphens: <c>user_id</c> for <c>UserId</c>.</summary>
+    /// <summary>Equal except for case, spaces, underscores and hyphens: <c>user_id</c> for <c>UserId</c>.</summary>
     Words,
 
-    /// <summary>The same but for case.</summary>
+    /// <summary>Equal except for case.</summary>
     IgnoringCase,
 
     Exact,
 }
 
-/// <summary>Finds the column that a property or a user means. An exact name wins over a similar one.</summary>
+/// <summary>Resolves a property name or a user-supplied name to a column. An exact match takes precedence.</summary>
 internal static class ColumnNames
 {
     /// <summary>The index of the column that matches a name best, or -1.</summary>

@@ -118,7 +118,7 @@ internal sealed class ColumnSurvey
     }
 
     /// <summary>The survey of a column whose file gives its type, as Parquet does.</summary>
-    /// <param name="kind">What it holds.</param>
+    /// <param name="kind">The kind of values.</param>
     /// <param name="values">How many values there are.</param>
     /// <param name="missing">How many are missing.</param>
     /// <param name="first">One of the values.</param>
@@ -137,7 +137,7 @@ internal sealed class ColumnSurvey
             new() { Missing = missing, Numbers = values, NoDate = first, Seen = traits | Traits.NoAddress };
     }
 
-    /// <summary>Adds what another survey has seen in other rows.</summary>
+    /// <summary>Merges the survey of another set of rows into this one.</summary>
     public void Merge(ColumnSurvey other)
     {
         Seen |= other.Seen;

@@ -79,7 +79,7 @@ internal static partial class CsvDetection
         var rows = new List<Row>();
         while (rows.Count < SampleRows && reader.Read())
         {
-            // The last row of a sample may be cut, also inside a quoted text whose lines would pass for rows.
+            // The sample may end mid-row, even inside a quoted field whose lines would be mistaken for rows.
             if (isCut && (reader.End == text.Length || (reader.OpenLine == reader.Line && rows.Count > 0)))
                 break;
             var fields = new byte[reader.Count][];
@@ -161,7 +161,7 @@ internal static partial class CsvDetection
             var usual = UsualKind(data, column, settings);
             if (usual == ValueKind.Text || first[column].Length == 0)
                 continue;
-            // Anything else above numbers, dates or booleans is their name.
+            // A different kind of value above numbers, dates or booleans is a header.
             if (KindOf(first[column]) != usual && !IsMissing(first[column], settings))
                 return true;
             isSame = true;
@@ -207,7 +207,7 @@ internal static partial class CsvDetection
     private sealed record Row(byte[][] Fields, CsvStart Start, CsvStart Next);
 }
 
-/// <summary>Where rows begin.</summary>
-/// <param name="Offset">How many bytes of the text lie before them.</param>
-/// <param name="Line">The number of their first line.</param>
+/// <summary>The start position of the data rows.</summary>
+/// <param name="Offset">The byte offset in the text.</param>
+/// <param name="Line">The line number.</param>
 internal readonly record struct CsvStart(long Offset, long Line);

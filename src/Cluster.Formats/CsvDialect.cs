@@ -16,7 +16,7 @@ internal sealed record CsvDialect(byte Separator, bool HasHeader, string[] Names
     /// <summary>Whether the header of an edge list is a comment, and therefore cannot be an edge.</summary>
     public bool HasCommentHeader { get; init; }
 
-    /// <summary>What an edge list declares about its graph, if anything.</summary>
+    /// <summary>The graph properties that an edge list declares, if any.</summary>
     public GraphHeader? Graph { get; init; }
 }
 
@@ -44,7 +44,7 @@ internal sealed record CsvSettings(
     /// <summary>The columns that hold free text, whatever they look like.</summary>
     public string[] Texts { get; init; } = [];
 
-    /// <summary>Whether a column with two meanings is text, and not an error.</summary>
+    /// <summary>Whether an ambiguous column is read as text instead of causing an error.</summary>
     public bool UnclearAsStrings { get; init; }
 
     /// <summary>Whether the rows are edges. Graph tools separate with spaces, and write comments instead of titles.</summary>

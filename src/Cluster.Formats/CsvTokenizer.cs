@@ -9,7 +9,7 @@ namespace Cluster.Formats;
 /// Reads delimited rows from UTF-8 text. Quoted fields may contain line breaks and doubled quotes. Lines may end in LF, CRLF or CR. Empty
 /// rows and spaces around fields are ignored. A quote in the middle of a field is an ordinary character.
 /// </summary>
-/// <param name="text">The text, from the beginning of a row on.</param>
+/// <param name="text">The text, positioned at the start of a row.</param>
 /// <param name="separator">The field separator.</param>
 /// <param name="firstLine">The number of the first line, for errors.</param>
 /// <param name="path">The file, for errors.</param>
@@ -30,7 +30,7 @@ internal sealed partial class CsvTokenizer(
     private long _discarded;
     private bool _isEnd;
 
-    /// <summary>Whether a quote that is not closed is an ordinary character: for a sample, which may be cut.</summary>
+    /// <summary>Whether an unclosed quote is an ordinary character. Set for samples, which may be truncated.</summary>
     public bool IsLenient { get; init; }
 
     /// <summary>The line of the last row with a quote that is still open at the end of the text.</summary>
@@ -168,7 +168,7 @@ internal sealed partial class CsvTokenizer(
                 continue;
             if (all[place] == '\n')
                 return place + 1;
-            // A carriage return and a line feed are one end of a line.
+            // CRLF is a single line ending.
             if (place + 1 == _length && !_isEnd)
                 return null;
             return place + 1 < _length && all[place + 1] == '\n' ? place + 2 : place + 1;

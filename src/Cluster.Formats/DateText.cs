@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Cluster.Formats;
 
-/// <summary>A date, perhaps with a time, as a file has it. The time zone of the machine plays no part.</summary>
+/// <summary>A parsed date with an optional time. It does not depend on the machine's time zone.</summary>
 /// <param name="Clock">The date and time as written.</param>
 /// <param name="Offset">The offset from UTC, if one is written.</param>
 /// <param name="HasTime">Whether a time is written.</param>
@@ -17,7 +17,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         "d MMM yyyy", "d MMMM yyyy", "d-MMM-yyyy", "d-MMM-yy", "MMM d, yyyy", "MMMM d, yyyy", "MMM d yyyy", "MMMM d yyyy",
     ];
 
-    // Trying the formats takes long, and most texts have no month in them.
+    // Trying the formats is slow, and most strings contain no month name.
     private static readonly SearchValues<string> Months = SearchValues.Create(
         CultureInfo.InvariantCulture.DateTimeFormat.AbbreviatedMonthNames.AsSpan(0, 12), StringComparison.OrdinalIgnoreCase);
 
@@ -38,7 +38,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
         return colon < 0 ? new DateText(day, null, false) : WithTime(day, text[(end + 1)..]);
     }
 
-    /// <summary>Whether a text is a date only once the order of its parts is given, such as 01/02/2024.</summary>
+    /// <summary>Whether a string is a date whose field order is ambiguous, such as 01/02/2024.</summary>
     public static bool IsAmbiguous(ReadOnlySpan<char> text) =>
         Parse(text, null) is null && (Parse(text, true) ?? Parse(text, false)) is not null;
 
@@ -77,7 +77,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
 
         var year = lastDigits == 2 ? CultureInfo.InvariantCulture.Calendar.ToFourDigitYear(three) : three;
         var (asDay, asMonth) = (Valid(year, two, one), Valid(year, one, two));
-        // No country puts the month first between points.
+        // No locale puts the month first in a dot-separated date.
         if ((dayFirst ?? (mark == '.' ? true : null)) is { } isDayFirst)
             return isDayFirst ? asDay : asMonth;
         // 15/01/24 may also begin with its year.

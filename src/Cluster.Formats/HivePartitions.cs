@@ -8,7 +8,7 @@ internal readonly record struct HivePartition(string Name, string? Value);
 /// <summary>Reads the <c>key=value</c> folders in which Hive, Spark, pyarrow and DuckDB write partitioned tables.</summary>
 internal static class HivePartitions
 {
-    /// <summary>The columns in the folders of a file's path, outermost first. Of two folders with one key, the outer one counts.</summary>
+    /// <summary>Returns the partition columns in a file's path, outermost first. If a key repeats, the outer folder wins.</summary>
     public static IReadOnlyList<HivePartition> Of(string file)
     {
         var partitions = new List<HivePartition>();
@@ -23,7 +23,7 @@ internal static class HivePartitions
         return partitions;
     }
 
-    /// <summary>Reads the name of one folder. Writers escape special characters as <c>%2F</c>; a plus sign is itself.</summary>
+    /// <summary>Parses a folder name. Special characters are percent-encoded, as in <c>%2F</c>; a plus sign is literal.</summary>
     public static bool TryParse(string folder, out HivePartition partition)
     {
         if (folder.Split('=') is not [{ Length: > 0 } name, var value])

@@ -2,7 +2,7 @@ using System.IO.Enumeration;
 
 namespace Cluster.Formats;
 
-/// <summary>Decides which paths users' work may read or write. Its methods take what <see cref="RealPath"/> returns.</summary>
+/// <summary>Decides which paths user workloads may read or write. Paths must be resolved by <see cref="RealPath"/> first.</summary>
 internal sealed class PathRules
 {
     /// <summary>Where the file system usually ignores case, another spelling must not open the silo's data.</summary>
@@ -21,7 +21,7 @@ internal sealed class PathRules
         _limits = [.. limits.Select(limit => (limit.Setting, limit.Folders.Select(Path.GetFullPath).Select(RealPath.Of).ToArray()))];
     }
 
-    /// <summary>Why a path may not be used, with the remedy; null when it may.</summary>
+    /// <summary>Returns the reason and the remedy if a path is denied, or null if it is allowed.</summary>
     public string? Refusal(string path)
     {
         if (Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length))))

@@ -1,6 +1,6 @@
 namespace Cluster.Formats;
 
-/// <summary>Resolves the symbolic links of a path as the system does, those of its folders and of the links' targets included.</summary>
+/// <summary>Resolves all symbolic links in a path as the OS does, including those in parent folders and link targets.</summary>
 internal static class RealPath
 {
     /// <summary>More than any system follows, so a path that is left unresolved cannot be opened.</summary>
@@ -22,7 +22,7 @@ internal static class RealPath
             }
             else if (++links > MaxLinks || next.StartsWith("/proc/", StringComparison.Ordinal))
             {
-                // A link in /proc does not lead where its text says: it may be a deleted file, or the root of another container.
+                // A link in /proc may not resolve to its stated target, which can be a deleted file or another container's root.
                 return next;
             }
             else

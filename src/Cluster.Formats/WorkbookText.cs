@@ -90,7 +90,7 @@ internal sealed class WorkbookText : Stream
         path.EndsWith(".xlsx", StringComparison.OrdinalIgnoreCase) || path.EndsWith(".xlsm", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Opens a workbook.</summary>
-    /// <param name="file">Its bytes, seekable. The result disposes them.</param>
+    /// <param name="file">A seekable stream, which the result owns.</param>
     /// <param name="path">Its name, for messages.</param>
     /// <param name="sheet">The name of the sheet; null for the first visible one with data.</param>
     /// <exception cref="TableException">The file is damaged, encrypted, empty or too large, or has no such sheet.</exception>
@@ -185,7 +185,7 @@ internal sealed class WorkbookText : Stream
             _reader.NextResult();
     }
 
-    // A table need not begin in column A, and cells that only have a style count as the sheet's.
+    // A table need not start in column A, and the sheet's range includes cells that have only a style.
     private (int First, int Last) FilledColumns(bool any)
     {
         var (first, last) = (int.MaxValue, -1);

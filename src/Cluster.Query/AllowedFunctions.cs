@@ -1,6 +1,6 @@
 namespace Cluster.Query;
 
-/// <summary>The functions that a query may call. Some of DuckDB's change a setting, write a file or run a text as SQL.</summary>
+/// <summary>The functions that a query may call. Some DuckDB functions change a setting, write a file or run a string as SQL.</summary>
 internal static class AllowedFunctions
 {
     /// <summary>Runs the query in its argument, which <see cref="Statement"/> checks like any other.</summary>

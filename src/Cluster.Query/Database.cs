@@ -22,7 +22,7 @@ internal sealed class Database : IDisposable
 
     private Database(DuckDBConnection instance, string settings) => (_instance, _settings) = (instance, settings);
 
-    /// <summary>Begins to open a database if none is kept.</summary>
+    /// <summary>Starts opening a database in the background if none is cached.</summary>
     public static void Prepare()
     {
         if (Kept.Count == 0)
@@ -64,7 +64,7 @@ internal sealed class Database : IDisposable
         return new Database(instance, settings);
     }
 
-    /// <summary>Runs statements that have no parameters and give no rows.</summary>
+    /// <summary>Runs statements that have no parameters and return no rows.</summary>
     public static void Run(DuckDBConnection connection, string statements)
     {
         using var command = connection.CreateCommand();

@@ -21,8 +21,8 @@ internal static partial class FileGrants
     /// <summary>Changes when the lists do. A database's lists cannot be changed once it is open.</summary>
     public static int Version { get; private set; }
 
-    /// <summary>Runs a query until DuckDB refuses nothing that it may read.</summary>
-    /// <exception cref="QueryException">It reads a path that it may not.</exception>
+    /// <summary>Runs a query, and retries it whenever DuckDB denies a path that the rules allow.</summary>
+    /// <exception cref="QueryException">The query reads a path that the rules deny.</exception>
     public static WorkerFrame Run(WorkerRequest request, Func<WorkerFrame> query)
     {
         if (Folders.Count + Paths.Count > MaxKept)

@@ -11,7 +11,7 @@ internal static class LargeQuery
 {
     private const int MaxKnown = 32;
 
-    /// <summary>An analysis has the list of its files, so only those of few files are kept.</summary>
+    /// <summary>An analysis includes its file list, so analyses with more files than this are not cached.</summary>
     private const int MaxKnownFiles = 2048;
 
     private static readonly Dictionary<string, QueryAnalysis> Known = [];

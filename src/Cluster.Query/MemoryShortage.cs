@@ -65,19 +65,19 @@ internal static partial class MemoryShortage
             QueryRuns.Wait();
             var free = container.Free();
 
-            // A large worker ends first, which saves the small queries beside it.
+            // A large worker exits first, which spares concurrent small queries.
             if (free < container.Limit / 16 || (free < container.Limit / 8 && Environment.WorkingSet > container.Limit / 4))
             {
                 Exit(WorkerExit.ContainerFull);
             }
 
-#pragma warning disable RS0030 // A thread of its own: a timer needs the thread pool, which a busy query can hold up.
+#pragma warning disable RS0030 // A dedicated thread: a timer needs the thread pool, which a busy query can starve.
             Thread.Sleep(PollInterval);
 #pragma warning restore RS0030
         }
     }
 
-    /// <summary>Unlike <see cref="Environment.Exit"/>, it stops DuckDB's threads at once.</summary>
+    /// <summary>Unlike <see cref="Environment.Exit"/>, stops DuckDB's threads immediately.</summary>
     [LibraryImport("libc", EntryPoint = "_exit")]
     private static partial void Exit(int code);
 }

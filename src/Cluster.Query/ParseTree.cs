@@ -2,7 +2,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Turns trees of DuckDB's parser into text again.</summary>
+/// <summary>Converts DuckDB parse trees back to SQL.</summary>
 internal static class ParseTree
 {
     /// <param name="database">Any connection.</param>

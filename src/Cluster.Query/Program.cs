@@ -14,7 +14,7 @@ using var input = Console.OpenStandardInput();
 using var output = Console.OpenStandardOutput();
 using var requests = new BlockingCollection<WorkerFrame>();
 
-// Standard output belongs to the frames.
+// Standard output is reserved for protocol frames.
 Console.SetOut(Console.Error);
 MemoryShortage.EndThisProcessFirst();
 MemoryShortage.WatchContainer();

@@ -1,4 +1,4 @@
 namespace Cluster.Query;
 
-/// <summary>A query cannot be answered; the message is for the person who wrote it.</summary>
+/// <summary>Thrown when a query fails. The message is shown to the user.</summary>
 internal sealed class QueryException(string message, Exception? cause = null) : Exception(message, cause);

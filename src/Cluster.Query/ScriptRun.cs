@@ -28,7 +28,7 @@ internal static class ScriptRun
         }
         catch (Exception failure) when (failure is QueryException or DuckDBException)
         {
-            // The search for a bad event fails a dozen times, and a new database costs more than a step.
+            // Keep the database: the search for a bad event fails a dozen times, and opening a new one costs more than a step.
             if (failure.Message.Split(':')[0] is "Conversion Error" or "Invalid Input Error" or "Out of Range Error"
                 && Database.Rows(connection, "FROM duckdb_databases() WHERE path IS NOT NULL", _ => 0) is [])
             {

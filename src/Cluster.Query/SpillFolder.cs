@@ -11,7 +11,7 @@ internal static class SpillFolder
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // There was none, or DuckDB still writes there; the folder is in the system's temporary folder.
+            // The folder does not exist, or DuckDB is still writing to it. Any leftovers are in the system's temporary folder.
         }
     }
 }

@@ -6,7 +6,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Decides by DuckDB's own parser, before anything runs, whether a text is one query that only reads.</summary>
+/// <summary>Uses DuckDB's parser to verify, before anything runs, that SQL text is a single read-only query.</summary>
 internal static partial class Statement
 {
     private const int MaxKnown = 128;
@@ -40,7 +40,7 @@ internal static partial class Statement
 
     private static CheckedQuery Parse(DuckDBConnection database, string text)
     {
-        // DuckDB's parser takes no EXPLAIN here; what it explains must be a query, since EXPLAIN ANALYZE runs it.
+        // DuckDB cannot serialize EXPLAIN. The explained statement must be a query, because EXPLAIN ANALYZE runs it.
         var skipped = Explain().Match(text).Length;
         using var command = database.CreateCommand();
         command.CommandText = "SELECT json_serialize_sql($text::VARCHAR)::VARCHAR";
@@ -162,7 +162,7 @@ internal static partial class Statement
 internal sealed record CheckedQuery(
     string? Tree, IReadOnlySet<string> Tables, IReadOnlySet<string> Parameters, IReadOnlyList<string> Defined)
 {
-    /// <exception cref="QueryException">The query needs other values than those that came with it.</exception>
+    /// <exception cref="QueryException">The supplied parameters differ from those that the query uses.</exception>
     public void CheckParameters(IReadOnlyCollection<string> given)
     {
         if (Parameters.Except(given, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } missing)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Cluster.Formats;
 
-/// <summary>What a KONECT or Matrix Market file declares about its graph.</summary>
+/// <summary>The graph properties that a KONECT or Matrix Market file declares.</summary>
 /// <param name="IsUndirected">Whether each edge leads in both directions.</param>
 /// <param name="IsBipartite">Whether the first two columns number different vertices, each from 1.</param>
 /// <param name="Size">The size of a matrix; null for KONECT.</param>
@@ -13,7 +13,7 @@ internal sealed record GraphHeader(bool IsUndirected, bool IsBipartite, MatrixSi
     /// <param name="text">The start of the file.</param>
     /// <param name="firstRow">The words of the first line that is not a comment.</param>
     /// <param name="path">The file, for errors.</param>
-    /// <exception cref="TableException">The file has a matrix that is not a graph's.</exception>
+    /// <exception cref="TableException">The matrix does not represent a graph.</exception>
     public static GraphHeader? Read(ReadOnlySpan<byte> text, byte[][] firstRow, string path)
     {
         var line = text is [(byte)'%', ..] ? Encoding.UTF8.GetString(text[..Math.Max(text.IndexOfAny("\r\n"u8), 0)]) : "";

@@ -20,7 +20,7 @@ internal static class CsvCopy
     /// <param name="files">The files, all of whose rows have been inspected.</param>
     /// <param name="columns">The table's columns.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">How much the copies in that folder may take.</param>
+    /// <param name="mostBytes">The maximum total size of the copies in that folder.</param>
     /// <exception cref="QueryException">There is no room for the copy, or a file has changed.</exception>
     public static TableReading Write(DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, string folder, long mostBytes)
     {

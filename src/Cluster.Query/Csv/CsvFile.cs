@@ -2,7 +2,7 @@ using Cluster.Formats;
 
 namespace Cluster.Query;
 
-/// <summary>A CSV file of a table that was inspected, and what its columns mean.</summary>
+/// <summary>An inspected CSV file of a table, with its inferred column types.</summary>
 /// <param name="saved">The format detected by the shared rules.</param>
 /// <param name="sniffed">The format detected by DuckDB; null if DuckDB cannot read the file in place.</param>
 internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
@@ -35,10 +35,10 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
         static bool? Agreed(IEnumerable<bool?> answers) => answers.OfType<bool>().Distinct().ToList() is [var only] ? only : null;
     }
 
-    /// <summary>DuckDB counts a column after a separator that ends each line.</summary>
+    /// <summary>The index may be out of range, because DuckDB counts an extra column after a trailing separator.</summary>
     public ColumnForm Form(int column) => column < _forms.Length ? _forms[column] : new ColumnForm(ValueKind.Empty);
 
-    /// <summary>The names of the columns in a converted copy. They differ in more than case.</summary>
+    /// <summary>Returns the column names for a converted copy. They are unique, ignoring case.</summary>
     public string[] OwnNames()
     {
         if (sniffed is { IsOtherDialect: true })
@@ -71,7 +71,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
         _ => ColumnReading.Text,
     };
 
-    /// <summary>Whether a column has nothing that the shared rules take for a number or a date.</summary>
+    /// <summary>Whether a text column has no value that the shared rules recognize as a number or a date.</summary>
     public bool IsLeftToDuckDb(int column) => Form(column).Kind == ValueKind.Text && saved.Surveys[column] is { Numbers: 0, Dates: 0 };
 
     /// <summary>Why a column cannot be read without an option; null if it can.</summary>
@@ -95,7 +95,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
         && survey.Seen.HasFlag(ColumnSurvey.Traits.NotPlain)
         && (survey.NoDate is null || sniffed?.DateFormat?.Contains("%y", StringComparison.Ordinal) == true);
 
-    /// <summary>Queries that stopped before such a value have seen numbers or dates, so the column does not turn into text.</summary>
+    /// <summary>Whether a stray value follows the sample. The column keeps its type, which shorter queries have already seen.</summary>
     private bool IsLateStray(int column) =>
         Form(column).Doubt is { IsRefusal: false } doubt && saved.Rows > TableReadings.SampleRows && doubt.Line > saved.LastSampleLine;
 }

@@ -7,7 +7,7 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// Makes one table of CSV files, with columns and types by name. DuckDB reads them in place if it can, and otherwise a copy.
+/// Combines CSV files into one table, matching columns by name. DuckDB reads the files in place if it can, and otherwise a copy.
 /// </summary>
 internal static partial class CsvTable
 {
@@ -20,7 +20,7 @@ internal static partial class CsvTable
     /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="isWhole">Whether all rows are inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">How much converted copies may take there.</param>
+    /// <param name="mostBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="TableException">The files do not form a table.</exception>
     public static TableReading? Read(
         DuckDBConnection database, IReadOnlyList<string> paths, Dictionary<string, TypedColumn> types, bool isWhole, string folder,
@@ -192,7 +192,7 @@ internal static partial class CsvTable
                 : ColumnReading.Formatted(type, table, DayAndMonth().Replace(format, form.DayFirst == false ? "%m$1%d" : "%d$1%m"));
         }
 
-        // Beside semicolons, 1.000 may be a thousand. Postal codes that are sorted by state begin with a zero only later.
+        // With semicolon separators, 1.000 may be a thousand. Postal codes sorted by state may have leading zeros only in later rows.
         var survey = file.Saved.Surveys[index];
         var asText = survey.Seen.HasFlag(ColumnSurvey.Traits.BeyondDouble) || file.Sniffed.Lines.Delimiter == ';' || survey.HasFixedWidth;
         return !form.IsPlain || (form.Kind == ValueKind.Date && guessed == ColumnReading.Text) ? null

@@ -6,13 +6,13 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Finds out how DuckDB's own <c>read_csv</c> reads a file with the user's options, so that its lines can be shared out.</summary>
+/// <summary>Determines how DuckDB's <c>read_csv</c> reads a file with the user's options, so that the file can be split by lines.</summary>
 internal static partial class LineFormats
 {
     /// <summary>DuckDB's placeholder for an unused quote, escape or comment character.</summary>
     private const string Empty = "(empty)";
 
-    /// <summary>Options that mean the same for some lines as for the whole file.</summary>
+    /// <summary>Options that have the same effect on a slice as on the whole file.</summary>
     private static readonly HashSet<string> OfEachLine = new(StringComparer.OrdinalIgnoreCase)
     {
         "delim", "sep", "decimal_separator", "thousands", "dateformat", "timestampformat", "nullstr", "all_varchar", "sample_size",

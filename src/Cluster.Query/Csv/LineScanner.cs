@@ -37,8 +37,8 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
     }
 
     /// <summary>
-    /// Passes the title and header of a CSV file, so that <see cref="Next"/> finds no line among them. Passing a row more does no harm: it
-    /// goes to the first slice.
+    /// Skips the title and header of a CSV file, so that <see cref="Next"/> never splits within them. Skipping an extra row is harmless,
+    /// because that row goes to the first slice.
     /// </summary>
     public void PassPreamble()
     {
@@ -85,7 +85,7 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
 
         if (_quote is null)
         {
-            // The line break before may be the one that begins the line at this very position.
+            // Start one byte early, in case a line starts exactly at this position.
             (file.Position, _index, _count, _place) = (position - 1, 0, 0, Place.Plain);
         }
 

@@ -203,7 +203,7 @@ internal sealed class SavedCsv
         bool? endsWithReturn = Preamble.Length > 0 ? Preamble.AsSpan().EndsWith("\r\n"u8) : null;
         while ((isWhole || Rows < TableReadings.SampleRows) && Next(row))
         {
-            // The tokenizer passes over empty rows.
+            // The tokenizer skips empty rows.
             hasGaps |= row.Start > end;
             end = row.End;
             if (_start.Offset + end < sample.Length)
@@ -245,7 +245,7 @@ internal sealed class SavedCsv
         }
     }
 
-    /// <summary>Surveys the fields of a row. Returns whether it is labelled as a row of totals.</summary>
+    /// <summary>Surveys the fields of a row. Returns whether it is labeled as a totals row.</summary>
     private bool See(CsvTokenizer row)
     {
         bool? isTotals = null;

@@ -61,7 +61,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
     private static string Mark(char? mark) => Database.Quoted($"{mark}");
 
     /// <summary>
-    /// DuckDB also knows comments, single quotes and backslashes. Left to itself, it would skip all rows before a ragged one.
+    /// DuckDB also supports comments, single quotes and backslashes. By default, it would skip all rows before a ragged one.
     /// </summary>
     private static SniffedCsv? InOtherDialect(DuckDBConnection database, SavedCsv file, bool isWhole)
     {
@@ -85,7 +85,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
             }
         });
 
-        // An apostrophe that begins one value and another that ends a later one are no quotes.
+        // DuckDB may mistake apostrophes at the start of one value and the end of a later one for quotes.
         if (file.Fault is null && rows != file.Rows)
         {
             return null;
@@ -107,7 +107,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
         }
         catch (DuckDBException e) when (e.ErrorType != DuckDB.NET.Native.DuckDBErrorType.Permission)
         {
-            // The file is converted then, or its first faulty row is named.
+            // The caller then converts the file, or reports its first invalid row.
             return null;
         }
 

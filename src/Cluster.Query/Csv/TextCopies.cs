@@ -8,7 +8,7 @@ namespace Cluster.Query;
 /// deleted with it. A stale copy is never read.
 /// </summary>
 /// <param name="folder">The folder of this worker.</param>
-/// <param name="maxBytes">How much the copies may take together.</param>
+/// <param name="maxBytes">The maximum total size of the copies.</param>
 internal sealed class TextCopies(string folder, long maxBytes)
 {
     /// <summary>Smaller files are fast enough to read without a copy.</summary>

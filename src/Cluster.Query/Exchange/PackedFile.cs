@@ -7,7 +7,7 @@ namespace Cluster.Query;
 /// A file of packed rows: blocks, the columns as JSON, and a footer. A block has a <see cref="BlockHeader"/>, and then the values of each
 /// <see cref="PackedColumn"/>. Silos of different releases exchange these files, so a changed layout needs another mark.
 /// </summary>
-/// <param name="Path">Where it is.</param>
+/// <param name="Path">The file's path.</param>
 /// <param name="Columns">Its columns, without the bucket.</param>
 /// <param name="Rows">The number of rows in all blocks.</param>
 /// <param name="BlockBytes">The length of all blocks.</param>

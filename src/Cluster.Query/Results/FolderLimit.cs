@@ -4,14 +4,14 @@ namespace Cluster.Query;
 
 /// <summary>Stops a command that writes too much to a folder.</summary>
 /// <param name="folder">The folder, with its subfolders.</param>
-/// <param name="maxSize">How much its files may take.</param>
+/// <param name="maxSize">The maximum total size of its files.</param>
 /// <param name="period">How often they are measured.</param>
 /// <param name="refusal">The error for the user.</param>
 internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, string refusal)
 {
     private volatile bool _isCancelled;
 
-    /// <summary>How much a file counts. The default is its bytes.</summary>
+    /// <summary>Measures a file. The default is its length in bytes.</summary>
     public Func<FileInfo, long> SizeOf { get; init; } = file => file.Length;
 
     /// <exception cref="QueryException">The files exceed the limit.</exception>
@@ -29,7 +29,7 @@ internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, 
         }
         finally
         {
-            // Also waits for a check that runs: the files are about to go to the silo.
+            // Also waits for a running check, because the files are about to be passed to the silo.
             watch.DisposeAsync().AsTask().GetAwaiter().GetResult();
         }
     }
@@ -43,7 +43,7 @@ internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, 
         }
     }
 
-    /// <summary>DuckDB removes its own files at any moment, so only those count that still exist.</summary>
+    /// <summary>DuckDB can delete its own files at any time, so only files that still exist are counted.</summary>
     private bool IsExceeded()
     {
         try
@@ -53,7 +53,7 @@ internal sealed class FolderLimit(string folder, long maxSize, TimeSpan period, 
         }
         catch (DirectoryNotFoundException)
         {
-            // The folder was removed just now. On the timer's thread the exception would end the worker.
+            // The folder was just deleted. An unhandled exception on the timer thread would crash the worker.
             return false;
         }
     }

@@ -4,7 +4,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Writes rows as Parquet and reads them again, with every value as it was.</summary>
+/// <summary>Writes and reads rows as Parquet without changing any value.</summary>
 internal static partial class ParquetRows
 {
     /// <summary>Types that DuckDB's writer would change are stored as structs of two fields.</summary>
@@ -39,7 +39,7 @@ internal static partial class ParquetRows
         return $"SELECT {columns} {files}";
     }
 
-    /// <summary>The writer's dictionaries take 0 and -0 for one value.</summary>
+    /// <summary>The writer's dictionary encoding treats 0 and -0 as the same value.</summary>
     private static Disguise Signed(string type) => new(
         type,
         $"STRUCT(amount {type}, is_negative BOOLEAN)",

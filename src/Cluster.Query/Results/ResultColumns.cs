@@ -3,7 +3,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>The columns that a query gives, without running it.</summary>
+/// <summary>Determines a query's result columns without running it.</summary>
 internal static class ResultColumns
 {
     public static IReadOnlyList<ResultColumn> Of(DuckDBConnection database, string text, IEnumerable<DuckDBParameter> parameters)
@@ -37,7 +37,7 @@ internal static class ResultColumns
         return parameters.Where(parameter => used.Contains(parameter.ParameterName));
     }
 
-    /// <exception cref="QueryException">The names and types are not those that are expected.</exception>
+    /// <exception cref="QueryException">The names or types differ from the expected ones.</exception>
     public static void Check(
         DuckDBConnection database, string text, IEnumerable<DuckDBParameter> parameters, IReadOnlyList<string> expected)
     {

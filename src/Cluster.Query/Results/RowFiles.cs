@@ -5,8 +5,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Query;
 
 /// <summary>
-/// The files in which rows travel between silos. They are Parquet where that keeps all values, since it is written several times faster.
-/// Other rows travel as databases of DuckDB, which keep every type. One object serves one query.
+/// The files that transfer rows between silos. Parquet is used if it preserves all values, because it is several times faster to write.
+/// Other rows use DuckDB database files, which preserve every type. Each query has its own instance.
 /// </summary>
 internal sealed class RowFiles
 {
@@ -25,7 +25,7 @@ internal sealed class RowFiles
     /// <param name="rows">The query.</param>
     /// <param name="columns">Its columns.</param>
     /// <param name="path">A new file.</param>
-    /// <param name="areMany">Whether the rows are known to be many.</param>
+    /// <param name="areMany">Whether the result is known to be large.</param>
     public static void Write(
         DuckDBConnection database, DuckDBCommand command, string rows, IReadOnlyList<ResultColumn> columns, string path, bool areMany)
     {
@@ -43,7 +43,7 @@ internal sealed class RowFiles
         Database.Run(database, $"DETACH \"{Output}\"");
     }
 
-    /// <summary>Gives a query over the rows of some files, which have the same columns.</summary>
+    /// <summary>Returns a query that reads the given files, which must have the same columns.</summary>
     public string Read(DuckDBConnection database, IReadOnlyList<string> paths) =>
         IsParquet(paths[0])
             ? ParquetRows.Reading(database, paths)

@@ -57,7 +57,7 @@ internal sealed class StoredRows : IDisposable
     /// <param name="database">The query's connection.</param>
     /// <param name="command">Has the parameters of the query.</param>
     /// <param name="text">The query.</param>
-    /// <exception cref="QueryException">They are more than <see cref="WorkerRequest.StoreBytes"/>.</exception>
+    /// <exception cref="QueryException">The rows exceed <see cref="WorkerRequest.StoreBytes"/>.</exception>
     public IReadOnlyList<string> Store(DuckDBConnection database, DuckDBCommand command, string text)
     {
         var limit = new FolderLimit(_given, _request.StoreBytes, SizeChecks,
@@ -109,7 +109,7 @@ internal sealed class StoredRows : IDisposable
         return path;
     }
 
-    /// <summary>DuckDB's own files take 0 and -0 for one value. So a part fails at a -0, and its query runs whole.</summary>
+    /// <summary>DuckDB's database files treat 0 and -0 as one value. A part therefore fails on -0, and the query runs unsplit.</summary>
     private static string RefusingNegativeZero(string rows, IReadOnlyList<ResultColumn> columns)
     {
         var found = string.Join(" OR ", columns.SelectMany(column => new SqlType(column.Type).Leaves(Database.Identifier(column.Name)))

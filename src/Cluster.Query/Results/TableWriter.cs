@@ -62,7 +62,7 @@ internal static class TableWriter
         }
     }
 
-    /// <summary>The error for a result that is larger than it may be.</summary>
+    /// <summary>Creates the error for a result that exceeds the size limit.</summary>
     public static QueryException TooLarge(int maxBytes, int rows) =>
         new(
             $"The result is larger than {maxBytes >> 20:N0} MiB (Cluster:Sql:MaxResultBytes); {rows:N0} rows fitted in. "

@@ -36,7 +36,7 @@ internal static class StoreFiles
     public static string[]? List(string path) =>
         Inputs.Listings.GetValueOrDefault(path) ?? (Inputs.Files.ContainsKey(path) ? [path] : null);
 
-    /// <summary>Fetches columns. An analysis needs only footers, so before one the columns wait for <see cref="FetchNoted"/>.</summary>
+    /// <summary>Fetches columns. If an analysis may come first, fetches footers and defers the rest to <see cref="FetchNoted"/>.</summary>
     public static void FetchColumns(IReadOnlyList<string> files, string[] without)
     {
         Fetch(files, _mayOnlyAnalyse ? null : without);
@@ -54,11 +54,11 @@ internal static class StoreFiles
         }
     }
 
-    /// <summary>Makes those of the files readable that are in stores.</summary>
+    /// <summary>Makes store files readable by this worker. Ignores local paths.</summary>
     /// <exception cref="QueryException">The silo cannot fetch one.</exception>
     public static void Fetch(IEnumerable<string> files) => Fetch(files, []);
 
-    /// <summary>The same without some columns, see <see cref="FileFetch.Without"/>.</summary>
+    /// <summary>Fetches files without some columns. See <see cref="FileFetch.Without"/>.</summary>
     public static void Fetch(IEnumerable<string> files, string[]? without)
     {
         var missing = files.Distinct()

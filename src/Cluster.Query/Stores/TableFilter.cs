@@ -6,9 +6,7 @@ using static Cluster.Query.TableUses;
 
 namespace Cluster.Query;
 
-/// <summary>
-/// Finds what a WHERE requires of one table's rows. It knows a short list of conditions, and any other may hold for every row.
-/// </summary>
+/// <summary>Extracts one table's row filter from a WHERE clause. Any unrecognized condition is assumed to match every row.</summary>
 internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonNode, object?> valueOf)
 {
     private const int MaxDepth = 12;
@@ -92,7 +90,7 @@ internal sealed class TableFilter(string alias, List<JsonNode> joins, Func<JsonN
         return new RowFilter(kind, Column(column), bytes.ToArray());
     }
 
-    /// <summary>The column that an expression is, provided that the table has it.</summary>
+    /// <summary>Returns the table's column that an expression refers to, or null.</summary>
     private string? Column(JsonNode node) => (node["column_names"] as JsonArray)?.Select(name => (string)name!).ToList() switch
     {
         [var name] when !MayBeJoinKey(name) => name,

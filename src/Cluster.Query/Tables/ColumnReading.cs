@@ -9,7 +9,7 @@ namespace Cluster.Query;
 /// </summary>
 /// <param name="Type">The type in the table.</param>
 /// <param name="ReadAs">The type that DuckDB's reader is given.</param>
-/// <param name="Value">Makes the expression for the table's value from that for what was read.</param>
+/// <param name="Value">Builds the expression for the table's value from the expression for the raw value.</param>
 internal sealed partial record ColumnReading(string Type, string ReadAs, Func<string, string> Value)
 {
     public const string Text = "VARCHAR";
@@ -53,7 +53,7 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
         ? $"CASE WHEN TRY_CAST({value} AS DOUBLE) IS NOT NULL THEN {Error(file)} ELSE {value} END"
         : $"(CASE WHEN {value} IS NOT NULL THEN {Error(file)} END)::{type}");
 
-    /// <summary>Reads dates in some formats of <c>strptime</c>, which would take the word infinity for the year 1900.</summary>
+    /// <summary>Reads dates in the given <c>strptime</c> formats. By itself, that function parses 'infinity' as the year 1900.</summary>
     public static ColumnReading Formatted(string type, string file, params string[] formats) => new(type, Text, value =>
         $"CASE WHEN {value} >= 'A' OR starts_with({value}, '-') THEN coalesce(TRY_CAST({value} AS {type}), {Error(file)}) "
         + $"WHEN {value} IS NOT NULL THEN coalesce(try_strptime({value}, {Database.List(formats)}), {Error(file)})::{type} END");
@@ -62,7 +62,7 @@ internal sealed partial record ColumnReading(string Type, string ReadAs, Func<st
     public static ColumnReading Refused(string type, string reason) =>
         new(type, Text, value => $"(CASE WHEN {value} IS NOT NULL THEN error({Database.Quoted(reason)}) END)::{type}");
 
-    /// <summary>Has all rows inspected when a query reads the column: the first rows do not settle its meaning.</summary>
+    /// <summary>Forces inspection of all rows if a query reads the column, because the sample is ambiguous.</summary>
     public static ColumnReading Unsettled(string type, string file) => Refused(type, MisfitIn(file));
 
     /// <summary>The same reading, with NULL for some markers of missing values.</summary>

@@ -3,7 +3,7 @@ using Cluster.Formats;
 namespace Cluster.Query;
 
 /// <summary>Identifies a version of a file. Any write changes it, even one that resets the modification time.</summary>
-/// <param name="File">The number of the file on its disk.</param>
+/// <param name="File">The inode number.</param>
 /// <param name="Bytes">Its length.</param>
 /// <param name="Changed">When its content or permissions last changed.</param>
 /// <param name="InStore">The version of a file in a store. Its local link is new for each query, and so cannot identify it.</param>

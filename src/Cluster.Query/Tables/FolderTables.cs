@@ -13,7 +13,7 @@ internal static class FolderTables
         ("read_json_auto", [".jsonl", ".ndjson", ".json", ".jsonl.gz", ".ndjson.gz", ".json.gz", ".jsonl.zst", ".ndjson.zst", ".json.zst"]),
     ];
 
-    /// <summary>The files of a table in FROM; null if the name is left to DuckDB, which says so if there are none.</summary>
+    /// <summary>Resolves a table in FROM to its files. Returns null to leave the name to DuckDB, which reports missing files.</summary>
     /// <exception cref="QueryException">A folder has no data files, or files of several formats.</exception>
     public static FoundFiles? Named(DuckDBConnection database, string name)
     {
@@ -29,7 +29,7 @@ internal static class FolderTables
     }
 
     /// <summary>The files that are given to a function; null if a path has none.</summary>
-    /// <exception cref="QueryException">A glob matches only files that are no data.</exception>
+    /// <exception cref="QueryException">A glob matches only non-data files.</exception>
     public static FoundFiles? Given(DuckDBConnection database, string function, IReadOnlyList<string> paths)
     {
         var (files, areAsNamed) = (new List<string>(), true);
@@ -51,7 +51,7 @@ internal static class FolderTables
     }
 
     /// <summary>
-    /// The reader that a function is, if a call of it without options follows the rules for tables in FROM; otherwise null.
+    /// Returns a function's canonical reader name if a call without options follows the rules for tables in FROM; otherwise null.
     /// </summary>
     public static string? PlainReader(string function) => function.ToUpperInvariant() switch
     {
@@ -64,13 +64,11 @@ internal static class FolderTables
 
     public static bool IsGlob(string name) => name.AsSpan().ContainsAny("*?[");
 
-    /// <summary>The table function that reads a file or glob as a table; null when its ending is none that DuckDB knows.</summary>
+    /// <summary>Returns the table function that reads a file or glob, or null if its extension is unknown.</summary>
     public static string? FunctionFor(string name) =>
         Formats.FirstOrDefault(format => format.Endings.Any(ending => name.EndsWith(ending, StringComparison.OrdinalIgnoreCase))).Function;
 
-    /// <summary>
-    /// The files that match a pattern. DuckDB lists them, so that its limits on what may be read hold for the listing, too.
-    /// </summary>
+    /// <summary>Lists the files that match a pattern. DuckDB does the listing, so that its access restrictions apply.</summary>
     public static IReadOnlyList<string> List(DuckDBConnection database, string pattern)
     {
         using var command = database.CreateCommand();

@@ -14,7 +14,7 @@ internal sealed class InputFiles
     /// <summary>A table that is this many times smaller than the largest is never divided by itself.</summary>
     private const int MuchSmaller = 16;
 
-    /// <summary>The functions that read files as tables, with what they are called in full.</summary>
+    /// <summary>Maps the table functions that read files to their canonical names.</summary>
     private static readonly Dictionary<string, string> Readers = new(StringComparer.OrdinalIgnoreCase)
     {
         ["read_csv"] = "read_csv",
@@ -50,7 +50,7 @@ internal sealed class InputFiles
     public bool HasOtherTables { get; private set; }
 
     /// <summary>Annotates each table in the tree with its files.</summary>
-    /// <exception cref="QueryException">The columns of a table cannot be found out.</exception>
+    /// <exception cref="QueryException">The columns of a table cannot be determined.</exception>
     public void Note(long fromBytes)
     {
         foreach (var (table, found) in _found)
@@ -152,7 +152,7 @@ internal sealed class InputFiles
         return new TableFiles(Readers.GetValueOrDefault(groups[0].Function, groups[0].Function), names, [.. files]) { Groups = groups };
     }
 
-    /// <summary>The file names in an argument: a text, a parameter, or a list of these. None when any of them is computed.</summary>
+    /// <summary>Returns the file names in a string literal, a parameter, or a list of these. Returns none if any is computed.</summary>
     private string[] Names(JsonObject argument) => (string?)argument["class"] switch
     {
         "CONSTANT" when argument["value"]!["value"] is JsonValue value && value.TryGetValue<string>(out var name) => [name],
@@ -176,7 +176,7 @@ internal sealed class InputFiles
             .Where(file => file.Exists)
             .Select(file => new InputFile(file.ToString(), file.Length))];
 
-    /// <summary>Adds the columns of a table, and what it takes to divide its files if it is large.</summary>
+    /// <summary>Adds a table's columns and, for a large table, the metadata needed to split its files.</summary>
     private TableFiles Look(JsonObject table, TableFiles files, long fromBytes)
     {
         var columns = Columns(table, files.Groups);
@@ -240,7 +240,7 @@ internal sealed class InputFiles
         };
     }
 
-    /// <summary>Judges by a file's first row groups. A column that compresses to nothing still takes time for each value.</summary>
+    /// <summary>Estimates the fraction read from the first row groups. A highly compressed column still costs time per value.</summary>
     private double UsedShare(InputFile file)
     {
         var columns = Database.Rows(_database, $"""

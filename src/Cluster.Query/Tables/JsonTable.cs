@@ -8,10 +8,10 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Makes one table of JSON files. DuckDB finds the columns; their numbers and dates are read by the rules for CSV files.</summary>
+/// <summary>Combines JSON files into one table. DuckDB detects the columns; numbers and dates follow the rules for CSV files.</summary>
 internal static partial class JsonTable
 {
-    /// <summary>As many as DuckDB guesses types from.</summary>
+    /// <summary>Matches the number of files that DuckDB samples for type inference.</summary>
     private const int SampleFiles = 32;
 
     private const string Everything = "sample_size = -1, maximum_sample_files = -1";
@@ -88,7 +88,7 @@ internal static partial class JsonTable
         return columns;
     }
 
-    /// <summary>DuckDB makes up names for values that are no objects, for empty keys and for keys that differ only in case.</summary>
+    /// <summary>DuckDB generates names for non-object values, empty keys, and keys that differ only in case.</summary>
     private static bool AreKeys(DuckDBConnection database, List<ResultColumn> columns, string rows)
     {
         var counts = columns.Where(column => MadeUpName().IsMatch(column.Name))

@@ -4,8 +4,8 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Query;
 
 /// <summary>
-/// DuckDB.NET cannot read NULL in a list that is within a struct, but it reads NULL in a field of a struct. So a query that has met
-/// one runs again, with each element of such a list in a struct of its own.
+/// DuckDB.NET cannot read NULL in a list inside a struct, but can read NULL in a struct field. A query that encounters such a NULL runs
+/// again, with each list element wrapped in a struct.
 /// </summary>
 internal static class NestedNulls
 {

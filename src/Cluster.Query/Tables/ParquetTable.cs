@@ -6,7 +6,9 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Makes one table of Parquet files. DuckDB would cast all files to the types of the first, and round their numbers.</summary>
+/// <summary>
+/// Combines Parquet files into one table. DuckDB would cast all files to the first file's types, and round their numbers.
+/// </summary>
 internal static partial class ParquetTable
 {
     /// <summary>Most writers leave NaN out of a column's bounds, as Parquet specifies. Without this, DuckDB filters by them.</summary>
@@ -95,7 +97,7 @@ internal static partial class ParquetTable
             """, row => row.GetString(0))];
     }
 
-    /// <summary>A column of a file in the table's type. DuckDB derives no bounds for a value that has been text.</summary>
+    /// <summary>Casts a file's column to the table's type. A round trip through text keeps DuckDB from using wrong bounds.</summary>
     private static string Value(ResultColumn column, string? own, bool hasWrongBounds)
     {
         var value = own is null ? "NULL" : new SqlType(own).Convert(Database.Identifier(column.Name), (leaf, stored) =>

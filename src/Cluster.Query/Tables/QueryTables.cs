@@ -28,7 +28,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     private UsedColumns? _columns;
     private bool _isEdited;
 
-    /// <summary>How the tables are read that are not left to DuckDB; no groups for one that cannot be divided among silos.</summary>
+    /// <summary>The file groups of each table that is not left to DuckDB. Empty for a table that cannot be split across silos.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> Groups => _groups;
 
     public IReadOnlyList<string> Warnings => [.. _warnings.Union(_typeWarnings).Union(_sources.Values
@@ -37,7 +37,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     /// <summary>Whether some columns are read by the types of their targets.</summary>
     public bool HasTypes => _types.Count > 0;
 
-    /// <summary>False once the query has failed to bind with other types or options than it was written with.</summary>
+    /// <summary>False once the query has failed to bind with edited types or options.</summary>
     public bool MayEdit { get; private set; } = true;
 
     public void BeginAttempt()
@@ -226,7 +226,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             ? $"CREATE OR REPLACE TEMP VIEW {Database.Identifier(name)} AS {rows}"
             : $"CREATE OR REPLACE TEMP MACRO {name}(\"cluster paths\") AS TABLE {rows}");
 
-    /// <summary>Defines a view or macro for some files. Returns false if DuckDB reads them rightly by itself.</summary>
+    /// <summary>Defines a view or macro over files. Returns false if DuckDB reads them correctly without one.</summary>
     private bool Add(DuckDBConnection database, TableUses uses, FoundFiles files, string key, string name, string? function)
     {
         // Only a view can leave columns out, and a view lacks DuckDB's hidden columns.

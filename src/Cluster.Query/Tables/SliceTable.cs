@@ -10,7 +10,7 @@ internal static partial class SliceTable
 {
     private const int CopyBytes = 1 << 20;
 
-    /// <summary>Creates the table. DuckDB cannot read some lines alone, so these are copied into a folder, within a limit.</summary>
+    /// <summary>Creates the table. DuckDB cannot read a range of lines, so the range is copied into a folder, up to a size limit.</summary>
     /// <exception cref="QueryException">The file cannot be divided there.</exception>
     public static void Create(DuckDBConnection database, FileSlice slice, UsedColumns columns, string folder, long maxBytes)
     {
@@ -28,7 +28,7 @@ internal static partial class SliceTable
         Database.Run(database, $"CREATE TEMP VIEW \"{FileSlice.Table}\" AS {rows}");
     }
 
-    /// <summary>The query that gives the rows of some files.</summary>
+    /// <summary>Builds the query that reads the given file groups.</summary>
     public static string Reading(IEnumerable<FileGroup> groups) => new TableReading([.. groups]).Query(withFileName: false);
 
     private static FileGroup Cut(DuckDBConnection database, FileSlice slice, string folder, long maxBytes)
@@ -42,7 +42,7 @@ internal static partial class SliceTable
             throw new QueryException($"{file} is empty.");
         }
 
-        // DuckDB makes columns of folders such as year=2024, so the copy lies in the same ones.
+        // DuckDB derives columns from folders such as year=2024, so the copy's path must include them.
         var partitions = file.Split('/', '\\')[..^1].Where(name => name.Contains('=', StringComparison.Ordinal));
         var copy = Path.Combine([folder, .. partitions, "slice"]);
         try
@@ -83,7 +83,7 @@ internal static partial class SliceTable
             var bytes = buffer.AsSpan(0, read);
             hasLateQuote |= csv is { HasQuotes: false, Quote: { } quote } && bytes.Contains((byte)quote);
 
-            // DuckDB would drop the mark at the beginning of the copy, and keeps it in the middle of the file.
+            // DuckDB would drop a byte-order mark at the start of the copy, but keeps one in the middle of the file.
             if (at == start && start > 0 && bytes.StartsWith(Encoding.UTF8.Preamble))
             {
                 throw new QueryException($"{name} has a byte-order mark at byte {start:N0}, so that it cannot be divided.");
@@ -92,7 +92,7 @@ internal static partial class SliceTable
             copy.Write(bytes);
         }
 
-        // The cuts were made without looking for quotes. They are right if no slice ends within quotes.
+        // The split points were chosen without scanning for quotes. They are valid if no slice ends inside quotes.
         if (hasLateQuote && csv! with { HasQuotes = true } is var quoted
             && !(FileSlice.CanCut(slice.Groups[0] with { Csv = quoted }) && LineScanner.HasWholeRows(file, quoted, start, end)))
         {

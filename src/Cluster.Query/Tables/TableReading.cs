@@ -15,7 +15,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>Whether DuckDB's reader without options gives the same table.</summary>
     public bool IsDefault { get; init; }
 
-    /// <summary>Whether the groups have a converted copy, which ends with the query.</summary>
+    /// <summary>Whether the groups read a converted copy, which is deleted after the query.</summary>
     public bool IsCopy { get; init; }
 
     /// <summary>Whether silos can each read some of the groups' rows.</summary>
@@ -24,7 +24,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>Whether DuckDB's reader without options may trust bounds that leave NaN out.</summary>
     public bool MayHideNaN { get; init; }
 
-    /// <summary>Makes the rows that a group selects from out of its call. Such a reading is not divisible.</summary>
+    /// <summary>Builds a group's FROM clause from its reader call. A reading that sets this is not divisible.</summary>
     public Func<string, string> From { get; init; } = call => call;
 
     /// <summary>The expression for the name of a row's file.</summary>
@@ -33,7 +33,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
     /// <summary>For JSON, another reading for queries that select all columns.</summary>
     public JsonTable.Detecting? ForAllColumns { get; init; }
 
-    /// <summary>Each with the column that it concerns, or null.</summary>
+    /// <summary>The warnings, each with the column that it concerns or null.</summary>
     public IReadOnlyList<(string? Column, string Text)> Warnings { get; init; } = [];
 
     /// <summary>Warnings that apply only if the column's target is text.</summary>
@@ -49,7 +49,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
         return (columns, columns.Count == 0 ? "hive_partitioning = false" : $"hive_partitioning = true, hive_types = {Struct(columns)}");
     }
 
-    /// <summary>Columns as options such as <c>columns</c> take them.</summary>
+    /// <summary>Formats columns as a struct literal, for options such as <c>columns</c>.</summary>
     public static string Struct(IEnumerable<ResultColumn> columns) =>
         $"{{{string.Join(", ", columns.Select(column => $"{Database.Quoted(column.Name)}: {Database.Quoted(column.Type)}"))}}}";
 
@@ -66,7 +66,7 @@ internal sealed record TableReading(IReadOnlyList<FileGroup> Groups)
 
     public string Query(bool withFileName)
     {
-        // Of a union, DuckDB computes the first column even for count(*). That must not be one that refuses its values.
+        // DuckDB computes a union's first column even for count(*), so that column must not be one that can raise an error.
         var first = Groups.Count > 1 ? "true AS \"cluster row\", " : "";
         var union = string.Join(" UNION ALL ", Groups.Select(group =>
             $"SELECT {first}{group.Select}{(withFileName ? $", {FileName} AS {TableUses.FileName}" : "")} "

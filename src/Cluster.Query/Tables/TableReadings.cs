@@ -15,7 +15,7 @@ internal enum Inspection
     Whole,
 }
 
-/// <summary>Decides how files are read, and remembers it for as long as they do not change.</summary>
+/// <summary>Decides how files are read, and caches the decision until they change.</summary>
 internal static class TableReadings
 {
     /// <summary>Matches DuckDB's sample size for type inference.</summary>
@@ -25,12 +25,12 @@ internal static class TableReadings
 
     private static readonly Dictionary<(string Files, bool IsWhole), (FileVersion?[] Versions, TableReading? Reading)> Known = [];
 
-    /// <summary>How the files are read; null if they are left to DuckDB, which reads them or says what is wrong with them.</summary>
+    /// <summary>Returns how to read the files, or null to leave them to DuckDB, which reads them or reports the error.</summary>
     /// <param name="database">The query's connection.</param>
     /// <param name="table">The files.</param>
     /// <param name="depth">How much of them is inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">How much converted copies may take there.</param>
+    /// <param name="mostBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="QueryException">The files cannot be read without a guess.</exception>
     public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long mostBytes)
     {
@@ -88,7 +88,7 @@ internal static class TableReadings
         }
     }
 
-    /// <summary>DuckDB opens each file before this program does, so that its limits on what may be read hold here, too.</summary>
+    /// <summary>DuckDB opens each file before this program does, so that its access restrictions also apply here.</summary>
     public static List<string> NotEmpty(DuckDBConnection database, IReadOnlyList<string> files)
     {
         var literal = files.Select(SqlText.WithoutWildcards);

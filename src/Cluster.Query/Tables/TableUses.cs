@@ -16,7 +16,7 @@ internal sealed partial class TableUses
 
     private static readonly string[] ExceptionLists = ["exclude_list", "qualified_exclude_list", "replace_list"];
 
-    /// <summary>An entry lives as long as <see cref="Statement"/> remembers the query.</summary>
+    /// <summary>An entry lives as long as <see cref="Statement"/> caches the query.</summary>
     private static readonly ConditionalWeakTable<CheckedQuery, TableUses> Known = [];
 
     private readonly HashSet<string> _names = new(StringComparer.OrdinalIgnoreCase);
@@ -51,7 +51,7 @@ internal sealed partial class TableUses
         return uses;
     });
 
-    /// <summary>Whether the query has this name of a column or a table in an expression.</summary>
+    /// <summary>Whether any expression in the query uses this column or table name.</summary>
     public bool Names(string name) => _names.Contains(name);
 
     public bool MayRead(string column) => HasStar || _usesPositions || Names(column);
@@ -72,7 +72,7 @@ internal sealed partial class TableUses
         return text;
     }
 
-    /// <summary>A table's name, or the whole call of a table function, as the query has it.</summary>
+    /// <summary>Returns the source text of a table name or a table function call.</summary>
     public static string Written(string text, JsonObject source)
     {
         var rest = PlaceOf(source) is { } place ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text).AsSpan(place)) : "";
@@ -254,7 +254,7 @@ internal sealed partial class TableUses
 }
 
 /// <summary>A table in a query's text.</summary>
-/// <param name="Place">Where it begins, in bytes of UTF-8.</param>
+/// <param name="Place">The start offset, in UTF-8 bytes.</param>
 /// <param name="Name">Its name, or that of its function.</param>
 internal sealed record TableUse(int Place, string Name)
 {

@@ -194,7 +194,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         }
     }
 
-    /// <summary>Silos of release 0.3.0 read no decimal from text, so an export has text only where a double loses digits.</summary>
+    /// <summary>Silos of release 0.3.0 cannot read decimals from text, so an export uses text only if a double would lose digits.</summary>
     private void KeepShortNumbers(Table table)
     {
         var columns = table.Columns.FindAll(column => column is { FillsDecimal: true, Targets.Count: 1 } && table.CanRead(column));
@@ -237,7 +237,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
             ? FolderTables.PlainReader(Text(Node["function"], "function_name")!) == "read_csv" && !Has("types", "dtypes", "column_types")
             : Source.Reading.Groups[0].Select != "*" && (mayScan || Source.Files.Function == "read_csv");
 
-        /// <summary>From DuckDB's reader, a number's text comes as the file has it.</summary>
+        /// <summary>DuckDB's own reader returns a number's text without normalizing it.</summary>
         public bool CanRead(FileColumn column) => Source is not null || column.ExactTarget == FileColumn.Text
             || (column.HasCheckedTarget && !Has("decimal_separator", "thousands"));
 

@@ -5,7 +5,7 @@ namespace Cluster.Query;
 
 /// <summary>How a column of a text file is read for its target, instead of by its inferred type.</summary>
 /// <param name="ReadAs">The type that the reader gives: VARCHAR, or a nested type with VARCHAR in it.</param>
-/// <param name="IsNumber">Whether the text is a number in invariant form, and not what the file has.</param>
+/// <param name="IsNumber">Whether the text is a number in invariant form, instead of the file's raw text.</param>
 /// <param name="Value">The expression for the table's value, in which <see cref="Read"/> marks the value that was read.</param>
 internal sealed record TypedColumn(string ReadAs, bool IsNumber, string Value)
 {
@@ -36,6 +36,6 @@ internal sealed record TypedColumn(string ReadAs, bool IsNumber, string Value)
             + $"THEN {cast}(({text})::DECIMAL(18,{places}) AS {type}) ELSE {exact} END";
     }
 
-    /// <summary>Applies <see cref="Value"/> to an expression for what was read.</summary>
+    /// <summary>Applies <see cref="Value"/> to the expression for the raw value.</summary>
     public string Of(string read) => Value.Replace(Read, $"({read})", StringComparison.Ordinal);
 }

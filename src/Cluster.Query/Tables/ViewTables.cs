@@ -3,7 +3,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Query;
 
-/// <summary>Lets a query read the views of streams, whose rows the silo brings.</summary>
+/// <summary>Lets a query read stream views, whose rows the silo supplies.</summary>
 internal static class ViewTables
 {
     /// <summary>Creates the views, and returns the query's other tables.</summary>

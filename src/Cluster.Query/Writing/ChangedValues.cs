@@ -46,7 +46,7 @@ internal sealed class ChangedValues(DuckDBConnection database)
             : $"WHEN {restored} IS DISTINCT FROM {value}";
         if (type == "VARCHAR" && (column.Type == "BIGINT" ? 0 : FileColumn.AsDecimal(column.Type)?.Scale) is { } scale)
         {
-            // The digits themselves show a change that a double is too short for.
+            // Check the digits directly, to detect changes beyond a double's precision.
             test = $@"WHEN regexp_full_match({value}, '-?\d+(\.\d{{0,{scale}}}0*)?') THEN 0 "
                 + $@"WHEN regexp_full_match({value}, '-?\d+\.\d+') THEN nextval('{sequence}') {test}";
         }

@@ -9,7 +9,7 @@ namespace Cluster.Query;
 /// <summary>Runs a query, and writes its rows as a <see cref="QueryOutput"/> asks.</summary>
 /// <param name="database">The query's connection.</param>
 /// <param name="command">Has the parameters of the query.</param>
-/// <param name="output">What to write.</param>
+/// <param name="output">The output specification.</param>
 /// <param name="folder">An empty folder for the files.</param>
 internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand command, QueryOutput output, string folder)
 {
@@ -91,7 +91,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         var columns = ColumnAssignment.Listed(output);
         Insert(ValuesTable, columns, values);
 
-        // The values as strings show what the conversion has cut.
+        // Comparing with the values as strings reveals any truncation by the conversion.
         var converted = columns.FindAll(column => column.Type is not ("VARCHAR" or "BLOB"));
         if (converted.Count > 0)
         {

@@ -57,7 +57,9 @@ internal sealed class TableFileWriter(
         }
     }
 
-    /// <summary>Each partition of a COPY has buffers that cannot spill to disk. A sort can, so it makes batches of a few.</summary>
+    /// <summary>
+    /// A COPY's per-partition buffers cannot spill to disk. A sort can, so sort first and write a few partitions at a time.
+    /// </summary>
     private List<WrittenFile> WriteSorted(string query)
     {
         var rank = $"rank_{Guid.NewGuid():N}";

@@ -44,7 +44,7 @@ internal static partial class WrittenStatistics
         statistics.GetValueOrDefault("null_count") != statistics.GetValueOrDefault("num_values")
         && (!statistics.ContainsKey("max") || MergedWrongly().IsMatch(column.Type));
 
-    /// <summary>Merges the bounds of each file's row groups. A row group with NaN or infinity has none, and so has its file.</summary>
+    /// <summary>Merges the bounds of each file's row groups. A row group with NaN or infinity leaves its file without bounds.</summary>
     private static Dictionary<(string File, string Column), (string?, string?)> FooterBounds(
         DuckDBConnection database, List<TargetColumn> columns, string folder)
     {

@@ -50,7 +50,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
 
     public bool IsReadBy(int source) => Sources is not { } sources || (sources & (1u << source)) != 0;
 
-    /// <summary>Reads a file's length and time of change, following links.</summary>
+    /// <summary>Reads a file's length and modification time, following links.</summary>
     /// <exception cref="InputException">There is no such file.</exception>
     public static InputFile Of(string path)
     {

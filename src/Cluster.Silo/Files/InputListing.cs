@@ -245,7 +245,7 @@ internal static class InputListing
             .Select(below => below.FullName);
     }
 
-    /// <summary>As in a shell, a leading dot is matched by a leading dot alone.</summary>
+    /// <summary>As in a shell, only a pattern with a leading dot matches a name with a leading dot.</summary>
     public static bool Matches(string segment, string name) =>
         name.StartsWith('.') == segment.StartsWith('.')
         && FileSystemName.MatchesSimpleExpression(segment.Replace("\\", "\\\\", StringComparison.Ordinal), name, ignoreCase: false);

@@ -21,7 +21,7 @@ internal sealed class LineReader : IDisposable
     private bool _ended;
     private byte? _last;
 
-    /// <exception cref="InputException">The file cannot be opened, or is not what it was when the job was planned.</exception>
+    /// <exception cref="InputException">The file cannot be opened, or has changed since the job was planned.</exception>
     public LineReader(FileRange range, int bufferBytes, int maxLineBytes)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(bufferBytes, 1);
@@ -33,7 +33,7 @@ internal sealed class LineReader : IDisposable
         _buffer = new byte[bufferBytes];
     }
 
-    /// <summary>Bytes of the file passed so far, beginning with the range's start.</summary>
+    /// <summary>The number of file bytes consumed since the start of the range.</summary>
     public long BytesRead => _lines.Position - _range.Start;
 
     /// <summary>Warnings about the file, such as sheets of a workbook that are not read.</summary>

@@ -27,7 +27,7 @@ internal static class ProtectedPaths
     ];
 
     /// <summary>
-    /// Other programs' keys and the issuer's often lie beside the silo's. Kubernetes keeps a secret's files in folders named <c>..*</c>.
+    /// Keys of the issuer and other programs often share the silo's folder. Kubernetes keeps a secret's files in folders named <c>..*</c>.
     /// </summary>
     private static readonly string[] BesideCertificates = ["*.pem", "*.key", "*.crt", "*.pfx", "*.p12", "..?*"];
 

@@ -102,8 +102,8 @@ internal sealed class RangeStream : ReadStream
     }
 
     /// <summary>
-    /// A range that begins within a line, or just after one, begins with the line after the first line feed at or after the character
-    /// before it.
+    /// Finds the range's first line. The scan for a line feed starts one character early, so that the range owns a line that starts exactly
+    /// at its first byte.
     /// </summary>
     private void Begin()
     {

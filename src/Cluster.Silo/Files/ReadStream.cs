@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Files;
 
-/// <summary>A stream that can be read once, from its beginning to its end.</summary>
+/// <summary>A base class for read-only streams, which are forward-only by default.</summary>
 internal abstract class ReadStream : Stream
 {
     public override bool CanRead => true;

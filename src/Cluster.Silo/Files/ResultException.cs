@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// The result file cannot be written. The message names it. Worth a retry only if <see cref="StoreInputs.IsTransient"/> says so.
+/// Thrown when the result file cannot be written. The message names it. Retry only if <see cref="StoreInputs.IsTransient"/> returns true.
 /// </summary>
 internal sealed class ResultException(string message, Exception? innerException = null) : Exception(message, innerException);

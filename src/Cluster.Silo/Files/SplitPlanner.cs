@@ -1,7 +1,7 @@
 namespace Cluster.Silo.Files;
 
 /// <summary>
-/// Cuts files into splits at byte offsets. The same files and size give the same splits on every silo, so a plan needs to carry those only.
+/// Divides files into splits at byte offsets. The result is deterministic, so a plan needs to carry only the files and the split size.
 /// </summary>
 internal static class SplitPlanner
 {
@@ -56,9 +56,7 @@ internal static class SplitPlanner
         }
     }
 
-    /// <summary>
-    /// Equal pieces, so that no small one is left over at a large file's end; one for a file that can only be read from its beginning.
-    /// </summary>
+    /// <summary>Divides a file into equal ranges, to avoid a small remainder. An unsplittable file is one range.</summary>
     private static IEnumerable<FileRange> Cut(InputFile file, long splitBytes)
     {
         var pieces = file.Format is { CanSplit: false } ? 1 : Math.Max(1, ((file.Length - 1) / splitBytes) + 1);

@@ -19,7 +19,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
 
     public FileStores Stores => stores;
 
-    /// <summary>Calls a blocking function for each file, and keeps their order. Stored files take turns on several threads.</summary>
+    /// <summary>Calls a blocking function for each file, preserving order. Store files are processed on several threads.</summary>
     public static T[] InspectAll<T>(IReadOnlyList<InputFile> files, Func<InputFile, T> inspect, CancellationToken cancellation)
     {
         if (files.Count(file => file.Version is not null) < 2)
@@ -27,7 +27,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
             return InspectEach(files);
         }
 
-        // The threads are not the pool's, which must stay free to receive the responses.
+        // Use dedicated threads, because the thread pool must stay free to receive the responses.
         var shares = files.Chunk(((files.Count - 1) / InspectedAtOnce) + 1).Select(share =>
             Task.Factory.StartNew(() => InspectEach(share), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default));
         return [.. Task.WhenAll(shares).GetAwaiter().GetResult().SelectMany(share => share)];
@@ -41,7 +41,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
         }
     }
 
-    /// <summary>Whether a failure was caused by a store that may answer the next time.</summary>
+    /// <summary>Whether a failure was caused by a transient store error.</summary>
     public static bool IsTransient(Exception? failure) =>
         failure is StoreException store ? store.IsTransient : failure is not null && IsTransient(failure.InnerException);
 
@@ -69,7 +69,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
         return store.FindAsync(key, cancellationToken).GetAwaiter().GetResult() is { } file ? InputOf(store, file) : null;
     }
 
-    /// <summary>Spells a store path as the paths of listed files are spelled: with <c>store://</c>.</summary>
+    /// <summary>Converts a store path to the <c>store://</c> form that listings use.</summary>
     public string Normalize(string path)
     {
         var (store, key) = stores.Resolve(path);

@@ -21,7 +21,7 @@ internal static class TextDetection
     private static readonly SearchValues<byte> Controls = SearchValues.Create(
         [1, 2, 3, 4, 5, 6, 7, 8, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25]);
 
-    /// <summary>Longer marks first: that of UTF-32 begins with that of UTF-16.</summary>
+    /// <summary>Longer marks come first, because the UTF-32 mark starts with the UTF-16 mark.</summary>
     private static readonly (byte[] Mark, int CodePage)[] Marks =
     [
         ([0xFF, 0xFE, 0x00, 0x00], 12000),
@@ -104,8 +104,8 @@ internal static class TextDetection
     }
 
     /// <summary>
-    /// UTF-16 or UTF-32 that has no mark, or null. Text in UTF-8 has no NUL; in these two each ASCII character has some, always at the same
-    /// places. The rest must decode to characters that occur in text.
+    /// Detects UTF-16 or UTF-32 without a byte-order mark, or returns null. UTF-8 text has no NUL bytes, but in these encodings each ASCII
+    /// character has them at fixed positions. The rest must decode to plausible text.
     /// </summary>
     private static Encoding? WideEncodingOf(ReadOnlySpan<byte> head)
     {
@@ -132,7 +132,7 @@ internal static class TextDetection
         };
     }
 
-    /// <summary>How many bytes at even and at odd places are NUL.</summary>
+    /// <summary>Counts the NUL bytes at even and odd offsets.</summary>
     private static (int Even, int Odd) CountNuls(ReadOnlySpan<byte> text)
     {
         var (even, odd) = (0, 0);

@@ -9,9 +9,9 @@ namespace Cluster.Silo.Files;
 /// <param name="CodePage">The code page of its encoding.</param>
 /// <param name="MarkBytes">The length of its byte-order mark, after decompression.</param>
 /// <param name="IsCompressed">
-/// Whether it is compressed: with gzip, unless another property says otherwise. Older silos take every such file for gzip, and refuse it.
+/// Whether the file is compressed, by default with gzip. Older silos treat every compressed file as gzip, and reject other formats.
 /// </param>
-/// <param name="CanSplit">Whether it can be read from any line on. The plan decides it, so that all silos cut the same splits.</param>
+/// <param name="CanSplit">Whether reading can start at any line. The plan fixes this, so that all silos compute the same splits.</param>
 /// <param name="LooksUtf8">Whether it looks like UTF-8 although the user named another encoding.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Data.TextFormat")]
 internal sealed record TextFormat(
@@ -35,7 +35,7 @@ internal sealed record TextFormat(
     [Id(7)]
     public string? Sheet { get; init; }
 
-    /// <summary>Whether the text is the file's bytes, but for the mark.</summary>
+    /// <summary>Whether the file is uncompressed UTF-8, with or without a byte-order mark.</summary>
     [JsonIgnore]
     public bool IsUtf8 => CodePage == TextEncodings.Utf8 && !IsCompressed;
 
@@ -57,7 +57,7 @@ internal sealed record TextFormat(
         _ => [0x0A],
     };
 
-    /// <summary>The compression or container that a file's first bytes show, around text in UTF-8.</summary>
+    /// <summary>Detects the compression or container from a file's first bytes. Assumes that the text inside is UTF-8.</summary>
     /// <param name="head">The first bytes of the file.</param>
     /// <param name="path">The file.</param>
     /// <param name="workbooks">Which sheet to read if the file is a workbook; null to treat workbooks as any other archive.</param>
@@ -80,6 +80,6 @@ internal sealed record TextFormat(
     };
 }
 
-/// <summary>Says that workbooks are read as tables.</summary>
+/// <summary>Indicates that workbooks are read as tables.</summary>
 /// <param name="Sheet">The name of the sheet; null for the first visible one with data.</param>
 internal sealed record SheetChoice(string? Sheet);

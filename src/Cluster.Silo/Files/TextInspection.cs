@@ -11,16 +11,16 @@ internal static class TextInspection
     /// Returns the files with their formats. Unsplittable files come last. Silos of version 0.1 would split them, and this order keeps the
     /// numbers of the earlier splits the same.
     /// </summary>
-    /// <param name="files">As <see cref="InputListing"/> gives them.</param>
+    /// <param name="files">The files from <see cref="InputListing"/>.</param>
     /// <param name="encoding">The name of the encoding of files without a byte-order mark, or null.</param>
     /// <param name="cancellationToken">Cancels the inspection.</param>
-    /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
+    /// <exception cref="InputException">A file is an archive, uses an unsupported compression, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> Inspect(
         IReadOnlyList<InputFile> files, string? encoding, CancellationToken cancellationToken = default) =>
         Inspect(files, encoding, null, cancellationToken);
 
-    /// <summary>Inspects the files of a table, for which a sheet of an Excel workbook (the first, for null) is text, too: CSV.</summary>
-    /// <exception cref="InputException">A file is an archive, is compressed in a way that is not read, or cannot be read.</exception>
+    /// <summary>Inspects a table's files. An Excel sheet, by default the first, is also accepted and is read as CSV.</summary>
+    /// <exception cref="InputException">A file is an archive, uses an unsupported compression, or cannot be read.</exception>
     public static IReadOnlyList<InputFile> InspectTable(
         IReadOnlyList<InputFile> files, string? encoding, string? sheet, CancellationToken cancellationToken = default) =>
         Inspect(files, encoding, new SheetChoice(sheet), cancellationToken);

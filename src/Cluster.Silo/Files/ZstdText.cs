@@ -2,7 +2,7 @@ using ZstdSharp;
 
 namespace Cluster.Silo.Files;
 
-/// <summary>Decompresses zstd, and names a file that is damaged or was cut off.</summary>
+/// <summary>Decompresses zstd. The error for a corrupt or truncated file includes its path.</summary>
 /// <param name="compressed">The file's bytes.</param>
 /// <param name="path">The file, for errors.</param>
 internal sealed class ZstdText(Stream compressed, string path) : ReadStream

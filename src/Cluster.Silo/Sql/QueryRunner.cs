@@ -27,7 +27,7 @@ internal sealed class QueryRunner(
 
     private const string Whole = "One silo ran the query: ";
 
-    /// <exception cref="OperationCanceledException">It was cancelled, or the silo stops.</exception>
+    /// <exception cref="OperationCanceledException">The query was canceled, or the silo is stopping.</exception>
     public Task<SqlAnswer> RunAsync(SqlQuestion question, CancellationToken cancellationToken) =>
         RunAsync(question, write: null, cancellationToken);
 
@@ -107,7 +107,7 @@ internal sealed class QueryRunner(
             (var answer, obstacle) = await RunAsync(chosen, question, write, silos, cancellationToken).ConfigureAwait(false);
             if (answer is not null)
             {
-                // The parts have read slices, and the analysis has seen the files.
+                // The warnings come from the analysis, which inspected the files. The parts read only slices.
                 return answer with { Warnings = frame.Warnings?.ToArray() };
             }
 
@@ -125,7 +125,8 @@ internal sealed class QueryRunner(
     }
 
     /// <summary>
-    /// Binds each view alone. As a subquery, it would take a lost column from the query around it, and a lost file from that one's folder.
+    /// Binds each view alone. As a subquery, it could resolve a missing column in the outer query, or a missing file in that query's
+    /// folder.
     /// </summary>
     private async Task CheckViewsAsync(BoundQuery query, CancellationToken cancellationToken)
     {
@@ -164,7 +165,7 @@ internal sealed class QueryRunner(
     private async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
         SplitQuery split, SqlQuestion question, SharedWrite? write, IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
-        // The first silos take the parts. Small tables should not all load the same ones, and each should find its files in their caches.
+        // The first silos take the parts. Rotate by table name, so that small tables spread across silos but still hit their caches.
         var first = split.What.Sum(letter => letter) % silos.Count;
         silos = [.. silos.Skip(first), .. silos.Take(first)];
         while (true)

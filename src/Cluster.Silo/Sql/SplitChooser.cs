@@ -8,10 +8,10 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Sql;
 
-/// <summary>Chooses how many silos share a query, and in which way. No choice changes the answer.</summary>
+/// <summary>Chooses how to distribute a query, and across how many silos. The choice never changes the result.</summary>
 internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOptions> options, IClusterManifestProvider manifests)
 {
-    /// <summary>Below it, dividing a table costs more than it gains.</summary>
+    /// <summary>Below this size, splitting a table costs more than it saves.</summary>
     public const long WorthDividing = 64 << 20;
 
     /// <summary>A thread reads this much in about the time that it takes to start a part.</summary>
@@ -37,7 +37,7 @@ internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOpti
             : new((int)Math.Clamp(parts, 2, silos), maxRows, options.FewRows, options.SplitBytes < WorthDividing) { PartBytes = partBytes };
     }
 
-    /// <summary>Returns the split query, or why it runs whole.</summary>
+    /// <summary>Returns the split query, or the reason why it is not split.</summary>
     public async Task<(SplitQuery? Split, string? Obstacle)> SplitAsync(
         SqlQuestion question, QueryAnalysis query, IReadOnlyList<ClusterMember> silos, long from, CancellationToken cancellationToken)
     {

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sql;
 [GrainType("sqlquery")]
 internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, TimeProvider time) : Grain, ISqlQueryGrain, IDisposable
 {
-    /// <summary>For how long a further or repeated call still finds the answer instead of starting the query again.</summary>
+    /// <summary>How long a result is kept, so that later or retried calls do not restart the query.</summary>
     private static readonly TimeSpan Remembered = TimeSpan.FromSeconds(3);
 
     /// <summary>The maximum bytes of a result per message.</summary>

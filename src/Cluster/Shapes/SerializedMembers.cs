@@ -27,9 +27,7 @@ internal static class SerializedMembers
         return named.Count + positional.Count > 0 ? [.. named, .. positional] : Implicit(type, layer);
     }
 
-    /// <summary>
-    /// Whether Orleans writes a primary constructor section. It does so for records, unless the attribute overrides that.
-    /// </summary>
+    /// <summary>Whether Orleans writes a primary constructor section. The default is true for records.</summary>
     public static bool HasParameters(Type type) =>
         type.GetCustomAttributesData().Where(attribute => attribute.AttributeType == typeof(GenerateSerializerAttribute))
             .SelectMany(attribute => attribute.NamedArguments)

@@ -13,7 +13,7 @@ internal sealed record CsvShape<T>(string Subject, string[] Names, (bool IsText,
 /// <summary>Converts rows to records according to their property types.</summary>
 internal static class CsvColumns
 {
-    /// <exception cref="CsvValueException">The text is a value, but its meaning is not certain.</exception>
+    /// <exception cref="CsvValueException">The value is ambiguous.</exception>
     private delegate bool Parse<T>(ReadOnlySpan<char> text, CsvRow row, int member, out T value);
 
     private interface IColumn

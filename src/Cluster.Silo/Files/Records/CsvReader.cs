@@ -322,7 +322,7 @@ internal static class CsvBreaks
         return false;
     }
 
-    /// <summary>Where the row begins whose quote is open at the end of some lines; -1 if it begins before them.</summary>
+    /// <summary>Returns the start of the row whose quote is still open at the end of the chunk, or -1 if it starts earlier.</summary>
     public static int StartOfOpenRow(ReadOnlySpan<byte> lines)
     {
         for (var end = lines.Length; end > 0;)

@@ -40,7 +40,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
     /// <summary>The unit that the numbers of a property's column have had so far.</summary>
     public ref ColumnUnit UnitOf(int member) => ref _units[member];
 
-    /// <summary>Takes over the units of the file's first rows, for a range that begins after them.</summary>
+    /// <summary>Initializes the column units from the file's first rows, for a range that starts after them.</summary>
     public void LearnUnits()
     {
         for (var member = 0; member < _units.Length; member++)
@@ -55,7 +55,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
 
     /// <summary>Whether a property's column has decimal commas; null if undetermined.</summary>
     /// <param name="member">The property.</param>
-    /// <param name="isNeeded">False if the value at hand has a usual meaning, so that a short search will do.</param>
+    /// <param name="isNeeded">False if the current value has a default interpretation, so a short search is enough.</param>
     public bool? DecimalComma(int member, bool isNeeded) =>
         Settle(member, static form => form.DecimalComma, isNeeded ? SurveyBytes.Length : 1);
 

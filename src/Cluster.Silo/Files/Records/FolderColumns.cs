@@ -3,10 +3,10 @@ using Cluster.Formats;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>Gives a property that a file has no column for the value of a <c>key=value</c> folder, read as a CSV field would be.</summary>
+/// <summary>Fills a property that has no column from a <c>key=value</c> folder name. The value is parsed like a CSV field.</summary>
 internal static class FolderColumns
 {
-    /// <summary>The folder that a property means, or null. Of two that match equally well, the outer one counts.</summary>
+    /// <summary>Returns the folder that matches a property, or null. The outer folder wins a tie.</summary>
     public static HivePartition? Find(IReadOnlyList<HivePartition> partitions, string property) =>
         ColumnNames.Find(property, [.. partitions.Select(partition => partition.Name)], out _) is >= 0 and var found
             ? partitions[found]

@@ -61,7 +61,7 @@ internal static class HadoopLz4
                     reader.BaseStream.Seek((uint)reader.Read7BitEncodedInt(), SeekOrigin.Current);
                     break;
 
-                // Statistics lie two levels down, and nothing lies deeper.
+                // Statistics are nested two levels deep, which is the maximum.
                 case ThriftType.Struct when id > 0 && parent < Nested * Nested:
                     ReadStruct(reader, values, (parent + id) * Nested);
                     break;

@@ -9,8 +9,8 @@ namespace Cluster.Silo.Files.Records;
 
 /// <summary>
 /// Matches the fields of JSON objects to properties by the rules of <see cref="ColumnNames"/>, and renames them for the serializer,
-/// which only ignores case. Each object is matched alone, so a name with other signs is no match: an object that lacks <c>margin</c>
-/// would give <c>margin %</c> in its place. Thread-safe.
+/// which only ignores case. Each object is matched separately, so a name with different symbols does not match: an object without
+/// <c>margin</c> would otherwise supply <c>margin %</c>. Thread-safe.
 /// </summary>
 /// <param name="type">The type of the values.</param>
 /// <param name="options">The options that will read the result.</param>
@@ -170,7 +170,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         $"The fields '{Encoding.UTF8.GetString(first)}' and '{Encoding.UTF8.GetString(second)}' may both be meant by {name}. "
         + "Use the exact name of one, or rename the other.";
 
-    /// <summary>Where the name of a field is, and that of an earlier one that matches equally well.</summary>
+    /// <summary>The position of a field's name, and that of an earlier field that matches equally well.</summary>
     private readonly record struct Field(NameMatch Match, int Start, int Length, int RivalStart = 0, int RivalLength = 0);
 
     private readonly record struct Edit(int Start, int Length, byte[] Text);

@@ -24,7 +24,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     private bool? _isDocument;
     private long _retryAt;
 
-    /// <summary>How many lines of the range precede the text at hand.</summary>
+    /// <summary>The number of lines in the range before the current text.</summary>
     private long _line;
 
     public override void Begin(FileRange range)
@@ -98,7 +98,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         _pending.Write(rest);
     }
 
-    /// <summary>Passes on each whole value, and the elements of an outermost array in its place. Returns how many bytes it took.</summary>
+    /// <summary>Emits each complete value, flattening a top-level array. Returns the number of bytes consumed.</summary>
     private int ReadValues(ReadOnlySpan<byte> text, bool isFinal)
     {
         var reader = new Utf8JsonReader(text, isFinal, _state);

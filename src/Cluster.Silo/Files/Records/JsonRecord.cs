@@ -132,7 +132,7 @@ internal sealed class JsonRecord
         }
     }
 
-    /// <summary>A date as CSV files have it. DuckDB, for one, writes a space before the time.</summary>
+    /// <summary>Parses a date by the CSV rules. DuckDB, for example, writes a space before the time.</summary>
     private static DateText OtherDate(ref Utf8JsonReader reader) => DateText.Parse(reader.GetString(), dayFirst: null)
         ?? throw new JsonException($"'{reader.GetString()}' is not a date, or is ambiguous. Write it as 2024-12-31, or read it as text.");
 
@@ -151,7 +151,7 @@ internal sealed class JsonRecord
         public override void Write(Utf8JsonWriter writer, DateTime value, JsonSerializerOptions options) => writer.WriteStringValue(value);
     }
 
-    /// <summary>The serializer's own converter gives a time without an offset that of the silo.</summary>
+    /// <summary>The default converter applies the silo's local offset to a time without an offset.</summary>
     private sealed class UtcDateTimeOffset : JsonConverter<DateTimeOffset>
     {
         public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

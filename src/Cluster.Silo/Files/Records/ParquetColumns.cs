@@ -13,7 +13,7 @@ using Meta = Parquet.Meta;
 
 namespace Cluster.Silo.Files.Records;
 
-/// <summary>A property of a record, and the column that it is read from in the file at hand.</summary>
+/// <summary>A record property and its source column in the current file.</summary>
 internal abstract class ParquetProperty(string name)
 {
     public string Name { get; } = name;
@@ -186,7 +186,7 @@ internal static class ParquetColumns
             .Invoke(null, BindingFlags.DoNotWrapExceptions, null, value is null ? [field, mayLack] : [field], null)!;
     }
 
-    /// <summary>What a property gets for a missing value.</summary>
+    /// <summary>Returns the property value to use for a missing value.</summary>
     public static T Missing<T>(string column, bool mayLack) => default(T) is null
         ? typeof(T) == typeof(string) && !mayLack ? (T)(object)"" : default!
         : throw new ParquetValueException(column, $"the value is missing. Make the property {TypeNames.Of(typeof(T))}? if it may be.");

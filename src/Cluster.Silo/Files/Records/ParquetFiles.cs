@@ -34,8 +34,8 @@ internal static class ParquetFiles
     /// <exception cref="InputException">The file has changed or cannot be opened.</exception>
     public static Stream Open(InputFile file) => file.Open();
 
-    /// <summary>Reads the schema and the list of row groups. The stream stays the caller's.</summary>
-    /// <exception cref="InputException">The file is damaged, or compressed in a way that is not read.</exception>
+    /// <summary>Reads the schema and the list of row groups. The caller still owns the stream.</summary>
+    /// <exception cref="InputException">The file is corrupt, or uses an unsupported compression.</exception>
     public static ParquetReader ReaderOf(InputFile file, Stream stream, CancellationToken cancellationToken) => Guard(file, null, () =>
     {
         var reader = ParquetReader.CreateAsync(stream, Options, leaveStreamOpen: true, cancellationToken).GetAwaiter().GetResult();

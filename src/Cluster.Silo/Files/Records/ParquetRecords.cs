@@ -106,7 +106,7 @@ internal sealed class ParquetRecords<T> : RecordReader
         }
     }
 
-    /// <summary>Gives a property its column: one of the file, or else a <c>key=value</c> folder of its path.</summary>
+    /// <summary>Binds a property to a column of the file, or else to a <c>key=value</c> folder in its path.</summary>
     private void Bind(ParquetProperty property, InputFile file, ParquetSchema schema)
     {
         var path = file.Path;
@@ -137,7 +137,7 @@ internal sealed class ParquetRecords<T> : RecordReader
 /// <summary>Binds a property to the source of its values in a file.</summary>
 internal delegate void BindColumn(ParquetProperty property, InputFile file, ParquetSchema schema);
 
-/// <summary>The row that a record is made of, by its number within the row group.</summary>
+/// <summary>The index of the current row within its row group.</summary>
 internal sealed class ParquetRow
 {
     public int Index { get; set; }

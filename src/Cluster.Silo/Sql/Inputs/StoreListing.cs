@@ -60,7 +60,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
             : throw new StoreException($"{given} is a folder. Give the function a glob, such as '{path.TrimEnd('/')}/**/*.csv'.");
     }
 
-    /// <summary>DuckDB takes a listed file's name for a glob again, and would read <c>a1.csv</c> in place of <c>a[1].csv</c>.</summary>
+    /// <summary>DuckDB expands each listed name as a glob again, and would read <c>a1.csv</c> instead of <c>a[1].csv</c>.</summary>
     /// <exception cref="StoreException">A name matches another file of the query.</exception>
     public void CheckNames()
     {

@@ -6,8 +6,7 @@ using Orleans.Services;
 namespace Cluster.Silo.Sql.Parts;
 
 /// <summary>
-/// Runs parts of queries for other silos. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe
-/// to repeat.
+/// Runs query parts for other silos. It is addressed by silo, so a call reaches that incarnation or fails. All methods are idempotent.
 /// </summary>
 [Alias("Cluster.Sql.ISqlPartHost")]
 internal interface ISqlPartHost : IGrainService
@@ -27,7 +26,7 @@ internal interface ISqlPartHost : IGrainService
     [Alias("Keep"), ResponseTimeout("00:00:05")]
     Task KeepAsync([Immutable] IReadOnlyList<Guid> ids);
 
-    /// <summary>Stops parts, or forgets their rows.</summary>
+    /// <summary>Cancels parts and discards their rows.</summary>
     [Alias("Drop"), ResponseTimeout("00:00:05")]
     Task DropAsync([Immutable] IReadOnlyList<Guid> ids);
 }
@@ -77,11 +76,11 @@ internal sealed record SqlPart(
     public SqlQuestion Unpack() => Question with { Text = Tree ?? Question.Text, Inputs = QueryInputs.Read(Inputs) };
 }
 
-/// <summary>How a part of a query ended: with rows or with an error.</summary>
+/// <summary>The outcome of a query part: rows or an error.</summary>
 /// <param name="Bytes">The length of each file of rows.</param>
 /// <param name="Rows">The rows, if they are one small file.</param>
-/// <param name="Error">Why there are no rows.</param>
-/// <param name="Lost">The silo whose rows this part should have read, if that is why there are none.</param>
+/// <param name="Error">The error message if the part failed.</param>
+/// <param name="Lost">The silo that held this part's input, if the part failed because that silo was lost.</param>
 /// <param name="Duration">How long it took.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPartAnswer")]
 internal sealed record SqlPartAnswer(
@@ -93,7 +92,7 @@ internal sealed record SqlPartAnswer(
 /// <param name="Part">The part that produced them.</param>
 /// <param name="Table">The table name under which they are read.</param>
 /// <param name="Bytes">The length of each of their files: one with all rows, or one for each bucket.</param>
-/// <param name="Rows">The rows themselves, if they are few.</param>
+/// <param name="Rows">The inline rows of a small result.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Sql.SqlPartRows")]
 internal sealed record SqlPartRows(
     [property: Id(0)] SiloAddress Silo, [property: Id(1)] Guid Part, [property: Id(2)] string Table,

@@ -40,7 +40,7 @@ internal sealed class PartRun(
     /// <summary>A silo that was lost while holding rows of the previous step.</summary>
     public SiloAddress? Lost => _answers.FirstOrDefault(answer => answer?.Lost is not null)?.Lost;
 
-    /// <summary>Runs all parts. Returns why one failed; null when all have their rows.</summary>
+    /// <summary>Runs all parts. Returns the error of a failed part, or null if all succeeded.</summary>
     public async Task<string?> RunAsync(IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         for (var part = 0; part < _answers.Length; part++)
@@ -97,7 +97,7 @@ internal sealed class PartRun(
         }
     }
 
-    /// <summary>Gives a part to a silo and waits for its answer; null when the silo is lost.</summary>
+    /// <summary>Sends a part to a silo and waits for its response. Returns null if the silo is lost.</summary>
     private async Task<SqlPartAnswer?> AskAsync(SiloAddress silo, SqlPart part, CancellationToken cancellationToken)
     {
         SqlPartAnswer? answer = null;

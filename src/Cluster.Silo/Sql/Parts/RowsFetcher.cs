@@ -80,7 +80,7 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
     }
 }
 
-/// <summary>Rows that a query needs were kept by a silo that is gone. Its parts have to run again.</summary>
+/// <summary>Thrown when a silo that held a query's intermediate rows is lost. Its parts must run again.</summary>
 internal sealed class RowsLostException(SiloAddress silo) : Exception($"The rows that {silo} kept are lost.")
 {
     public SiloAddress Silo { get; } = silo;

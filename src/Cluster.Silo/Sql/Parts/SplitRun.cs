@@ -9,7 +9,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Parts;
 
-/// <summary>Runs a query that is split: its steps one after the other on all silos, and the last one here.</summary>
+/// <summary>Runs a split query: each distributed step in turn across the silos, and then the final step on this silo.</summary>
 internal sealed class SplitRun(
     SplitQuery split, SqlQuestion question, SiloCalls<ISqlPartHost> hosts, RowsFetcher fetcher, QueryWorkers workers,
     ClusterSqlOptions options, TimeProvider time, SharedWrite? write)
@@ -22,7 +22,7 @@ internal sealed class SplitRun(
     /// <summary>A silo that was lost while holding rows of the query. The query can be retried without it.</summary>
     public SiloAddress? Lost { get; private set; }
 
-    /// <summary>Runs the query. Returns its answer, or why there is none.</summary>
+    /// <summary>Runs the query. Returns its result, or the reason for its failure.</summary>
     public async Task<(SqlAnswer? Answer, string? Obstacle)> RunAsync(
         IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
@@ -130,7 +130,7 @@ internal sealed class SplitRun(
             .ConfigureAwait(false);
     }
 
-    /// <summary>Rows that are in buckets already are worth sharing sooner, since each silo then fetches only its own.</summary>
+    /// <summary>Bucketed rows have a lower threshold for a distributed merge, because each silo fetches only its own buckets.</summary>
     private bool AreMany(IReadOnlyList<SqlPartRows> rows) =>
         rows.Sum(part => part.Bytes.Sum() * (part.Bytes.Count > 1 ? 8 : 1)) > options.MergeBytes;
 
@@ -144,7 +144,7 @@ internal sealed class SplitRun(
         }
     }
 
-    /// <summary>Calls the silos that keep rows, with the parts that gave them, and does not wait.</summary>
+    /// <summary>Calls each silo that holds rows with the IDs of its parts, without waiting for the response.</summary>
     private void ForEachSilo(Func<ISqlPartHost, IReadOnlyList<Guid>, Task> call)
     {
         lock (_runs)

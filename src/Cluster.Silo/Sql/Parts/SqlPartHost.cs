@@ -182,6 +182,5 @@ internal sealed class SqlPartHost(
         public long AskedAt { get; set; } = askedAt;
     }
 
-    /// <summary>How a part ended.</summary>
     private sealed record Outcome(SqlPartAnswer Answer, HeldRows? Rows);
 }

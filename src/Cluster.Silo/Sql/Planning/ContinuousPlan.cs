@@ -58,7 +58,7 @@ internal sealed record ContinuousPlan
     /// <summary>The folder of the relative paths in the queries of <see cref="Tables"/>.</summary>
     public string Folder { get; init; } = "";
 
-    /// <summary>How often <see cref="Tables"/> were copied again.</summary>
+    /// <summary>The number of times that <see cref="Tables"/> were refreshed.</summary>
     public long Refreshes { get; init; }
 
     /// <summary>Warnings for the stream's creator. They are not stored.</summary>
@@ -76,7 +76,7 @@ internal sealed record ContinuousPlan
 
 /// <summary>The watermark that closes a query's windows.</summary>
 /// <param name="Time">An expression over the source's columns: the event time in Unix microseconds, or NULL.</param>
-/// <param name="Lateness">How far an input's clock stays behind its highest event time.</param>
+/// <param name="Lateness">How far an input's watermark lags its highest event time.</param>
 /// <param name="Idle">After how long a silent input stops holding back the watermark; null for never.</param>
 internal sealed record ClosingWindows(string Time, TimeSpan Lateness, TimeSpan? Idle);
 

@@ -96,7 +96,7 @@ internal sealed class JoinedTables(PlanningSession session)
     {
         var inside = query.Nodes().ToHashSet();
 
-        // By itself, the subquery would take an outer column "user" for the function of that name.
+        // Run alone, the subquery would resolve an outer column "user" to the function of that name.
         var seesNoColumns = query.Above().Contains(root["cte_map"]) && query.OwnSelect() == root;
         return (seesNoColumns || !inside.Any(node => SameEverywhere.IsPlainFunction(node.PlainColumn() ?? "")))
             && inside.All(node => node[QueryAnalysis.Files] is null && (node.NamedQuery() is not { } named || inside.Contains(named)))
@@ -119,7 +119,7 @@ internal sealed class JoinedTables(PlanningSession session)
             }
             catch (TableException e) when (e.Message.Contains("referenced ", StringComparison.OrdinalIgnoreCase))
             {
-                // It uses a column of the query around it. If there is no such column, binding the whole query says so.
+                // The subquery refers to an outer column. If that column does not exist, binding the whole query reports it.
             }
         }
 

@@ -12,7 +12,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Planning;
 
-/// <summary>Asks DuckDB about one query while it is planned. All questions are ordinary queries, with a query's limits.</summary>
+/// <summary>Runs the DuckDB queries needed to plan one query. They are subject to the ordinary query limits.</summary>
 internal sealed partial class PlanningSession(
     QueryWorkers workers, Func<QueryBinder> newBinder, string folder, CancellationToken cancellationToken)
 {
@@ -33,7 +33,7 @@ internal sealed partial class PlanningSession(
 
     public async Task<JsonObject> ParseAsync(string text)
     {
-        // DuckDB writes a literal such as 1e400 in a way that is no JSON.
+        // DuckDB serializes a literal such as 1e400 as invalid JSON.
         var tree = ((string)(await RowAsync($"SELECT json_serialize_sql({SqlText.Quoted(text)})::VARCHAR").ConfigureAwait(false))[0]!)
             .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
             .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using Cluster.Silo.Sql.Splitting;
 
 namespace Cluster.Silo.Sql.Planning;
 
-/// <summary>The SELECTs that the source's rows pass through, from the inside out, as far as each row counts once and by itself.</summary>
+/// <summary>The SELECTs that the source's rows pass through, innermost first, as long as each row counts once and independently.</summary>
 internal sealed class SourceRoute
 {
     public SourceRoute(JsonObject root, JsonObject source) => Obstacle = Follow(root, source);

@@ -54,7 +54,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
         return new StateSteps(partial, combine, steps.Merge, steps.Keys);
     }
 
-    /// <summary>Sorts a limited query by all its columns last. Otherwise rows that tie could take turns from epoch to epoch.</summary>
+    /// <summary>Adds all columns as final sort keys of a query with LIMIT. Otherwise tied rows could alternate between epochs.</summary>
     public static void BreakTies(JsonObject query, int columns)
     {
         if (query.Modifier("LIMIT_MODIFIER") is null)

@@ -31,8 +31,8 @@ internal sealed class AggregateSteps
         (_query, _root, _names, _givesValues) = (query, query.Query, new ColumnNames(query), givesValues);
 
     /// <summary>
-    /// Whether the steps are a stream's. Its last step sees all groups at once, so it may have window functions. And as a stream cannot
-    /// fall back on running whole, it also merges <c>arg_max</c> and filtered DISTINCT aggregates.
+    /// Whether the steps are for a stream. Its last step sees all groups together, so it may have window functions. A stream cannot fall
+    /// back to an unsplit query, so it also merges <c>arg_max</c> and filtered DISTINCT aggregates.
     /// </summary>
     public bool IsContinuous { get; init; }
 
@@ -316,8 +316,8 @@ internal sealed class AggregateSteps
     }
 
     /// <summary>
-    /// DuckDB divides the digits of a sum of decimals, and rounds once. Dividing the sum would round twice, and make 0.09999999999999999 of
-    /// three times 0.1.
+    /// DuckDB divides the unscaled sum of decimals, and rounds once. Dividing the scaled sum would round twice: the average of three values
+    /// of 0.1 would be 0.09999999999999999.
     /// </summary>
     private static JsonObject Average(JsonObject sum, JsonObject count)
     {
@@ -392,6 +392,6 @@ internal sealed class AggregateSteps
         return Tree.Constant(0);
     }
 
-    /// <summary>Whether there is an aggregate that is not one of a subquery.</summary>
+    /// <summary>Whether the node has an aggregate outside its subqueries.</summary>
     private static bool HasAggregate(JsonNode? node) => node.NodesOutsideSubqueries().Any(SafeFunctions.IsAggregate);
 }

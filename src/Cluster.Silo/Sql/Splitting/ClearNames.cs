@@ -23,7 +23,7 @@ internal static class ClearNames
             return $"has two tables that are called {twice}";
         }
 
-        // A row as a value has the automatic names of its columns, which change when DuckDB makes text of a tree.
+        // A row value includes its generated column names, which change when DuckDB converts the tree back to SQL.
         var aliases = tables.Select(PartitionedTable.AliasOf).Except(query.Inputs, AnyCase).ToHashSet(AnyCase);
         return nodes.Select(node => node.PlainColumn()).FirstOrDefault(name => name is not null && aliases.Contains(name)) is { } row
             ? $"may use a whole row of {row} as a value"
@@ -59,7 +59,7 @@ internal static class ClearNames
             return $"sorts by {sorted}, which REPLACE or RENAME has changed";
         }
 
-        // For DuckDB only the letters of ASCII have a case: ä and Ä are two names.
+        // DuckDB ignores case only for ASCII letters: ä and Ä are different names.
         var spellings = Defined(query).Concat(used)
             .Select(name => string.Concat(name.Select(c => char.IsAscii(c) ? char.ToUpperInvariant(c) : c)));
         return Repeated(spellings.Distinct()) is { } similar ? $"has several names like {similar} that differ only in case" : null;

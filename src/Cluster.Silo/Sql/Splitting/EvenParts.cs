@@ -5,7 +5,7 @@ namespace Cluster.Silo.Sql.Splitting;
 /// <summary>Divides a table of a few CSV files into parts of equal length, by cutting the files in which a part ends.</summary>
 internal static class EvenParts
 {
-    /// <summary>With so many files for each part, whole files give parts that are even enough.</summary>
+    /// <summary>With this many files per part, whole files are balanced well enough.</summary>
     private const int EnoughFiles = 4;
 
     /// <summary>Returns the parts in the order of their rows; null for any other table.</summary>

@@ -3,8 +3,8 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>Some of the rows of a table.</summary>
-/// <param name="Files">The files that have them; none for all.</param>
+/// <summary>A subset of a table's rows.</summary>
+/// <param name="Files">The files that contain the rows. Empty means all files.</param>
 internal sealed record InputPart(IReadOnlyList<string> Files)
 {
     /// <summary>The approximate maximum input of a part. It limits the work to redo when a silo is lost or slow.</summary>
@@ -31,8 +31,8 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     public static int Count(long bytes, int silos) => silos * (int)Math.Clamp(bytes / silos / MaxBytes, 1, Math.Max(1, MaxParts / silos));
 
     /// <summary>
-    /// Divides a table so that each of its rows is in exactly one part, in their order. Where parts filter the table, the last has all rows
-    /// that no other has, also when files appear or are called differently than expected.
+    /// Divides a table so that each row is in exactly one part, preserving order. If parts filter the table, the last part takes all
+    /// remaining rows, even if new files appear or have unexpected names.
     /// </summary>
     /// <param name="table">The table.</param>
     /// <param name="silos">
@@ -88,7 +88,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
         {
             var pieces = (int)Math.Min(count, Math.Min(file.Bytes / share, file.Rows ?? 1));
 
-            // A file belongs to the share in which its middle lies. So roundings do not add up to one part more than there are silos.
+            // Assign each file by its midpoint, so that rounding errors cannot add up to an extra part.
             var own = Math.Min(count - 1, (before + (file.Bytes / 2)) / share);
             before += file.Bytes;
             if (names.Count > 0 && (pieces > 1 || own != current))
@@ -113,7 +113,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
 
         if (files.Count == 1 && parts.Count > 0)
         {
-            // The rows alone divide it.
+            // The row ranges already cover the only file.
             return parts;
         }
 

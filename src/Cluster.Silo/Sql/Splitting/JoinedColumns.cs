@@ -30,7 +30,7 @@ internal sealed class JoinedColumns
     /// <summary>The tables of the outermost FROM that are files and whose columns are known.</summary>
     public IReadOnlyList<PartitionedTable> Tables { get; }
 
-    /// <summary>The pairs of columns that are equal in all rows that a join makes of two tables.</summary>
+    /// <summary>Returns the equi-join key pairs between two tables.</summary>
     public IEnumerable<(ResultColumn First, ResultColumn Second)> Keys(JsonObject join, PartitionedTable first, PartitionedTable second)
     {
         if (join.Text("ref_type") is not ("REGULAR" or "CROSS"))
@@ -50,7 +50,7 @@ internal sealed class JoinedColumns
             }
         }
 
-        // Rows that an outer join adds need not fulfil WHERE's conditions on both tables.
+        // Rows that an outer join adds need not satisfy the WHERE conditions on both tables.
         foreach (var equal in Conjuncts(join["condition"]).Concat(join.Text("join_type") == "INNER" ? _conditions : [])
             .Where(condition => condition.Type() == "COMPARE_EQUAL"))
         {

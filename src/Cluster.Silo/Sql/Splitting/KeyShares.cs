@@ -22,8 +22,7 @@ internal static class KeyShares
     /// <param name="sharing">How it is shared.</param>
     public static SplitQuery? Split(QueryAnalysis query, Steps values, string table, Sharing sharing)
     {
-        // A sum of floating-point numbers differs from run to run in its last digits. Were it a key, a row could be in two shares or in
-        // none.
+        // A floating-point sum varies between runs in its last digits. As a key, it could put a row in two shares or in none.
         var hasSums = values.Part.Where(clause => clause.Key != "where_clause").SelectMany(clause => clause.Value.Nodes())
             .Any(SafeFunctions.IsAggregate);
         if (hasSums || values.Keys.Count == 0 || values.OfLastStep(query, sharing.MaxRows) is not { } rows)
@@ -46,9 +45,7 @@ internal static class KeyShares
             sharing.Describe("each part reads the table and keeps the rows of its keys"));
     }
 
-    /// <summary>
-    /// Ranges of the hash cost less than its remainder, and leave the bits alone by which DuckDB's own tables place rows.
-    /// </summary>
+    /// <summary>Hash ranges are cheaper than a modulo, and do not constrain the bits by which DuckDB's hash tables place rows.</summary>
     private static JsonObject RowsOf(Steps values, int share, int count)
     {
         var width = ulong.MaxValue / (ulong)count;

@@ -4,8 +4,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Two tables of a query that are divided by the key that joins them, so that rows which belong together meet on one silo. All other tables
-/// are read whole for each part.
+/// Two tables that are partitioned by their join key, so that matching rows reach the same silo. Each part reads all other tables in full.
 /// </summary>
 internal sealed class KeyedJoin
 {
@@ -22,8 +21,8 @@ internal sealed class KeyedJoin
     public long Bytes => _sides.Sum(side => side.Table.Files.Bytes);
 
     /// <summary>
-    /// Finds the join of the largest table with another one for which dividing both is worth it, or, if <paramref name="isNeeded"/>, with
-    /// any that lets the largest table be divided at all, such as one on the right of a LEFT JOIN.
+    /// Finds a join of the largest table in which partitioning both sides is worthwhile. If <paramref name="isNeeded"/>, the largest table
+    /// cannot be split otherwise, as on the right of a LEFT JOIN, so the other table may be small.
     /// </summary>
     public static KeyedJoin? Find(QueryAnalysis query, Sharing sharing, bool isNeeded)
     {
@@ -34,7 +33,7 @@ internal sealed class KeyedJoin
             return null;
         }
 
-        // All joins above both tables but the one that brings them together must count each of their rows once.
+        // Except for the join between the two tables, every enclosing join must count each of their rows once.
         var above = JoinsAbove(largest.Node).ToList();
         foreach (var table in columns.Tables
             .Where(table => table != largest && (sharing.ExchangesAll || table.Files.IsText == largest.Files.IsText))
@@ -116,7 +115,7 @@ internal sealed class KeyedJoin
         }
     }
 
-    /// <summary>The type in which equal values of two columns have the same hash; null when there is none for certain.</summary>
+    /// <summary>Returns a type in which equal values of two columns have the same hash, or null if none is guaranteed.</summary>
     private static string? CommonType(string first, string second) =>
         first == second ? first : WholeNumbers.Contains(first) && WholeNumbers.Contains(second) ? "HUGEINT" : null;
 }
@@ -128,7 +127,7 @@ internal sealed class KeyedJoin
 /// <param name="Conditions">The query's conditions that use only this table.</param>
 internal sealed record JoinSide(PartitionedTable Table, IReadOnlyList<string> Columns, JsonObject Key, IReadOnlyList<JsonObject> Conditions)
 {
-    /// <summary>The conditions of WHERE that are not checked again after the exchange, so that their columns need not travel.</summary>
+    /// <summary>The WHERE conditions that are not rechecked after the exchange, so their columns need not be sent.</summary>
     public IReadOnlyList<JsonObject> Settled { get; init; } = [];
 
     public JsonNode? Filter() => Tree.All([.. Conditions.Select(condition => condition.DeepClone())]);

@@ -34,7 +34,7 @@ internal static class Limits
             rows = Tree.Constant(maxRows + 1L);
         }
 
-        // DuckDB rounds each of the two by itself.
+        // DuckDB rounds LIMIT and OFFSET separately.
         var both = offset is null ? rows : Tree.Call("+", Tree.Cast(rows, "BIGINT"), Tree.Cast(offset, "BIGINT"));
         return new JsonObject { ["type"] = "LIMIT_MODIFIER", ["limit"] = both, ["offset"] = null };
     }

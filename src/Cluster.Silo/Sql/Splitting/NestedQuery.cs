@@ -41,7 +41,7 @@ internal sealed class NestedQuery
     /// </summary>
     public static IEnumerable<NestedQuery> Find(QueryAnalysis query)
     {
-        // The rest runs once, so it may call any function. But it, too, is made into text again.
+        // The outer query runs once, so it may call any function. But it must also survive conversion back to SQL.
         var root = query.Query;
         if (query.HasTargetTypes || (query.Obstacle ?? SafeSyntax.Obstacle(root) ?? ClearNames.OfTables(query)) is not null)
         {
@@ -67,7 +67,7 @@ internal sealed class NestedQuery
         var copy = _root.DeepClone().AsObject();
         _node.PlaceIn(copy).ReplaceWith(other.DeepClone());
 
-        // An automatic name is the text of its expression, which may change on the way through the tree.
+        // A generated column name is its expression's text, which a round trip through the tree may change.
         var items = copy.Items("select_list").ToList();
         if (items.Count == _columns.Count && !items.Exists(item => item.Class() == "STAR" || item.Text("function_name") == "unnest"))
         {

@@ -5,7 +5,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Splitting;
 
-/// <summary>The table of a query whose rows are shared out. All others are read whole for each part.</summary>
+/// <summary>The table whose rows are split across a query's parts. Each part reads all other tables in full.</summary>
 internal sealed class PartitionedTable
 {
     private const string FileName = "filename";
@@ -18,7 +18,7 @@ internal sealed class PartitionedTable
 
     public TableFiles Files { get; }
 
-    /// <summary>The name by which the query's other parts know the table: its alias, or what DuckDB takes when it has none.</summary>
+    /// <summary>The table's alias in the query, or DuckDB's default alias if it has none.</summary>
     public string Alias => AliasOf(Node);
 
     /// <summary>The table's display name.</summary>
@@ -99,7 +99,7 @@ internal sealed class PartitionedTable
     /// <summary>The total length of the tables that a query reads, each as often as the query names it.</summary>
     public static long TotalOf(JsonNode query) => query.Nodes().Sum(node => FilesOf(node)?.Bytes ?? 0);
 
-    /// <summary>The same for the columns that the query uses.</summary>
+    /// <summary>Estimates the total size of the columns that a query uses.</summary>
     public static double UsedOf(JsonNode query) => query.Nodes().Select(FilesOf).Sum(files => files?.Bytes * files?.UsedShare ?? 0);
 
     /// <summary>A step over some of the table's rows.</summary>
@@ -112,7 +112,7 @@ internal sealed class PartitionedTable
         return copy;
     }
 
-    /// <summary>Puts other rows in the place of the table's, in a copy of the query or of a step over its FROM.</summary>
+    /// <summary>Replaces the table with other rows, in a copy of the query or of a step over its FROM.</summary>
     public void ReplaceIn(JsonObject copy, JsonObject rows) =>
         Node.PlaceIn(copy).ReplaceWith(Tree.Subquery(rows, Alias, Node["column_name_alias"]));
 

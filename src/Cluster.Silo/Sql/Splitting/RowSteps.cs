@@ -5,8 +5,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// Splits a query that gives rows of its tables: each part sorts, limits and removes duplicates for itself, and the last step does so once
-/// more.
+/// Splits a query without aggregation. Each part sorts, limits and deduplicates its own rows, and the last step does so again.
 /// </summary>
 internal sealed class RowSteps
 {
@@ -22,7 +21,7 @@ internal sealed class RowSteps
 
     /// <param name="query">The query.</param>
     /// <param name="maxRows">How many rows the caller takes.</param>
-    /// <param name="takesAny">Whether a limited query without an order can do with any rows.</param>
+    /// <param name="takesAny">Whether a query with LIMIT but no ORDER BY may return any rows.</param>
     public RowSteps(QueryAnalysis query, int maxRows, bool takesAny = false)
     {
         (_query, _root, _names, _maxRows, _takesAny) = (query, query.Query, new ColumnNames(query), maxRows, takesAny);
@@ -116,7 +115,7 @@ internal sealed class RowSteps
         }
         else if (by.PlainColumn() is { } name && _names.Named(name).Count > 0)
         {
-            // Sorted by a name that the query gives, even if a table has a column of that name, too.
+            // In ORDER BY, a result column takes precedence over a table column with the same name.
             var places = Enumerable.Range(0, _query.Columns.Count)
                 .Where(i => string.Equals(_query.Columns[i].Name, name, StringComparison.OrdinalIgnoreCase)).ToList();
             if (places is not [var place])

@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace Cluster.Silo.Sql.Splitting;
 
 /// <summary>
-/// The list of functions that a split query may call. DuckDB's own catalog is no guide: it calls <c>current_localtimestamp</c> and
-/// <c>current_setting</c> consistent, and says nothing of macros.
+/// The functions that a split query may call. DuckDB's catalog is unreliable for this: it marks <c>current_localtimestamp</c> and
+/// <c>current_setting</c> as consistent, and does not classify macros.
 /// </summary>
 internal static class SafeFunctions
 {

@@ -77,7 +77,7 @@ internal static class SafeSyntax
         ["expr"] = "selects columns by a pattern",
     };
 
-    /// <summary>Writes literals such as <c>0.5e0</c> as casts. DuckDB would write 0.5, a decimal that rounds otherwise.</summary>
+    /// <summary>Rewrites literals such as <c>0.5e0</c> as casts. DuckDB would write 0.5, a decimal that rounds differently.</summary>
     public static void CastDoubles(JsonObject root)
     {
         var doubles = root.Nodes().Where(node => node.Class() == "CONSTANT" && node["value"]!["type"].Text("id") == "DOUBLE");
@@ -141,7 +141,7 @@ internal static class SafeSyntax
         var type => Unlisted($"a literal of type {type}"),
     };
 
-    /// <summary>Types with a list of values or a collation are left out.</summary>
+    /// <summary>Rejects types with modifiers, such as a list of values or a collation.</summary>
     private static string? OfType(JsonObject type) =>
         type.Nodes().Any(node => IsSet(node["user_type_modifiers"]) || IsSet(node["collation"]) || IsSet(node["extension_info"]))
             ? Unlisted("a cast to a type with settings")

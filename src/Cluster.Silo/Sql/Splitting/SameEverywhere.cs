@@ -13,7 +13,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     private static readonly HashSet<string> Columns =
         new(StringComparer.OrdinalIgnoreCase) { "filename", "file_row_number", "file_index", "rowid" };
 
-    /// <summary>Functions that are written like columns. A column of the same name comes first.</summary>
+    /// <summary>Functions that are called without parentheses. A column with the same name takes precedence.</summary>
     private static readonly HashSet<string> PlainFunctions = new(StringComparer.OrdinalIgnoreCase)
     {
         "current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "current_role", "session_user",
@@ -59,7 +59,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
             return $"reads {name}, which is not a file";
         }
 
-        // Without a name it is an argument of range or the like.
+        // An unnamed option is a positional argument of a function such as range.
         var options = QueryTree.Options(table).Select(option => option.Name)
             .Where(option => option.Length > 0 || table[QueryAnalysis.Files] is not null);
         return options.FirstOrDefault(option => !SafeFunctions.Options.Contains(option)) is { } other

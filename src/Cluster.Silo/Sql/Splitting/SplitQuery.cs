@@ -18,7 +18,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     /// <summary>Samples that can each show that <see cref="Instead"/> suits the tables better.</summary>
     public IReadOnlyList<TableSample> Samples { get; init; } = [];
 
-    /// <summary>Makes the other way to split the query; null if that is to run it whole.</summary>
+    /// <summary>Builds the alternative plan; null if the alternative is not to split.</summary>
     public Func<SplitQuery?>? Instead { get; init; }
 
     /// <summary>The files that each part must find on its disk, as JSON.</summary>
@@ -112,7 +112,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     private static SplitQuery ByRows(
         QueryAnalysis query, Steps steps, PartitionedTable? table, IReadOnlyList<InputPart> parts, KeyedJoin? join, Sharing sharing)
     {
-        // Rows are divided as the input is: a bucket has about as much as a part.
+        // Use as many buckets as input parts, so that both have about the same size.
         var buckets = InputPart.Count(join?.Bytes ?? table!.Files.Bytes, sharing.Silos);
         var regroup = steps.Keys.Count == 0 ? null : Regrouping.Create(query, steps, buckets, sharing);
         var rows = new Rows(sharing.Within is null ? steps : steps with { GivesResult = false }, regroup is null ? 1 : buckets, sharing);
@@ -138,7 +138,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
     public static string Share(int bucket, int buckets, string what) =>
         string.Create(CultureInfo.InvariantCulture, $"share {bucket + 1:N0} of {buckets:N0} {what}");
 
-    /// <summary>Makes the parts of a step, with a column by which their rows are divided if they have to be.</summary>
+    /// <summary>Builds the parts of a step, adding a bucket column if their rows may be shuffled.</summary>
     private sealed record Rows(Steps Steps, int Buckets, Sharing Sharing)
     {
         public SplitStep Of(IReadOnlyList<(JsonObject Query, string Slice, string Reads, int Bucket)> parts) => new(
@@ -165,13 +165,13 @@ internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool Exchan
     /// <summary>Whether all silos can exchange packed rows, which cost far less than other formats.</summary>
     public bool Packs { get; init; }
 
-    /// <summary>The least input that is worth a part.</summary>
+    /// <summary>The minimum input size of a part.</summary>
     public long PartBytes { get; init; }
 
     /// <summary>The name of the column by which a part's rows are divided.</summary>
     public string Bucket => Packs ? WorkerRequest.PackedBucket : WorkerRequest.Bucket;
 
-    /// <summary>Makes the whole query from the last step's tree, when the query that is split is only a part of it.</summary>
+    /// <summary>Builds the outer query around the last step's tree, if only a nested query is split.</summary>
     public Func<JsonObject, JsonObject>? Within { get; init; }
 
     /// <summary>The text of the last step.</summary>
@@ -181,7 +181,7 @@ internal sealed record Sharing(int Silos, int MaxRows, long FewRows, bool Exchan
     public string Describe(string how) => Within is null ? how : $"{how}; one silo ran the rest of the query";
 }
 
-/// <summary>A step that silos share.</summary>
+/// <summary>A step that is distributed across silos.</summary>
 /// <param name="Parts">Its parts.</param>
 /// <param name="Buckets">See <see cref="WorkerRequest.Buckets"/>.</param>
 /// <param name="GivesResult">Whether its rows are rows of the result.</param>

@@ -13,10 +13,10 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
     /// <summary>The columns by which the last step can be partitioned. Empty if it needs all rows.</summary>
     public IReadOnlyList<string> Keys { get; init; } = [];
 
-    /// <summary>The same as <see cref="How"/> when silos share the last step, too.</summary>
+    /// <summary>Replaces <see cref="How"/> if the last step is also distributed.</summary>
     public string SharedHow { get; init; } = "";
 
-    /// <summary>Whether the first step gives a row for each row that it reads, and not a result of many.</summary>
+    /// <summary>Whether the first step returns one row per input row, instead of aggregating.</summary>
     public bool GivesValues { get; init; }
 
     /// <summary>Whether the first step gives rows of the result.</summary>
@@ -38,7 +38,7 @@ internal sealed record Steps(JsonObject Part, IReadOnlyList<string> Columns, Jso
     }
 
     /// <summary>
-    /// The last step as two: one for each share of the <see cref="Keys"/>, and one that joins their results. Null when it cannot be.
+    /// Splits the last step into one step per partition of the <see cref="Keys"/> and a final merge. Returns null if that is impossible.
     /// </summary>
     public Steps? OfLastStep(QueryAnalysis query, int maxRows) =>
         new RowSteps(query with { Query = Merge, Inputs = Columns }, maxRows, takesAny: true).Split(out _);
@@ -52,7 +52,7 @@ internal sealed record Regrouping(SplitStep Step, string Merge, string How)
 {
     /// <param name="query">The query.</param>
     /// <param name="steps">Its steps.</param>
-    /// <param name="buckets">Into how many buckets the rows are divided.</param>
+    /// <param name="buckets">The number of buckets.</param>
     /// <param name="sharing">How the query is shared.</param>
     public static Regrouping? Create(QueryAnalysis query, Steps steps, int buckets, Sharing sharing) =>
         steps.OfLastStep(query, sharing.MaxRows) is not { } rows ? null : new Regrouping(

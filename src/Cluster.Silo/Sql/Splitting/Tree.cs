@@ -37,7 +37,7 @@ internal static class Tree
         _ => [],
     };
 
-    /// <summary>The same without those of subqueries. The left side of <c>x IN (SELECT ...)</c> is outside.</summary>
+    /// <summary>This node and its descendants outside subqueries. The left side of <c>x IN (SELECT ...)</c> is outside.</summary>
     public static IEnumerable<JsonObject> NodesOutsideSubqueries(this JsonNode? node) => node switch
     {
         JsonObject tree when tree.Class() == "SUBQUERY" => tree["child"].NodesOutsideSubqueries(),
@@ -61,14 +61,14 @@ internal static class Tree
     /// <summary>The innermost SELECT that contains this node, or null.</summary>
     public static JsonObject? OwnSelect(this JsonNode node) => node.Above().FirstOrDefault(above => above.Type() == "SELECT_NODE");
 
-    /// <summary>The queries of WITH that can be named here, from the outside in. Each sees those before it.</summary>
+    /// <summary>Returns the WITH queries in scope, outermost first. Each can refer to the preceding ones.</summary>
     public static List<JsonObject> VisibleQueries(this JsonNode node)
     {
         var above = node.Above().Reverse().ToList();
         return [.. above.SelectMany(outer => outer["cte_map"]?.Items("map").TakeWhile(query => !above.Contains(query)) ?? [])];
     }
 
-    /// <summary>The query of WITH that a table names; null for any other node.</summary>
+    /// <summary>Returns the WITH query that a table refers to, or null for any other node.</summary>
     public static JsonObject? NamedQuery(this JsonNode node) => node.Type() == "BASE_TABLE" && node.Text("schema_name") is null or ""
         ? node.VisibleQueries().FindLast(query => SqlText.IsSameName(query.Text("key"), node.Text("table_name")!))
         : null;
@@ -199,7 +199,7 @@ internal static class Tree
     /// <summary>Builds an expression that hashes values to a bucket number.</summary>
     public static JsonObject Bucket(IEnumerable<JsonNode> values, int buckets) =>
 
-        // Hashed twice: DuckDB's own tables use the first hash, and would hold all rows of a bucket in few places.
+        // Hash twice: DuckDB's hash tables use the first hash, so a bucket's rows would otherwise collide in a few slots.
         Cast(Call("%", Call("hash", Call("hash", [.. values])), Cast(Constant(buckets), "UBIGINT")), "INTEGER").Named(WorkerRequest.Bucket);
 
     /// <summary>Groups by the first columns of the select list, or not at all.</summary>

@@ -28,7 +28,7 @@ internal sealed class CatalogStatements(
         }
         catch (TableException) when (ifExists == IfExists.Keep)
         {
-            // A statement that has won the race for the first commit enters the name a moment later.
+            // The statement that won the race for the first commit adds the name to the catalog shortly afterward.
             for (var look = 1; !await IsKeptAsync().ConfigureAwait(false); look++)
             {
                 if (!attempt.IsPermitted || look == Looks)

@@ -61,7 +61,7 @@ internal sealed class FileStatements(
             var rows = await WriteAsync(copy, attempt, upload, stop).ConfigureAwait(false);
             await upload.PrepareAsync().ConfigureAwait(false);
 
-            // A file does not record who wrote it, and the query may read the file that it replaces.
+            // Not idempotent: a file does not record its writer, and the query may read the file that it replaces.
             await attempt.WaitForPermitAsync(isIdempotent: false, stop).ConfigureAwait(false);
             await upload.CommitAsync().ConfigureAwait(false);
             return (rows, store.PathOf(key));

@@ -2,7 +2,7 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>Makes one file of the pieces that parts have encoded. It copies their bytes, and decodes no row.</summary>
+/// <summary>Concatenates the pieces that parts have encoded into one file, without decoding any rows.</summary>
 internal sealed class SharedFileWrite(QueryOutput output, StagingFolder staging) : SharedWrite(output, staging)
 {
     /// <summary>Compressed text is left out, because some readers stop without an error after the first of several frames.</summary>

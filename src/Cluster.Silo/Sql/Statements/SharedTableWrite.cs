@@ -38,7 +38,7 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
         return (new WrittenRows([], reports[0].Rows.Columns, [.. reports.SelectMany(report => report.Rows.Warnings).Distinct()]), null);
     }
 
-    /// <summary>Whether the files take at most so many bytes together, and one silo would have written fewer.</summary>
+    /// <summary>Whether the files' total size is within the limit, and a single silo would have written fewer files.</summary>
     public bool HasSmallFiles(long maxBytes) => Files.Sum(file => file.Length) <= maxBytes && Files.Count > CountPartitions(Files);
 
     /// <summary>Deletes the attempt's other files. VACUUM deletes those that arrive later, or that remain after a failure here.</summary>

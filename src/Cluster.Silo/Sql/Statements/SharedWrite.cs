@@ -12,7 +12,7 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
 
     protected QueryOutput Output => output;
 
-    /// <summary>Whether the output can be made of parts that know nothing of each other.</summary>
+    /// <summary>Whether independent parts can produce the output.</summary>
     protected abstract bool IsDivisible { get; }
 
     /// <summary>Whether the step's rows are the result as they are: the merge would not sort, limit or deduplicate them.</summary>
@@ -33,7 +33,7 @@ internal abstract class SharedWrite(QueryOutput output, StagingFolder staging)
         })],
     };
 
-    /// <summary>Combines what the parts have left, in their order. Returns the statement's rows, or why one silo must write them.</summary>
+    /// <summary>Combines the parts' outputs in order. Returns the written rows, or the reason why one silo must write them.</summary>
     public abstract Task<(WrittenRows? Rows, string? Obstacle)> CombineAsync(IReadOnlyList<string> paths, CancellationToken stop);
 
     protected abstract PartWrite Adapt(PartWrite write, int index);

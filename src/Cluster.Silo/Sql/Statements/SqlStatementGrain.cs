@@ -4,7 +4,7 @@ using Cluster.Sql;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>Runs a client's statements on this silo, each for as long as the client asks about it.</summary>
+/// <summary>Runs a client's statements on this silo, each for as long as the client polls it.</summary>
 [GrainType("sqlstatement")]
 internal sealed class SqlStatementGrain(StatementRunner runner, FileStatements files, TableListing tables, TimeProvider time)
     : Grain, ISqlStatementGrain, IDisposable
@@ -28,7 +28,7 @@ internal sealed class SqlStatementGrain(StatementRunner runner, FileStatements f
         await (attempt.IsPermitted ? ending : Task.WhenAny(ending, attempt.Prepared));
         if (work.Result.IsCanceled)
         {
-            // This silo is stopping, or the client was silent for too long. The next call starts another attempt.
+            // This silo is stopping, or the client stopped polling. The next call starts another attempt.
             DeactivateOnIdle();
             return null;
         }

@@ -14,7 +14,7 @@ internal sealed class StagingFolder : IDisposable
     /// <summary>See <see cref="QueryOutput.Folder"/>.</summary>
     public string Files => Path.Combine(_root.FullName, "files");
 
-    /// <summary>Creates a folder beside <see cref="Files"/>, for what parts have written.</summary>
+    /// <summary>Creates a sibling folder of <see cref="Files"/> for the parts' outputs.</summary>
     public string CreateSubfolder() => _root.CreateSubdirectory($"{Guid.NewGuid():N}").FullName;
 
     /// <summary>Lets <paramref name="run"/> write the rows of a query to this folder.</summary>

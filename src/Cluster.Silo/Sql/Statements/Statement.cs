@@ -7,7 +7,7 @@ namespace Cluster.Silo.Sql.Statements;
 /// <param name="Command">See <see cref="SqlStatementResult.Command"/>.</param>
 internal abstract record Statement(string Command);
 
-/// <summary>What CREATE does if the name is taken.</summary>
+/// <summary>The behavior of CREATE if the name already exists.</summary>
 internal enum IfExists
 {
     Fail,
@@ -22,7 +22,7 @@ internal sealed record CreateTable(string Name, IfExists IfExists, string? Locat
     public IReadOnlyList<string> NotNull { get; init; } = [];
 }
 
-/// <summary>Gives a name to a table that exists in a store.</summary>
+/// <summary>Adds an existing table in a store to the catalog.</summary>
 internal sealed record AttachTable(string Name, IfExists IfExists, string Location) : Statement("CREATE TABLE");
 
 internal sealed record CreateView(string Name, IfExists IfExists, SqlQuestion Query) : Statement("CREATE VIEW");

@@ -140,7 +140,7 @@ internal sealed class StatementReader
         return _next == first ? "" : _question.Text[_tokens[first].Start.._tokens[_next - 1].End];
     }
 
-    /// <summary>Makes a query of a text, with the parameters that it uses. The worker checks it like any other query.</summary>
+    /// <summary>Builds a query from SQL text and the parameters that it uses. The worker checks it like any other query.</summary>
     public SqlQuestion Query(string text)
     {
         if (text.Length == 0)

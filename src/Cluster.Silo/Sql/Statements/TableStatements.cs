@@ -26,7 +26,7 @@ internal sealed class TableStatements(
 
     public async Task<SqlStatementResult> InsertAsync(InsertRows insert, StatementAttempt attempt, CancellationToken stop)
     {
-        // This names a missing table or a view. An append alone would create the table.
+        // Throws for a missing table or a view. An append alone would create the table.
         await catalog.ReadAsync(insert.Name, null, stop).ConfigureAwait(false);
         var write = await writes.BeginAsync(insert.Name, WriteMode.Append, attempt.OperationId, null, stop).ConfigureAwait(false);
         var schema = write.Schema ?? throw new SqlFailedException($"The table {insert.Name} has just been dropped. Create it again.");

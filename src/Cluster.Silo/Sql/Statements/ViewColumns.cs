@@ -6,13 +6,13 @@ using Cluster.Sql.Protocol;
 
 namespace Cluster.Silo.Sql.Statements;
 
-/// <summary>Finds the columns that views have now. PostgreSQL clients list them often, so a silo remembers them.</summary>
+/// <summary>Determines the current columns of views. PostgreSQL clients list them often, so each silo caches them.</summary>
 internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
 {
-    /// <summary>Nothing reports a change of the files that a view reads.</summary>
+    /// <summary>Entries expire, because there is no notification when a view's files change.</summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
 
-    /// <summary>For all views together, so that a listing ends before its caller's time-out.</summary>
+    /// <summary>The timeout for all views together, so that a listing completes before its caller times out.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<string, (string Inputs, long At, SqlTableInfo View)> _known = new(StringComparer.Ordinal);
@@ -55,7 +55,7 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
         }
     }
 
-    /// <summary>The definition of a table or view, and those of all that it may name.</summary>
+    /// <summary>Returns the definition of a table or view, and those of its possible dependencies.</summary>
     private static List<string> Inputs(string name, Dictionary<string, (CatalogEntry, SqlTableInfo)> all, HashSet<string> seen) =>
         all.GetValueOrDefault(name) is ({ } entry, var info) && seen.Add(entry.Name)
             ? [

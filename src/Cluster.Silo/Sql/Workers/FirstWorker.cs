@@ -6,8 +6,7 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>
-/// Starts a query worker with the silo, where <see cref="ClusterSqlOptions.KeepWorker"/> asks for it. A small query compiles the worker's
-/// code.
+/// Starts a query worker with the silo if <see cref="ClusterSqlOptions.KeepWorker"/> is set, and warms it up with a small query.
 /// </summary>
 internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<ClusterSqlOptions> options, ILogger<FirstWorker> logger)
     : BackgroundService

@@ -12,7 +12,7 @@ internal static class ParquetPieces
     private const int TailBytes = 8;
     private const int MaxFooterBytes = 16 << 20;
 
-    /// <summary>The least average size of a chunk for which a request of its own pays.</summary>
+    /// <summary>The minimum average chunk size that justifies separate requests.</summary>
     private const int LeastChunkBytes = 32 << 10;
 
     /// <summary>Returns adjoining pieces in file order; none if the file should be fetched whole.</summary>

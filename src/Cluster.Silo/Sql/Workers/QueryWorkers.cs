@@ -26,10 +26,10 @@ internal sealed class QueryWorkers(
     private readonly CancellationTokenSource _closing = new();
     private int _running;
 
-    /// <summary>How many queries run now.</summary>
+    /// <summary>The number of running queries.</summary>
     public int Running => Volatile.Read(ref _running);
 
-    /// <summary>How many workers wait for a query.</summary>
+    /// <summary>The number of idle workers.</summary>
     public int Idle
     {
         get
@@ -83,7 +83,7 @@ internal sealed class QueryWorkers(
             worker = Take() ?? QueryWorker.Start(_options.Worker, stores is null || cache is null ? null : new WorkerFiles(stores, cache));
             var result = await work(worker, Request(question), either.Token).ConfigureAwait(false);
 
-            // A cancellation just after the answer has killed the process, which may still look alive to the next query.
+            // A cancellation just after the response kills the process, which may still look alive to the next query.
             if (!either.IsCancellationRequested)
             {
                 Return(worker);

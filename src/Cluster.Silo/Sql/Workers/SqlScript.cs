@@ -3,7 +3,7 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>Collects <see cref="ScriptStep"/>s and the files that they read.</summary>
-/// <param name="mostBytes">How much its steps may write.</param>
+/// <param name="mostBytes">The maximum number of bytes that its steps may write.</param>
 internal sealed class SqlScript(long mostBytes)
 {
     public long MaxBytes { get; } = mostBytes;
