@@ -75,7 +75,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
             }
         }
 
-        throw new TableException($"Other writers were first {MaxAttempts} times at {log.Location}. Nothing was committed: try again.");
+        throw new TableException($"The commit conflicted {MaxAttempts} times at {log.Location}. Nothing was committed: try again.");
     }
 
     public async Task CheckpointAsync(TableSnapshot table, CancellationToken cancellationToken)

@@ -114,7 +114,7 @@ internal sealed class ShapeChange
         if (old.Detail != next.Detail)
         {
             return old.Kind == ValueKind.Generic ? $"{what} was another generic type"
-                : $"{what} had {old.Detail} serialized classes above each other and has {next.Detail} here";
+                : $"{what} had {old.Detail} serialized classes in its hierarchy and has {next.Detail} here";
         }
 
         if (isRow

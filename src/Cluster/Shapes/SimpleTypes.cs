@@ -92,7 +92,7 @@ internal static class SimpleTypes
         var converted = TTo.CreateChecked(number);
         return TFrom.CreateChecked(converted).Equals(number)
             ? converted
-            : throw new OverflowException($"{typeof(TTo).Name} has no number {number.ToString(null, CultureInfo.InvariantCulture)}.");
+            : throw new OverflowException($"{typeof(TTo).Name} cannot represent {number.ToString(null, CultureInfo.InvariantCulture)}.");
     }
 
     private abstract class SimpleType(Type type)

@@ -181,7 +181,7 @@ public sealed class ClusterSql
 
     private static SqlFailedException Failure(string? error, string query)
     {
-        error ??= "The silo gave neither a table nor a reason.";
+        error ??= "The silo returned neither a result nor an error.";
         var place = MarkedPlace.Find(error, query);
         return new SqlFailedException(error) { Line = place?.Line, Column = place?.Column };
     }

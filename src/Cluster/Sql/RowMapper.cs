@@ -75,7 +75,7 @@ internal static class RowMapper<T>
         var constructors = typeof(T).GetConstructors().OrderByDescending(one => one.GetParameters().Length).ToArray();
         var constructor = Array.Find(constructors, one => Missing(one, byName) is null)
             ?? throw new SqlFailedException(constructors.Length == 0
-                ? $"{typeof(T).Name} has no public constructor, so that no row can become one."
+                ? $"{typeof(T).Name} has no public constructor, so rows cannot be mapped to it."
                 : $"{typeof(T).Name} needs a column {Missing(constructors[^1], byName)}, and the query gives "
                     + $"{string.Join(", ", columns.Select(column => column.Name))}. Name it in the query with AS.");
         var parameters = constructor.GetParameters();
