@@ -4,7 +4,7 @@ using SkiaSharp;
 
 namespace Cluster.Learning.Media;
 
-/// <summary>Decodes an image with Skia, and makes its numbers.</summary>
+/// <summary>Decodes an image with Skia and converts it to normalized values.</summary>
 internal static class ImageDecoder
 {
     private const int MaxPixels = 100_000_000;
@@ -37,14 +37,14 @@ internal static class ImageDecoder
         return Normalize(ImageResizer.Resize(MemoryMarshal.Cast<byte, uint>(pixels), Upright(codec, file), format), format);
     }
 
-    // Skia has further decoders, such as one for raw photos, which no file should reach.
+    // Skia has other decoders, such as one for raw photos. Checking the signature keeps files from reaching them.
     private static SKCodec Open(byte[] file, SKData data) =>
         file is [0xFF, 0xD8, 0xFF, ..] or [0x89, (byte)'P', ..] || file.StartsWith("RIFF"u8) || file.StartsWith("GIF8"u8)
             || file.StartsWith("BM"u8)
             ? SKCodec.Create(data) ?? throw new InvalidDataException("is damaged or incomplete.")
             : throw new InvalidDataException("is not a JPEG, PNG, WebP, GIF or BMP file.");
 
-    // Cameras store the pixels as the sensor had them, and note in EXIF how to turn them.
+    // Cameras store pixels in the sensor's orientation and record the rotation in EXIF.
     private static PixelGrid Upright(SKCodec codec, byte[] file)
     {
         var (width, height) = (codec.Info.Width, codec.Info.Height);

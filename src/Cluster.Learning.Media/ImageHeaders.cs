@@ -3,7 +3,7 @@ using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace Cluster.Learning.Media;
 
-/// <summary>Finds in a file what Skia does not report.</summary>
+/// <summary>Reads image metadata that Skia does not report.</summary>
 internal static class ImageHeaders
 {
     private const int OrientationTag = 0x112;
@@ -11,14 +11,14 @@ internal static class ImageHeaders
     /// <summary>Whether a JPEG file has its end marker. Skia decodes the first part of a progressive file as a blurred image.</summary>
     public static bool JpegEnds(ReadOnlySpan<byte> file)
     {
-        // The segments before the first scan may hold a thumbnail, which has an end of its own.
+        // The segments before the first scan may hold a thumbnail, which has its own end marker.
         var rest = file[2..];
         while (rest is [0xFF, not (0xDA or 0xFF), _, _, ..])
             rest = rest[Math.Min(rest.Length, 2 + ReadUInt16BigEndian(rest[2..]))..];
         return rest.IndexOf<byte>([0xFF, 0xD9]) >= 0;
     }
 
-    /// <summary>The content of a chunk; empty if the file has none, or is no PNG file.</summary>
+    /// <summary>The content of a chunk; empty if the file lacks the chunk or is not a PNG file.</summary>
     public static ReadOnlySpan<byte> PngChunk(ReadOnlySpan<byte> file, ReadOnlySpan<byte> name)
     {
         var rest = file is [0x89, ..] ? file[8..] : [];

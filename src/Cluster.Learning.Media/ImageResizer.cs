@@ -2,7 +2,7 @@ using Cluster.Learning.Running;
 
 namespace Cluster.Learning.Media;
 
-/// <summary>Where the pixels of an upright image lie: (x, y) is at <c>First + x * Right + y * Down</c>.</summary>
+/// <summary>The pixel layout of an upright image: (x, y) is at <c>First + x * Right + y * Down</c>.</summary>
 internal readonly record struct PixelGrid(int Width, int Height, int First, int Right, int Down);
 
 /// <summary>
@@ -14,7 +14,7 @@ internal static class ImageResizer
     private const int Bits = 22;
     private const int Half = 1 << (Bits - 1);
 
-    /// <summary>The pixels of the format's size, line by line. A pixel has red in its lowest byte.</summary>
+    /// <summary>Returns the pixels at the format's size, in row-major order. Red is a pixel's lowest byte.</summary>
     public static uint[] Resize(ReadOnlySpan<uint> pixels, PixelGrid grid, ImageFormat format)
     {
         var (width, height, shorter) = (format.Width, format.Height, Math.Min(grid.Width, grid.Height));
@@ -35,7 +35,7 @@ internal static class ImageResizer
         return result;
     }
 
-    // The filters for the central pixels that are kept of a scaled line.
+    // The filters for the pixels of a scaled line that remain after the center crop.
     private static Filter[] Filters(int length, int scaled, int kept)
     {
         var scale = (double)length / scaled;

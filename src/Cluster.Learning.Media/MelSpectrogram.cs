@@ -13,7 +13,7 @@ internal static class MelSpectrogram
     private static readonly float[] Window =
         [.. Enumerable.Range(0, Frame).Select(i => (float)(Frame * (0.5 - 0.5 * double.CosPi(2.0 * i / Frame))))];
 
-    /// <summary>The frames of the lowest band, then those of the next one.</summary>
+    /// <summary>Returns the frames of each band in turn, lowest band first.</summary>
     public static float[] Of(float[] samples, SoundFormat format)
     {
         var (bands, frames, rate) = (format.MelBands, format.Shape[1], format.SampleRate);

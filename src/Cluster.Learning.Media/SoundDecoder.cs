@@ -3,7 +3,7 @@ using NAudio.Wave;
 
 namespace Cluster.Learning.Media;
 
-/// <summary>Decodes a WAV file with NAudio, and makes its numbers.</summary>
+/// <summary>Decodes a WAV file with NAudio into samples or a mel spectrogram.</summary>
 internal static class SoundDecoder
 {
     /// <summary>Floating-point samples may exceed 1 a little. Far more means that integers were saved without scaling.</summary>
@@ -32,7 +32,7 @@ internal static class SoundDecoder
             throw new InvalidDataException("has samples that are NaN, or far outside -1 to 1.");
         if (samples.Length > wanted)
             warnings.Add("is longer than SoundOptions.Seconds. Only its beginning is read.");
-        // Programs that write to a pipe cannot know the length, so this is no error. Some leave out the byte that pads an odd length.
+        // Not an error: programs that write to a pipe cannot know the length. Some omit the byte that pads an odd length.
         else if (file.StartsWith("RIFF"u8) && BitConverter.ToUInt32(file, 4) + 7L > file.Length)
             warnings.Add("is shorter than its header says, and may be incomplete.");
 

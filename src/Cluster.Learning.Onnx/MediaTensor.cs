@@ -16,7 +16,7 @@ internal static class MediaTensor
             inOrder.AddRange([[1, .. shape], [.. shape, 1]]);
         if (shape is [1, _, _])
             inOrder.Add(shape[1..]);
-        // A flat input of any length expects a waveform, and would take a spectrogram for one.
+        // A flat input of variable length expects a waveform, and would mistake a spectrogram for one.
         if (input.Dimensions is [_, > 0])
             inOrder.Add([count]);
 

@@ -3,7 +3,7 @@ using Microsoft.ML.OnnxRuntime;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Runs ONNX models with ONNX Runtime, whose native library is loaded with the first of them.</summary>
+/// <summary>Runs ONNX models with ONNX Runtime. The native library is loaded with the first model.</summary>
 internal sealed class OnnxRuntime : IOnnxRuntime
 {
     public ServedModel Load(byte[] file, OnnxOptions options)
@@ -13,7 +13,7 @@ internal sealed class OnnxRuntime : IOnnxRuntime
             using var settings = new SessionOptions();
             // Threads that wait for the next operation would keep a processor busy.
             settings.AddSessionConfigEntry("session.intra_op.allow_spinning", "0");
-            // Nobody disposes it while an answer may still need it: its finalizer frees the memory.
+            // The session is never disposed, because a prediction may still be using it. Its finalizer frees the memory.
             return new ServedOnnxModel(new InferenceSession(file, settings), file, options);
         }
         catch (OnnxRuntimeException e) when (e.Message.Contains("Failed to construct locale", StringComparison.Ordinal))

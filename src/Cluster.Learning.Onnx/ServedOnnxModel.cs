@@ -9,7 +9,7 @@ using Microsoft.ML.OnnxRuntime.Tensors;
 namespace Cluster.Learning.Onnx;
 
 /// <summary>
-/// A model of another program. Its rows are objects with an entry for each input, or arrays of numbers if it has one input only.
+/// A model exported by another tool. A row is an object with a property per input, or an array of numbers if there is only one input.
 /// </summary>
 internal sealed class ServedOnnxModel : ServedModel
 {
@@ -69,7 +69,7 @@ internal sealed class ServedOnnxModel : ServedModel
         }
     }
 
-    // How many values a row has; null if the model does not say.
+    // The number of values per row; null if the model does not specify it.
     private static int? CountOf(NodeMetadata input) =>
         input.Dimensions.Skip(input.Dimensions is [< 0, ..] ? 1 : 0).Aggregate((int?)1, (count, size) => size < 0 ? null : count * size);
 
@@ -83,7 +83,7 @@ internal sealed class ServedOnnxModel : ServedModel
         if (labels.Length == count)
             return labels;
 
-        // With another number of names, each name stands for the label that equals its place, where that can be meant.
+        // The counts of names and labels differ. If the labels can be indexes, map each name to the label that equals its index.
         return labels.All(label => label >= 0 && label < Math.Max(count, labels.Length))
             ? [.. Enumerable.Range(0, count).Select(place => (long)place)]
             : throw new LearningFailedException(
@@ -98,7 +98,7 @@ internal sealed class ServedOnnxModel : ServedModel
         {
             if (result.ValueType == OnnxValueType.ONNX_TYPE_SEQUENCE)
             {
-                // Scikit-learn's converter gives a dictionary of classes for each row.
+                // Models from scikit-learn's converter return a dictionary of class scores for each row.
                 var maps = result.AsEnumerable<DisposableNamedOnnxValue>().Select(Map).ToArray();
                 scores ??= [.. maps.Select(map => map.Select(entry => entry.Score).ToArray())];
                 if (names.Count == 0)
@@ -166,7 +166,7 @@ internal sealed class ServedOnnxModel : ServedModel
         }
     }
 
-    // What a row has for an input.
+    // A row's flattened values for one input.
     private List<JsonElement> Values(JsonElement row, int number, string input)
     {
         var values = new List<JsonElement>();
@@ -205,7 +205,7 @@ internal sealed class ServedOnnxModel : ServedModel
         var count = CountOf(input) ?? rows[0].Count;
         if (Array.FindIndex(rows, row => row.Count != count) is var odd and >= 0)
             throw new LearningFailedException($"Row {odd + 1} has {rows[odd].Count} values for '{name}'; the model takes {count}.");
-        // One size that the model leaves open follows from the others.
+        // A single dynamic dimension is inferred from the others.
         var known = input.Dimensions.Skip(_takesManyRows ? 1 : 0).Where(size => size >= 0).Aggregate(1, (product, size) => product * size);
         int[] shape =
         [
@@ -233,7 +233,7 @@ internal sealed class ServedOnnxModel : ServedModel
             NamedOnnxValue.CreateFromTensor(name, new DenseTensor<T>(rows.SelectMany(row => row).Select(read).ToArray(), shape));
     }
 
-    // Not through double, which has 53 bits: ids and hashes have 64.
+    // Does not parse through double, which has only 53 bits of precision. IDs and hashes need 64.
     private static T Integer<T>(string name, JsonElement value)
         where T : IBinaryInteger<T>, IMinMaxValue<T> =>
         T.TryParse(value.ToString(), NumberStyles.Float, CultureInfo.InvariantCulture, out var integer)

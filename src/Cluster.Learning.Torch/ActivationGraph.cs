@@ -7,7 +7,7 @@ namespace Cluster.Learning.Torch;
 /// <summary>Writes an activation of <paramref name="x"/> with the operations of ONNX's opset 17, which lacks Gelu and Mish.</summary>
 internal sealed class ActivationGraph(OnnxGraph graph, string x)
 {
-    /// <summary>Returns the layer's output; null if it is no known activation.</summary>
+    /// <summary>Returns the layer's output, or null if the layer is not a known activation.</summary>
     public string? Add(nn.Module layer) => layer switch
     {
         ReLU => Apply("Relu", x),

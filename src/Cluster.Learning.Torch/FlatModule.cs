@@ -31,8 +31,8 @@ internal sealed class FlatModule : IDisposable
     public string Layout { get; }
 
     /// <summary>
-    /// A tensor in libtorch's own memory. Its kernels round differently where numbers are aligned differently, as those of .NET's arrays
-    /// are.
+    /// Copies values into a tensor that libtorch allocates. Rounding in its kernels depends on memory alignment, which varies among .NET
+    /// arrays.
     /// </summary>
     public static Tensor ToTensor(ReadOnlySpan<float> values, params long[] shape)
     {
@@ -41,7 +41,7 @@ internal sealed class FlatModule : IDisposable
         return tensor;
     }
 
-    /// <summary>The numbers of some tensors, one after the other.</summary>
+    /// <summary>Concatenates the values of the tensors.</summary>
     public static float[] ToArray(params IReadOnlyList<Tensor> tensors)
     {
         var values = new float[tensors.Sum(tensor => tensor.numel())];

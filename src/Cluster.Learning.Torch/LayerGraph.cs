@@ -5,19 +5,19 @@ using static TorchSharp.torch;
 
 namespace Cluster.Learning.Torch;
 
-/// <summary>Writes a sequence of common layers as operations of ONNX. TorchSharp has no exporter.</summary>
+/// <summary>Writes a sequence of common layers as ONNX operators. TorchSharp has no exporter.</summary>
 /// <param name="graph">The graph.</param>
 /// <param name="module">The layers.</param>
-/// <param name="state">The part of the graph with all weights and buffers. Each layer takes slices of it.</param>
+/// <param name="state">The name of the tensor with all weights and buffers. Each layer takes slices of it.</param>
 internal sealed class LayerGraph(OnnxGraph graph, FlatModule module, string state)
 {
-    /// <summary>Adds the layers, up to the first one that has no form in ONNX. Returns their output and that layer's type.</summary>
+    /// <summary>Adds the layers before the first unsupported one. Returns their output and the unsupported layer's type, if any.</summary>
     public (string Output, string? Unknown) Add(string part, int features)
     {
         using var untracked = no_grad();
         module.Module.eval();
 
-        // A row goes through the layers, to show their shapes.
+        // Run one row through the layers to find their output shapes.
         var sample = zeros(1, features);
         foreach (var layer in Layers(module.Module))
         {

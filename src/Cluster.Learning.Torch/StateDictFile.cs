@@ -4,10 +4,10 @@ using static TorchSharp.torch;
 
 namespace Cluster.Learning.Torch;
 
-/// <summary>Reads a file of <c>torch.save(model.state_dict(), path)</c>.</summary>
+/// <summary>Reads a file written by <c>torch.save(model.state_dict(), path)</c>.</summary>
 internal static class StateDictFile
 {
-    /// <summary>The tensors by name; null for an entry that is no tensor.</summary>
+    /// <summary>The tensors by name; null for an entry that is not a tensor.</summary>
     public static Dictionary<string, Tensor?> Read(ReadOnlyMemory<byte> file)
     {
         using var stream = new MemoryStream(file.ToArray());
@@ -15,8 +15,8 @@ internal static class StateDictFile
         return entries.Keys.Cast<string>().ToDictionary(name => name, name => ToTensor(entries[name]));
     }
 
-    // A saved tensor is a view of a storage. PyBridge reads only those that cover their storage in order, and no transposed one or slice.
-    // It does parse the view's description, into a type that is not public.
+    // A saved tensor is a view of a storage. PyBridge reads only contiguous views of a whole storage, not transposes or slices. It does
+    // parse the view's description, into a non-public type.
     private static Tensor? ToTensor(object? entry)
     {
         if (entry?.GetType() is not { Name: "TensorConstructorArgs" } description)

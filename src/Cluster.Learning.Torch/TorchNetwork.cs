@@ -8,12 +8,12 @@ using static TorchSharp.torch;
 
 namespace Cluster.Learning.Torch;
 
-/// <summary>Computes with a user's TorchSharp module. Each call takes an instance of its own and gives it the call's weights.</summary>
+/// <summary>Runs a user's TorchSharp module. Each call rents its own instance and loads the call's weights into it.</summary>
 internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<Tensor, Tensor>> create) : INetwork
 {
     private readonly ConcurrentBag<FlatModule> _idle = [];
 
-    /// <summary>Whether the module draws random numbers, by whether it trains. Calls that do run one at a time.</summary>
+    /// <summary>Whether the module draws random numbers, keyed by training mode. Calls that draw run one at a time.</summary>
     private readonly ConcurrentDictionary<bool, bool> _draws = [];
 
     public bool NormalizesRows => Use(module => module.Module.modules().Any(layer => layer is TorchSharp.Modules.BatchNorm1d));
@@ -98,7 +98,7 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         var rows = features.Length / shape.Features;
         module.Module.train(isTraining);
 
-        // The trial comes before the state is written, since it changes running statistics.
+        // Probe before writing the state, because the probe changes running statistics.
         var draws = _draws.GetOrAdd(isTraining, _ => TorchRuntime.Confirm(() => TorchRuntime.Draws(() => Call()), _ => []));
         var outputs = TorchRuntime.Confirm(
             () =>
@@ -129,7 +129,7 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
     {
         try
         {
-            // Not load_py: it spreads a smaller tensor over a larger one without a word.
+            // Avoids load_py, which silently broadcasts a smaller tensor to a larger one.
             var (given, own) = (StateDictFile.Read(stateDict), module.Module.state_dict());
             if (given.Keys.Except(own.Keys).FirstOrDefault() is { } extra)
                 throw new InvalidDataException($"The network has no '{extra}'.");
@@ -143,7 +143,7 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // The readers of zip and pickle report a wrong file with many types of exception.
+            // The zip and pickle readers throw many exception types for an invalid file.
             throw new TableException(
                 $"StateDict does not fit network '{shape.Name}': "
                     + $"{e.Message.Split('\n')[0]} Give a file of torch.save(model.state_dict(), path) with the tensors {module.Layout}.",

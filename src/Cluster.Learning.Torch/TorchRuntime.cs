@@ -5,7 +5,7 @@ using static TorchSharp.torch;
 
 namespace Cluster.Learning.Torch;
 
-/// <summary>What libtorch has once in a process: its native code, its threads and its random generator.</summary>
+/// <summary>The process-wide state of libtorch: its native library, threads and random number generator.</summary>
 internal static class TorchRuntime
 {
     private const int MaxRuns = 6;
@@ -17,7 +17,7 @@ internal static class TorchRuntime
     public static string? Problem => Loading.Value;
 
     /// <summary>
-    /// Prepares the calling thread. A sum that several threads share depends on their number, so each computation gets one.
+    /// Prepares the calling thread. Each computation uses one thread, because a parallel sum's rounding depends on the thread count.
     /// </summary>
     /// <exception cref="TableException">libtorch cannot be loaded.</exception>
     public static void Enter()
@@ -28,7 +28,7 @@ internal static class TorchRuntime
             set_num_threads(1);
     }
 
-    /// <summary>Runs code that draws random numbers, alone and from a seed.</summary>
+    /// <summary>Seeds the random number generator and runs code with exclusive use of it.</summary>
     public static T WithSeed<T>(uint seed, Func<T> draw)
     {
         lock (RandomGate)
@@ -75,7 +75,7 @@ internal static class TorchRuntime
             }
             catch (ExternalException) when (GC.CollectionCount(0) != collections)
             {
-                // A real failure comes again.
+                // Retry. A real failure will recur.
             }
         }
 

@@ -12,10 +12,10 @@ internal sealed record BinSplit(BoostedNode Node, BinSums Left);
 /// <param name="root">The histogram of all rows.</param>
 internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] features, GradientUnits units, Histogram root)
 {
-    /// <summary>The least sum of hessians in a leaf.</summary>
+    /// <summary>The minimum sum of hessians in a leaf.</summary>
     public const double LeastHessian = 1e-3;
 
-    /// <summary>A category with the weight of fewer average rows always goes right. The number also damps the order of the rest.</summary>
+    /// <summary>A category that weighs less than this many average rows always goes right. Also smooths the others' sort keys.</summary>
     private const double CategorySupport = 10;
 
     private readonly bool[] _hasMissing = Array.ConvertAll(root.Features, bins => bins[^1].Rows > 0);
@@ -40,7 +40,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
         if (best.Choice is not var (chosen, threshold, bins))
             return null;
 
-        // Where training saw no missing value, one follows the majority.
+        // If training saw no missing values, they go to the larger child.
         var left = BinSet.Of(bins.Select(bin => bin == features[chosen].Count ? FeatureBins.Missing : bin));
         if (!_hasMissing[chosen] && 2 * best.Left.Rows > all.Rows)
             left = left.With(FeatureBins.Missing);
@@ -58,7 +58,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
             best.Choice = (feature, edges[edge], Enumerable.Range(0, edge + 1).Append(missing));
     }
 
-    // Among categories in the order of their mean gradient, the best subset is at one end (Fisher, 1958).
+    // With categories sorted by mean gradient, the best subset is a prefix or a suffix (Fisher, 1958).
     private void TryCategories(int feature, BinSums[] bins, Best best)
     {
         var rowsPerHessian = best.All.Rows / (best.All.Hessian * units.Hessian);
@@ -85,7 +85,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
         }
     }
 
-    // Moves bin after bin to one child. Returns the place of the bin with which the split beats all before it, or -1.
+    // Moves the bins to one child in turn. Returns the index of the bin that gives a new best split, or -1.
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
     private int Scan(ReadOnlySpan<BinSums> bins, Best best, bool isFromRight)
     {

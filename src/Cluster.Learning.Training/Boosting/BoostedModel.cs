@@ -4,9 +4,9 @@ namespace Cluster.Learning.Training;
 
 /// <summary>A node of a boosted tree. A tree is an array of them, in which children come after their parent.</summary>
 /// <param name="Value">The score of a leaf, the largest number that goes left, or NaN for a split of categories.</param>
-/// <param name="Left">The left child, which the right one follows; 0 in a leaf.</param>
-/// <param name="Feature">The feature that decides.</param>
-/// <param name="Bins">The bins that go left. Of a numeric feature, a saved model keeps only the bin of missing values.</param>
+/// <param name="Left">The index of the left child; 0 in a leaf. The right child has the next index.</param>
+/// <param name="Feature">The feature to split on.</param>
+/// <param name="Bins">The bins that go left. For a numeric feature, a saved model keeps only the bin of missing values.</param>
 /// <param name="Gain">How much the split improves the fit. A saved model does not keep it.</param>
 internal readonly record struct BoostedNode(double Value, int Left = 0, int Feature = 0, BinSet Bins = default, double Gain = 0)
 {
@@ -20,10 +20,10 @@ internal sealed record BoostedModel(BoostingLoss Loss, BoostedNode[][] Trees)
 {
     private const int RowsAtOnce = 2048;
 
-    /// <summary>The number or the class of each row.</summary>
+    /// <summary>Predicts the value or class of each row.</summary>
     public double[] Predict(FeatureBlock block) => Decide(Scores(block));
 
-    /// <summary>The number or the class that the scores of each row stand for.</summary>
+    /// <summary>Converts each row's scores to a predicted value or class.</summary>
     public double[] Decide(double[][] scores) => Loss.Classes.Length switch
     {
         0 => scores[0],

@@ -6,11 +6,11 @@ namespace Cluster.Learning.Training;
 /// <param name="Loss">The mean loss of the validation rows after them; null without early stopping.</param>
 internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] Largest, double? Loss);
 
-/// <summary>Drives gradient boosting. It sees histograms, and no rows.</summary>
+/// <summary>Drives gradient boosting. It works on histograms, never on rows.</summary>
 /// <param name="settings">The settings.</param>
 /// <param name="plan">The plan that the shards were made with.</param>
-/// <param name="ask">Sends an order to all shards and merges their answers.</param>
-/// <param name="ahead">The share of a tree's remaining splits that an order guesses. More saves orders, and wastes histograms.</param>
+/// <param name="ask">Sends a request to all shards and merges their responses.</param>
+/// <param name="ahead">The fraction of a tree's remaining splits to speculate on. More saves requests but wastes histograms.</param>
 internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask, double ahead = 1.0 / 3)
 {
     private const int NodesAnOrder = 50_000;
@@ -64,7 +64,7 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
         if (answer is not ShardBehind)
             return answer;
 
-        // All trees at once may not fit a message. Shards that have these trees ignore the orders.
+        // The trees may not fit in one message. Shards that already have them ignore these requests.
         BoostedNode[][] all = [.. _trees, .. grown];
         var finished = 0;
         foreach (var trees in all.Chunk(Math.Max(1, NodesAnOrder / all.Max(tree => tree.Length))))

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 internal readonly record struct RowGradient(float Gradient, float Hessian);
 
 /// <summary>Half the squared error, or the log loss. A row has one score, or one for each class if there are more than two.</summary>
-/// <param name="Classes">The classes that have rows; none for a regression. Targets are places in this list.</param>
+/// <param name="Classes">The classes that have rows; empty for a regression. Targets are indexes into this list.</param>
 /// <param name="Baseline">The scores before the first tree.</param>
 internal sealed record BoostingLoss(int[] Classes, double[] Baseline)
 {
@@ -36,10 +36,10 @@ internal sealed record BoostingLoss(int[] Classes, double[] Baseline)
         return new BoostingLoss(classes, logs is [var no, var yes] ? [yes - no] : Array.ConvertAll(logs, log => log - center));
     }
 
-    /// <summary>The scores of rows that no tree has seen.</summary>
+    /// <summary>The initial scores, before any tree is applied.</summary>
     public double[][] Start(int rows) => Array.ConvertAll(Baseline, score => Enumerable.Repeat(score, rows).ToArray());
 
-    /// <summary>Computes the derivatives of all rows by each of their scores.</summary>
+    /// <summary>Computes the derivatives of each row's loss with respect to each of its scores.</summary>
     public void Derive(double[][] scores, double[] target, double[]? weights, RowGradient[][] results)
     {
         var powers = Array.ConvertAll(scores, _ => new double[RowsAtOnce]);

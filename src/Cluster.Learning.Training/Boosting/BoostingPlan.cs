@@ -4,14 +4,14 @@ namespace Cluster.Learning.Training;
 /// <param name="Loss">The classes and the first prediction.</param>
 /// <param name="Features">The bins of each feature.</param>
 /// <param name="Rows">The number of rows that the trees learn from.</param>
-/// <param name="Validation">The rows that decide on early stopping, ascending; none without it.</param>
+/// <param name="Validation">The validation rows for early stopping, ascending; empty if early stopping is off.</param>
 internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, int Rows, int[] Validation)
 {
     private const int MaxRowsWithoutStopping = 10_000;
     private const int SampleRows = 200_000;
     private const int ValuesPerRound = 2_000_000;
 
-    /// <summary>Hessians have 36 bits or more below the largest one, which leaves a typical row 12 at this ratio.</summary>
+    /// <summary>The largest hessian has at least 36 bits of precision. At this weight ratio, a typical row keeps 12.</summary>
     private const double MaxWeightRatio = 1e7;
 
     public long HistogramBytes => Features.Sum(feature => (feature.Count + 2L) * BinSums.Bytes);
@@ -72,7 +72,7 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
         if (train.All(row => weights[row] == 0) || (validation.Length > 0 && validation.All(row => weights[row] == 0)))
             throw new InvalidOperationException("Too few rows have a weight to set some aside for validation. Set EarlyStopping to false.");
 
-        // Rows far below the least hessian of a leaf have no effect at any precision.
+        // Rows far below a leaf's minimum hessian have no effect at any precision.
         var least = weights.Max() / MaxWeightRatio;
         if (least > BinSearch.LeastHessian && weights.Count(weight => weight > 0 && weight < least) > weights.Count(w => w >= least))
             throw new InvalidOperationException(

@@ -23,7 +23,7 @@ internal sealed class BoostingShard
     private int _finished;
     private int _derived = -1;
 
-    /// <summary>Bins blocks that have <paramref name="rows"/> rows together. It keeps none of the blocks.</summary>
+    /// <summary>Bins blocks with a total of <paramref name="rows"/> rows. Does not retain the blocks.</summary>
     public BoostingShard(BoostingPlan plan, int rows, IEnumerable<FeatureBlock> blocks)
     {
         (_loss, _target, _scores) = (plan.Loss, new double[rows], plan.Loss.Start(rows));
@@ -49,7 +49,7 @@ internal sealed class BoostingShard
         _histograms = new HistogramBuilder(plan.Features, columns);
     }
 
-    /// <summary>The memory that a row takes: its bins twice, its scores with their derivatives, its target, weight and places.</summary>
+    /// <summary>The memory per row: two copies of its bins, its scores and their derivatives, its target, weight and indexes.</summary>
     public static long BytesPerRow(int features, int scores) =>
         features + ((features + HistogramBuilder.PanelWidth - 1) & -HistogramBuilder.PanelWidth) + 16L * scores + 28;
 
@@ -57,7 +57,7 @@ internal sealed class BoostingShard
     {
         cancellationToken.ThrowIfCancellationRequested();
 
-        // An order that the driver has abandoned may still run, even after its successor.
+        // A request that the driver has abandoned may still run, even after its successor.
         lock (_gate)
         {
             if (_finished < order.Finished - order.Recent.Length || _finished > order.Finished)

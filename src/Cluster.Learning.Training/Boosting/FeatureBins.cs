@@ -52,7 +52,7 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
         bins = bins[..values.Length];
         bins.Clear();
 
-        // A binary search, each step for all rows: no branch, and no row waits for its last step. NaN passes all 255 edges.
+        // A binary search that runs each step for all rows, to avoid branches and dependency stalls. NaN passes all 255 edges.
         for (var shift = 7; shift >= 0; shift--)
         {
             ref var middle = ref edges[(1 << shift) - 1];

@@ -6,8 +6,8 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Sums the derivatives of a node's rows by bin. Boosting spends most of its time here.</summary>
 /// <remarks>
-/// The bins of a row lie together, in panels of 32 features, so that a scattered row costs one cache line. A batch of rows is copied
-/// first, and then summed for four features at a time, whose sums fit the first-level cache. One vector addition updates a bin.
+/// A row's bins are contiguous, in panels of 32 features, so a scattered row costs one cache line. A batch of rows is copied first, and
+/// then summed for four features at a time, whose sums fit in the L1 cache. One vector addition updates a bin.
 /// </remarks>
 internal sealed class HistogramBuilder
 {
@@ -121,7 +121,7 @@ internal sealed class HistogramBuilder
         }
     }
 
-    /// <summary>An array that starts at a cache line, and is followed by a spare one.</summary>
+    /// <summary>A cache-line-aligned array, followed by a cache line of padding.</summary>
     private sealed class Aligned<T>(int length)
         where T : struct
     {

@@ -2,8 +2,8 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Grows one tree, always at the leaf with the largest gain.</summary>
 /// <remarks>
-/// To save rounds, the shards also divide the leaves that will probably be next. They work on a draft, of which the tree is a part. The
-/// tree does not depend on how well the grower guesses.
+/// To save rounds, the shards speculatively split the leaves that will probably be next. They work on a draft that is a superset of the
+/// tree. The resulting tree does not depend on the speculation.
 /// </remarks>
 internal sealed class LeafGrower(
     BoostingSettings settings, BoostingPlan plan, GradientUnits units, double ahead, Func<WantedNodes, Task<Histogram[]>> build)
@@ -40,7 +40,7 @@ internal sealed class LeafGrower(
         return [.. tree];
     }
 
-    // The undivided leaves among the next splits, as far as their gains are known. The first is that of the next split.
+    // The unsplit leaves that are likely to be split next, judging by the gains known so far. The first is the next split.
     private Leaf[] Guess(SortedDictionary<(double, int), Leaf> open, int splits)
     {
         var count = (int)Math.Max(1, Math.Min(splits * ahead, BytesPerRound / plan.HistogramBytes));
@@ -59,7 +59,7 @@ internal sealed class LeafGrower(
         return [.. likely];
     }
 
-    // Only the smaller child's rows are summed. The other child has the rest of the parent's histogram.
+    // Only the smaller child's rows are summed. Its sibling's histogram is derived by subtraction from the parent's.
     private async Task DivideAsync(BinSearch search, Leaf[] leaves, bool isLast)
     {
         var wanted = new List<(Histogram Parent, Leaf Small, Leaf Large)>();

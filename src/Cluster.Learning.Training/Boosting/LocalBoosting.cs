@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Runs gradient boosting over blocks of numeric features that lie in this process.</summary>
+/// <summary>Runs gradient boosting in this process, over blocks of numeric features.</summary>
 internal static class LocalBoosting
 {
     /// <summary>Trains with one shard for each thread. The model does not depend on their number.</summary>

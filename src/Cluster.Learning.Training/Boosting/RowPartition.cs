@@ -20,7 +20,7 @@ internal sealed class RowPartition(int[] rows, byte[][] columns)
             scores[row] += value;
     }
 
-    /// <summary>The rows of each node of the growing tree. Only splits that no earlier call brought cost time.</summary>
+    /// <summary>The rows of each node of the growing tree. Splits from earlier calls are cached.</summary>
     public Memory<int>[] Divide(BoostedNode[] tree)
     {
         var nodes = new Node[tree.Length];

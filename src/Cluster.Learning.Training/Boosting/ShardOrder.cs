@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>One request of the driver to all shards. It may be repeated.</summary>
+/// <summary>A request from the driver to all shards. It is safe to retry.</summary>
 /// <param name="Finished">How many trees are finished.</param>
 /// <param name="Recent">The last of these trees: usually at most one, and more after a <see cref="ShardBehind"/>.</param>
 /// <param name="Wanted">The histograms to build; null to ask for a <see cref="ShardSummary"/>.</param>
@@ -9,7 +9,7 @@ internal sealed record ShardOrder(int Finished, BoostedNode[][] Recent, WantedNo
 /// <summary>The growing tree, and those of its nodes whose histograms the driver needs.</summary>
 internal sealed record WantedNodes(BoostedNode[] Tree, int[] Nodes, GradientUnits Units);
 
-/// <summary>The answer of some shards.</summary>
+/// <summary>The merged response of one or more shards.</summary>
 internal abstract record ShardAnswer : Partial
 {
     public sealed override Partial Merge(Partial other) => other is ShardBehind ? other : Add(other);

@@ -15,7 +15,7 @@ internal readonly record struct ColumnMoments(long Count, double Mean, double Va
 
     /// <summary>Computes the sums of a block from which <see cref="From(TableSums, SliceFormat[])"/> makes the moments.</summary>
     /// <param name="block">The block.</param>
-    /// <param name="formats">How the columns of the whole table are cut.</param>
+    /// <param name="formats">The slice format of each column of the whole table.</param>
     /// <param name="sample">One group of rows in this many is used.</param>
     public static TableSums Compute(FeatureBlock block, SliceFormat[] formats, int sample = 1)
     {
@@ -56,7 +56,7 @@ internal readonly record struct ColumnMoments(long Count, double Mean, double Va
 
     private static ColumnMoments From(ReadOnlySpan<ExactSum> sums, SliceFormat format)
     {
-        // A one is 2^(-unit) in its slice.
+        // The value 1 is stored as 2^(-unit) in its slice.
         var count = sums[0].ToBigInteger() >> -2 * One.Unit;
         if (count.IsZero)
             return default;

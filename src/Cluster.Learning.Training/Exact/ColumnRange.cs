@@ -3,14 +3,12 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>
-/// What must be known of a column before its values can be added exactly. Ranges of parts of a column merge in any order.
-/// </summary>
+/// <summary>The statistics needed to sum a column's values exactly. Ranges of parts of a column merge in any order.</summary>
 /// <param name="Smallest">The smallest number; positive infinity if there is none.</param>
 /// <param name="Largest">The largest number; negative infinity if there is none.</param>
 /// <param name="LowestBit">
-/// Every number is a multiple of two to this power; <see cref="int.MaxValue"/> if all are zero. Once it is so low that
-/// <see cref="SliceFormat"/> needs all slices, no lower one is looked for.
+/// Every number is a multiple of two to this power; <see cref="int.MaxValue"/> if all are zero. The search stops once the bit is so low
+/// that <see cref="SliceFormat"/> needs all slices.
 /// </param>
 /// <param name="Missing">How many values are missing (not a number).</param>
 /// <param name="FirstMissing">Number of the first row without a value; <see cref="long.MaxValue"/> if no value is missing.</param>
@@ -25,10 +23,10 @@ internal readonly record struct ColumnRange(
     /// <summary>The range of a column of ones.</summary>
     public static ColumnRange One { get; } = new(1, 1, 0, 0, long.MaxValue, long.MaxValue);
 
-    /// <summary>Whether the column holds whole numbers only.</summary>
+    /// <summary>Whether the column holds only integers.</summary>
     public bool IsWhole => LowestBit >= 0;
 
-    /// <summary>The range of all values between two bounds, for numbers that a training computes.</summary>
+    /// <summary>The range from minus to plus a bound, for values computed during training.</summary>
     public static ColumnRange Within(double bound) => new(-bound, bound, int.MinValue, 0, long.MaxValue, long.MaxValue);
 
     /// <summary>Finds the range of the values in rows <paramref name="firstRow"/> and following.</summary>
@@ -42,7 +40,7 @@ internal readonly record struct ColumnRange(
     public static ColumnRange BoundsOf(ReadOnlySpan<double> values, long firstRow)
     {
         var range = Empty with { LowestBit = int.MinValue };
-        // Columns without missing or infinite values take the fast way.
+        // Fast path for columns without missing or infinite values.
         if (FindExtremes(values) is { } extremes)
             range = range with { Smallest = extremes.Smallest, Largest = extremes.Largest };
         else
@@ -53,7 +51,6 @@ internal readonly record struct ColumnRange(
         return range;
     }
 
-    /// <summary>The range of the values of both.</summary>
     public ColumnRange Merge(ColumnRange other) => new(
         Math.Min(Smallest, other.Smallest),
         Math.Max(Largest, other.Largest),
@@ -72,7 +69,7 @@ internal readonly record struct ColumnRange(
     private static (double Smallest, double Largest)? FindExtremes(ReadOnlySpan<double> values)
     {
         var (smallest, largest) = (Vector.Create(double.PositiveInfinity), Vector.Create(double.NegativeInfinity));
-        // A number minus itself is zero; what is no finite number gives NaN, which stays.
+        // x - x is zero for finite x and NaN otherwise. NaN propagates through the sum.
         var zeros = Vector<double>.Zero;
         var row = 0;
         for (; row <= values.Length - Vector<double>.Count; row += Vector<double>.Count)
@@ -93,7 +90,7 @@ internal readonly record struct ColumnRange(
             return null;
         for (var lane = 0; lane < Vector<double>.Count; lane++)
             (low, high) = (Math.Min(low, smallest[lane]), Math.Max(high, largest[lane]));
-        // Which zero is the smaller one differs between processors. Adding zero leaves the positive one.
+        // Processors disagree on the minimum of -0 and +0. Adding zero normalizes both to +0.
         return (low + 0.0, high + 0.0);
     }
 

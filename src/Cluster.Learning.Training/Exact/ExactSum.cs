@@ -11,7 +11,7 @@ internal readonly record struct ExactSum(Int128 High, UInt128 Low)
 {
     /// <summary><paramref name="value"/> times two to the power <paramref name="shift"/>, which is from 0 to 127.</summary>
     public static ExactSum Shifted(Int128 value, int shift) =>
-        // A shift by 128 would be one by 0, hence the two steps.
+        // Shift in two steps, because a shift count of 128 would wrap to 0.
         new(value >> 127 - shift >> 1, (UInt128)value << shift);
 
     public static ExactSum operator +(ExactSum left, ExactSum right)

@@ -3,11 +3,11 @@ using System.Numerics;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// The exact sum of any doubles, whose range need not be known before. Slower than <see cref="ProductSums"/>: about 3 ns a number.
+/// The exact sum of doubles whose range is not known in advance. Slower than <see cref="ProductSums"/>: about 3 ns per value.
 /// </summary>
 internal sealed class ExactTotal
 {
-    // The sum is a whole number of 2^-1074, in digits of 32 bits. A digit of 64 bits holds the carries of two billion additions.
+    // The sum is an integer multiple of 2^-1074, in 32-bit digits. A 64-bit slot holds the carries of two billion additions.
     private const int LowestExponent = -1074;
     private const int DigitBits = 32;
     private const int AdditionsBeforeCarry = 1 << 30;
@@ -40,7 +40,6 @@ internal sealed class ExactTotal
         Add(Math.FusedMultiplyAdd(left, right, -product));
     }
 
-    /// <summary>Adds another total.</summary>
     public void Add(ExactTotal other)
     {
         Carry();
@@ -49,7 +48,7 @@ internal sealed class ExactTotal
             _digits[i] += other._digits[i];
     }
 
-    /// <summary>The sum as a whole number of <c>2^-1074</c>.</summary>
+    /// <summary>The sum in units of <c>2^-1074</c>.</summary>
     public BigInteger ToBigInteger()
     {
         var sum = BigInteger.Zero;

@@ -5,12 +5,12 @@ using System.Runtime.InteropServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// An exponential function with the same bits on every processor and operating system, which <see cref="Math.Exp"/> and vector libraries do
-/// not promise.
+/// An exponential function that is bit-identical on every processor and operating system, which <see cref="Math.Exp"/> and vector libraries
+/// do not guarantee.
 /// </summary>
 internal static class Exponential
 {
-    // Adding 1.5 * 2^52 rounds to a whole number, which then lies in the lowest bits.
+    // Adding 1.5 * 2^52 rounds to an integer and leaves it in the lowest bits.
     private const double Rounder = 6755399441055744;
 
     // The Taylor series from r^13 / 13! down.
@@ -20,9 +20,7 @@ internal static class Exponential
             1 / 24.0, 1 / 6.0, 1 / 2.0, 1, 1,
         ];
 
-    /// <summary>
-    /// Replaces each value by e to its power, off by about one unit in the last place. Values are cut off at -708 and 709.
-    /// </summary>
+    /// <summary>Replaces each x with e^x, accurate to about one ulp. Inputs are clamped to [-708, 709].</summary>
     public static void Of(Span<double> values)
     {
         var group = 4 * Vector<double>.Count;
@@ -37,7 +35,7 @@ internal static class Exponential
         rest[..(values.Length - whole)].CopyTo(values[whole..]);
     }
 
-    // Each term of a series waits for the one before it, so four vectors go side by side.
+    // Each term of the series depends on the previous one, so four vectors are interleaved to hide the latency.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void OfGroups(Span<double> values)
     {
@@ -61,7 +59,7 @@ internal static class Exponential
         }
     }
 
-    // e^x = 2^k e^r with |r| <= ln 2 / 2; ln 2 is taken off in two parts. Returns r, and leaves k in the lowest bits of x.
+    // e^x = 2^k e^r with |r| <= ln 2 / 2; k ln 2 is subtracted in two parts. Returns r, and leaves k in the lowest bits of x.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static Vector<double> Reduce(ref Vector<double> x)
     {

@@ -5,12 +5,9 @@ using System.Runtime.Intrinsics;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>
-/// Arithmetic on columns, several rows side by side. Each row gets the same bits wherever it lies and whatever the processor's vectors.
-/// </summary>
+/// <summary>SIMD arithmetic on columns. A row's result is bit-identical regardless of its position and the vector width.</summary>
 /// <remarks>
-/// These and other inner loops are optimised when first called: until the runtime does so by itself, unoptimised vector code costs many
-/// times as much.
+/// These and other inner loops skip tiered compilation, because unoptimized vector code is many times slower.
 /// </remarks>
 internal static class Lanes
 {
@@ -60,7 +57,7 @@ internal static class Lanes
         return largest;
     }
 
-    /// <summary>The sum of the products of two vectors, in four lanes on every processor.</summary>
+    /// <summary>The dot product, computed in four lanes on every processor.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static double Dot(ReadOnlySpan<double> left, ReadOnlySpan<double> right)
     {

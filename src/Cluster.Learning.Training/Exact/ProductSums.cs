@@ -19,7 +19,7 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
 
     private bool IsSymmetric => ReferenceEquals(left, right);
 
-    /// <summary>The place of a pair of columns in the sums of equal sides with <paramref name="columns"/> columns.</summary>
+    /// <summary>The index of a column pair in the packed upper triangle of a matrix with <paramref name="columns"/> columns.</summary>
     public static int SymmetricIndex(int columns, int one, int other)
     {
         var (row, column) = one <= other ? (one, other) : (other, one);
@@ -31,7 +31,7 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
     {
         for (var i = 0; i < left.Width; i += 4)
         {
-            // Of a symmetric matrix, tiles below the diagonal hold nothing new.
+            // In a symmetric matrix, tiles below the diagonal are redundant.
             for (var j = IsSymmetric ? i : 0; j < right.Width; j += Vector512.IsHardwareAccelerated ? 4 : 2)
             {
                 var lefts = left.Values[(i * SlicedColumns.Stride)..];
@@ -47,8 +47,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
     }
 
     /// <summary>
-    /// The sums in integers: for different sides row by row; for equal sides the upper triangle, as <see cref="SymmetricIndex"/> counts.
-    /// The unit of an entry is two to the power of both columns' <see cref="SliceFormat.Unit"/>.
+    /// Returns the integer sums in row-major order, or only the upper triangle (see <see cref="SymmetricIndex"/>) if both sides are the
+    /// same. An entry's unit is two to the power of the sum of both columns' <see cref="SliceFormat.Unit"/>.
     /// </summary>
     public ExactSum[] ToArray()
     {
@@ -62,8 +62,8 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
         return ReferenceEquals(left, right) ? checked(columns * (columns + 1) / 2) : checked(columns * right.Formats.Length);
     }
 
-    // Sixteen sums stay in registers over all rows. Every product and sum is a whole number below 2^53: neither order nor fused
-    // multiplication changes a bit.
+    // Sixteen sums stay in registers over all rows. Every product and sum is an integer below 2^53, so neither the order nor fused
+    // multiply-add affects the result.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static void AddTile(ReadOnlySpan<double> left, ReadOnlySpan<double> right, Span<long> sums, int stride)
     {
@@ -167,7 +167,7 @@ internal sealed class ProductSums(SlicedColumns left, SlicedColumns right)
         _groups = 0;
     }
 
-    // Puts the sums of the slices of two columns together, each at its place value.
+    // Combines the slice sums of two columns, each shifted to its place value.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private ExactSum Join(int i, int j)
     {

@@ -5,8 +5,8 @@ namespace Cluster.Learning.Training;
 /// exactly.
 /// </summary>
 /// <remarks>
-/// One slice keeps 20 bits below the column's largest magnitude, two keep 41 and three 62; what lies below is rounded away, value by value.
-/// Columns of small whole numbers need one slice, columns that were <see cref="float"/> mostly two.
+/// One slice keeps 20 bits below the column's largest magnitude, two keep 41 and three keep 62. Lower bits are rounded off each value.
+/// Columns of small integers need one slice, and columns converted from <see cref="float"/> usually two.
 /// </remarks>
 /// <param name="Exponent">All magnitudes are at most two to this power.</param>
 /// <param name="Slices">The number of slices: 1, 2 or 3.</param>

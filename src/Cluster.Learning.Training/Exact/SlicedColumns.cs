@@ -9,13 +9,13 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal sealed class SlicedColumns
 {
-    /// <summary>How many rows are held at once: few enough to stay in the processor's cache.</summary>
+    /// <summary>The number of rows per group, small enough to stay in the CPU cache.</summary>
     public const int Rows = 512;
 
-    /// <summary>The distance between slices. At a multiple of 4 KiB, they would compete for the same places in the cache.</summary>
+    /// <summary>The distance between slices. At a multiple of 4 KiB, they would compete for the same cache sets.</summary>
     public const int Stride = Rows + 8;
 
-    // Adding and subtracting 1.5 * 2^52 rounds to a whole number.
+    // Adding and subtracting 1.5 * 2^52 rounds to an integer.
     private const double Rounder = 6755399441055744;
 
     private readonly int[] _offsets;
@@ -32,11 +32,11 @@ internal sealed class SlicedColumns
             Width += Formats[column].Slices;
         }
 
-        // Products are taken of four slices at a time; those beyond the last stay zero.
+        // Products are computed four slices at a time. The padding slices stay zero.
         Width = (Width + 3) & ~3;
         _values = new double[Width * Stride + 8];
 
-        // A load across two cache lines costs double. Large arrays do not move; should a small one, only this gain is lost.
+        // A load across two cache lines costs double. The GC does not move large arrays, and moving a small one only costs speed.
         _start = (int)(-Marshal.UnsafeAddrOfPinnedArrayElement(_values, 0) & 63) / sizeof(double);
     }
 
@@ -52,10 +52,10 @@ internal sealed class SlicedColumns
     /// <summary>The index of the first slice of a column.</summary>
     public int Offset(int column) => _offsets[column];
 
-    /// <summary>Cuts the values of one column. Rows beyond them become zero, so that they add nothing.</summary>
+    /// <summary>Slices the values of one column. The remaining rows are zeroed so that they add nothing.</summary>
     /// <param name="column">The column.</param>
     /// <param name="values">Its values.</param>
-    /// <param name="factors">What each value is multiplied by first; nothing if this is empty.</param>
+    /// <param name="factors">A factor to multiply each value by first; empty for none.</param>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Set(int column, ReadOnlySpan<double> values, ReadOnlySpan<double> factors = default)
     {
@@ -82,7 +82,7 @@ internal sealed class SlicedColumns
         ref var first = ref MemoryMarshal.GetReference(slices);
         for (nuint row = 0; row < (nuint)values.Length; row += (nuint)Vector<double>.Count)
         {
-            // Scaling by a power of two and taking off the rounded part are exact.
+            // Scaling by a power of two and subtracting the rounded part are both exact.
             var rest = (isScaled
                 ? Vector.LoadUnsafe(ref source, row) * Vector.LoadUnsafe(ref factor, row)
                 : Vector.LoadUnsafe(ref source, row)) * scale;

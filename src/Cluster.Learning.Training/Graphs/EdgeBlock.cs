@@ -17,7 +17,7 @@ internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, 
 
     public long Bytes => 128 + From.Length * (Weights is null ? 6L : 14L);
 
-    /// <summary>Makes a block of its shares of <see cref="EdgeRows.Group"/>.</summary>
+    /// <summary>Builds a block from its parts of the output of <see cref="EdgeRows.Group"/>.</summary>
     public static EdgeBlock Sort(int first, int count, Span<byte> edges, bool hasWeights)
     {
         var pairs = MemoryMarshal.Cast<byte, long>(edges);
@@ -28,7 +28,7 @@ internal sealed record EdgeBlock(int First, int Count, int[] From, ushort[] To, 
         }
         else
         {
-            // Adding 0 turns -0 into 0, which sorting cannot tell apart.
+            // Adding 0 normalizes -0 to 0, because the sort cannot distinguish them.
             for (var i = 0; i < weights.Length; i++)
                 (pairs[i], weights[i]) = (pairs[2 * i], BitConverter.Int64BitsToDouble(pairs[2 * i + 1]) + 0.0);
             pairs = pairs[..weights.Length];

@@ -19,7 +19,7 @@ internal sealed record EdgeRows(VertexTable Vertices, int[] Ends, int Edges)
     /// <param name="numbers">The number of each of these vertices in the whole graph.</param>
     /// <param name="starts">The first vertex of each block, and the end of the last.</param>
     /// <param name="weights">A weight for each row, or null.</param>
-    /// <param name="isUndirected">Whether an edge also leads back.</param>
+    /// <param name="isUndirected">Whether to add the reverse of each edge too.</param>
     /// <returns>The edges, and the byte offsets of the blocks and of the end.</returns>
     public (byte[] Bytes, int[] Offsets) Group(int[] numbers, int[] starts, double[]? weights, bool isUndirected)
     {
@@ -68,14 +68,14 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
     /// <summary>In a bipartite graph, the end whose IDs are negated: 0 for the source, 1 for the target. IDs must be positive.</summary>
     public int? SecondSide { get; init; }
 
-    /// <summary>Reads 7, or 7.0 as pandas writes it in a column with gaps. 007 and +7 are strings.</summary>
+    /// <summary>Accepts 7, and 7.0 as pandas writes it in a column with missing values. 007 and +7 are strings.</summary>
     public static bool IsInteger(ReadOnlySpan<byte> field, out long id) => Utf8Parser.TryParse(field, out id, out var length)
         && (length == 1 || field[id < 0 ? 1 : 0] > '0')
         && (length == field.Length || field[length..] is [(byte)'.' or (byte)',', (byte)'0']);
 
     public static bool IsInteger(string field) => IsInteger(Encoding.UTF8.GetBytes(field), out _);
 
-    /// <summary>Adds a vertex. Returns false if IDs are read as integers and this is none.</summary>
+    /// <summary>Adds a vertex. Returns false if IDs are read as integers and the field is not a valid one.</summary>
     public bool TryAdd(ReadOnlySpan<byte> field)
     {
         if (hasStrings)
@@ -130,7 +130,7 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
         return isKnown ? number : number = _integers.Count - 1;
     }
 
-    // Among strings, NA may be Namibia.
+    // For string IDs, NA is not a missing value: it may mean Namibia.
     private int NumberOf(ReadOnlySpan<char> id)
     {
         if (_strings.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(id, out var number))

@@ -6,13 +6,13 @@ namespace Cluster.Learning.Training;
 /// <summary>PageRank by power iteration. The rank of vertices without outgoing edges is spread over all, so ranks sum to 1.</summary>
 /// <param name="vertices">The graph's vertices.</param>
 /// <param name="damping">The probability of following an edge.</param>
-/// <param name="weighted">All blocks in order if weights count, else null. Only the driver reads them.</param>
+/// <param name="weighted">All blocks in order if weights are used; otherwise null. Only the driver reads them.</param>
 internal sealed class PageRankProgram(VertexTable vertices, double damping, IEnumerable<EdgeBlock>? weighted) : VertexProgram
 {
     /// <summary>The ranks have converged when their errors add up to less than this.</summary>
     private const double Tolerance = 1e-9;
 
-    // Each round shrinks the error by the damping factor. This bound ends a run in which rounding keeps the ranks from settling.
+    // Each round shrinks the error by the damping factor. This bound ends a run in which rounding prevents convergence.
     private readonly int _enough = RoundsFor(damping);
     private long[]? _shares;
 

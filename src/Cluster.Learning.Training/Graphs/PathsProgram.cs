@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// The distances from one vertex, by Bellman-Ford. No weight may be negative. Of many changed vertices only the nearer half sends, as in
-/// delta-stepping: the others are likely to change again, which on a road map repeats most of the work.
+/// Single-source distances by Bellman-Ford. Weights must not be negative. When many vertices change, only the nearer half sends, as in
+/// delta-stepping. The others are likely to change again, which on a road map would repeat most of the work.
 /// </summary>
 internal sealed class PathsProgram(int vertices, int source) : PregelProgram<double>(vertices, onlyChanged: true)
 {

@@ -82,7 +82,7 @@ internal abstract class PregelProgram<T>(int vertices, bool onlyChanged) : Verte
 
     private static T Value(long bits) => Unsafe.BitCast<long, T>(bits);
 
-    // The first position from start on whose number is not below a limit, in time logarithmic in the distance.
+    // Galloping search for the first index at or after start whose value is at least the limit. Logarithmic in the distance.
     private static int Seek(int[] sorted, int start, int limit)
     {
         var step = 1;

@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A whole graph without directions, loops and repeated edges. Vertices are ranked by falling degree, and each lists only its neighbors of
-/// an earlier rank. So lists are short even around hubs, and each triangle is found once.
+/// The whole graph, undirected and without loops or duplicate edges. Vertices are ranked by descending degree, and each lists only its
+/// earlier-ranked neighbors. This keeps lists short even around hubs, and finds each triangle once.
 /// </summary>
 internal sealed class TriangleIndex
 {
@@ -75,7 +75,7 @@ internal sealed class TriangleIndex
 
     private void RemoveRepeats()
     {
-        // Rank 0 has no neighbors, so 0 can mean that nobody has listed a vertex yet.
+        // Rank 0 lists no neighbors, so 0 can mean that a vertex has not been listed yet.
         var (listedBy, kept) = (new int[_ranks.Length], 0);
         for (var rank = 0; rank < _ranks.Length; rank++)
         {

@@ -10,14 +10,14 @@ internal abstract class VertexProgram
 
     public abstract Frontier Send(VertexState state);
 
-    /// <summary>The messages for a block's vertices; null if there are none. Several threads call this at once.</summary>
+    /// <summary>The messages for a block's vertices; null if there are none. Called concurrently.</summary>
     public abstract Inbox? Deliver(EdgeBlock block, Frontier senders);
 
     /// <summary>Ends a round. The inboxes are in the order of their blocks, and the values change in place.</summary>
     public abstract VertexState Receive(VertexState state, IEnumerable<Inbox> inboxes);
 }
 
-/// <summary>All that a <see cref="VertexProgram"/> needs to continue.</summary>
+/// <summary>The state that a <see cref="VertexProgram"/> needs to resume.</summary>
 /// <param name="Values">The value of each vertex.</param>
 /// <param name="Senders">The vertices that send in the next round, ascending; null for all.</param>
 /// <param name="Rounds">How many rounds are done.</param>

@@ -27,7 +27,7 @@ internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] Ou
         ? Union(Integers!, other.Integers!, other, Comparer<long>.Default)
         : Union(Strings, other.Strings!, other, StringComparer.Ordinal);
 
-    /// <summary>Cuts the vertices into ranges with about so many incoming edges. Returns each range's start, and the end.</summary>
+    /// <summary>Splits the vertices into ranges of about the given number of incoming edges. Returns the range boundaries.</summary>
     public int[] Cut(long edges)
     {
         List<int> starts = [0];

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>What a linear classifier minimises for each row, beside the squares of its coefficients.</summary>
+/// <summary>The per-row loss that a linear classifier minimizes, in addition to the L2 penalty.</summary>
 internal enum ClassifierLoss
 {
     /// <summary>Logistic regression with two classes: one linear function, positive for the second class.</summary>
@@ -13,15 +13,13 @@ internal enum ClassifierLoss
     /// <summary>Logistic regression with several classes: one linear function each, turned into probabilities together.</summary>
     Softmax,
 
-    /// <summary>
-    /// The square of how far a row lies on the wrong side of its margin; with more than two classes, each class against all others.
-    /// </summary>
+    /// <summary>The squared margin violation. Uses one-vs-rest for more than two classes.</summary>
     SquaredHinge,
 }
 
 /// <summary>First and second derivatives of the losses for a group of rows.</summary>
-/// <param name="problem">What is minimised.</param>
-/// <param name="capacity">The most rows of a group.</param>
+/// <param name="problem">The objective to minimize.</param>
+/// <param name="capacity">The maximum number of rows in a group.</param>
 /// <param name="withSecond">Whether second derivatives are needed.</param>
 internal sealed class LossDerivatives(LinearProblem problem, int capacity, bool withSecond)
 {
@@ -31,12 +29,12 @@ internal sealed class LossDerivatives(LinearProblem problem, int capacity, bool 
     /// <summary>The loss of each row, to about ten digits.</summary>
     public double[] Losses { get; } = Rows(1, capacity)[0];
 
-    /// <summary>The derivative of a row's loss by each function.</summary>
+    /// <summary>The derivative of a row's loss with respect to each function.</summary>
     public double[][] First { get; } = Rows(problem.Functions, capacity);
 
     /// <summary>
-    /// The square roots of the magnitudes of the second derivatives, for the pairs of functions that <see cref="Pairs"/> counts. Those by
-    /// two different functions are never positive.
+    /// The square roots of the magnitudes of the second derivatives, for each of the <see cref="Pairs"/>. Mixed derivatives are never
+    /// positive.
     /// </summary>
     public double[][] SecondRoots { get; } = Rows(withSecond ? Pairs(problem.Loss, problem.Functions).Length : 0, capacity);
 
@@ -125,7 +123,7 @@ internal sealed class LossDerivatives(LinearProblem problem, int capacity, bool 
         return ((Vector.AsVectorDouble(k) | whole) - whole) * 0.6931471805599453 + 2 * s * series;
     }
 
-    // Each is as long as whole vectors.
+    // Each array is padded to a multiple of the vector width.
     private static double[][] Rows(int count, int rows) => [.. Enumerable.Range(0, count).Select(_ => new double[(rows + 7) & ~7])];
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]

@@ -2,14 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Logistic regression with the penalty, defaults and answers of scikit-learn's <c>LogisticRegression</c>.</summary>
+/// <summary>Logistic regression with the penalty, defaults and results of scikit-learn's <c>LogisticRegression</c>.</summary>
 /// <remarks>
 /// The coefficients are those of the optimum; scikit-learn's default solver stops up to a thousandth before it. The target holds class
 /// numbers. See <see cref="ClassifierTraining"/> for the method and its limits.
 /// </remarks>
 internal sealed record LogisticRegressionTrainer
 {
-    /// <summary>How little the squares of the coefficients count beside the losses. Smaller values give smaller coefficients.</summary>
+    /// <summary>The inverse of the regularization strength. Smaller values give smaller coefficients.</summary>
     public double C { get; init; } = 1;
 
     /// <summary>Whether to fit an intercept, which has no penalty.</summary>
@@ -22,17 +22,17 @@ internal sealed record LogisticRegressionTrainer
 /// <summary>
 /// A linear support vector classifier with the loss (squared hinge), penalty and defaults of scikit-learn's <c>LinearSVC</c>.
 /// </summary>
-/// <remarks>As there, the intercept has a penalty, too, and several classes are each separated from all others.</remarks>
+/// <remarks>As in scikit-learn, the intercept is penalized too, and multiclass problems use one-vs-rest.</remarks>
 internal sealed record LinearSvcTrainer
 {
-    /// <summary>How little the squares of the coefficients count beside the losses. Smaller values give smaller coefficients.</summary>
+    /// <summary>The inverse of the regularization strength. Smaller values give smaller coefficients.</summary>
     public double C { get; init; } = 1;
 
     /// <summary>Whether to fit an intercept.</summary>
     public bool FitIntercept { get; init; } = true;
 
     /// <summary>
-    /// The weight of each class number, if any. As in scikit-learn, one of more than two classes has its weight only in its own function.
+    /// Optional weights by class number. As in scikit-learn, with more than two classes a weight applies only to its class's function.
     /// </summary>
     public double[]? ClassWeights { get; init; }
 
@@ -53,7 +53,7 @@ internal sealed record LinearSvcTrainer
 /// <param name="ClassWeights">See <see cref="LinearSvcTrainer.ClassWeights"/>.</param>
 internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool FitIntercept, double[]? ClassWeights = null)
 {
-    /// <summary>The most coefficients, intercepts included. A model's report holds them all, and must fit a message.</summary>
+    /// <summary>The limit on coefficients, including intercepts. A model's report holds them all and must fit in a message.</summary>
     public const int MaxCoefficients = 4_000_000;
 
     private const int HighestClass = 65_535;
@@ -84,7 +84,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
 
         private SliceFormat[] Formats => [.. Table.Columns.Select(range => SliceFormat.For(range))];
 
-        // A sample goes by row numbers, which are lost where rows without weight are left out.
+        // Sampling uses row numbers, which are lost when zero-weight rows are dropped.
         private bool CanSample => Table.Rows == Range.All.Rows;
 
         private int ClassCount => (int)Range.All.Target.Largest + 1;
@@ -102,7 +102,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             for (var row = 0; row < target.Length; row++)
                 classes[(int)target[row]] += weights is null ? 1 << WeightBits : (long)(weights[row] * factor) + 1;
 
-            // Moments only choose the scales in which Newton's method works: those of a sample do.
+            // The moments only set the scales for Newton's method, so a sample is enough.
             var moments = ColumnMoments.Compute(block, Formats, CanSample ? (int)Math.Clamp(Table.Rows / 1000, 1, 64) : 1);
             return new TableSums([.. moments.Sums, .. rows.Concat(classes).Select(sum => ExactSum.Shifted(sum, 0))]);
         }
@@ -121,11 +121,11 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
             if (problem.IsWide || Range.SparseWidth > 0)
                 return new WideScalePass(problem, Range);
 
-            // A sample without a rare class drives its intercept to where the curvature rounds to zero. Its rows may all lie together.
+            // A sample that misses a rare class, whose rows may be adjacent, drives its intercept to where the curvature rounds to zero.
             var rarest = RowsOfClasses(merged).Select(rows => rows.ToDouble(0)).Where(rows => rows > 0).Min();
             var sparsest = CanSample ? (int)Math.Clamp(rarest / SlicedColumns.Rows, 1, 16) : 1;
 
-            // Newton's method takes the fewest rounds, which is what counts where its passes are cheap.
+            // Newton's method needs the fewest rounds, which matters most when its passes are cheap.
             if (size < 12 || Table.Rows * size * size < 2_000_000)
                 return NewtonPass.From(problem, new double[size], Math.Min(sparsest, NewtonPass.SampleFor(Table.Rows, (int)size)));
             var sample = (int)Math.Clamp(Table.Rows / (1000 + 40 * size), 1, sparsest);
@@ -145,7 +145,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
                 ColumnMoments.From(merged, Formats), (range, moments) => ColumnScale.For(range, moments, Options.FitIntercept, Table.Rows));
             var factor = 1 / ((Range.Heaviest ?? 1) * classes.Max(OfClass));
 
-            // Beside classes without weight, scikit-learn keeps a function for each of the two others. That halves the penalty.
+            // If zero-weight classes leave only two, scikit-learn still keeps a function for each of them. That halves the penalty.
             var present = RowsOfClasses(merged).Count(rows => rows.ToDouble(0) > 0);
             var penalty = factor / Options.C / (loss == ClassifierLoss.Logistic && present > 2 ? 2 : 1);
             return new LinearProblem(loss, penalty, Options.FitIntercept, Table.Rows, classes, [.. scales])
@@ -155,7 +155,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
                 ClassWeights = Options.ClassWeights,
             };
 
-            // The most that a class weighs in any function.
+            // A class's maximum weight in any function.
             double OfClass(int number) => Math.Max(Options.ClassWeights?[number] ?? 1, classes.Length == 2 ? 0 : 1);
         }
     }

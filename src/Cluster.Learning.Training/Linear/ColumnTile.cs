@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Four columns that are read side by side, minus their centres. Beyond the table's last column, a tile repeats it.</summary>
+/// <summary>Four centered columns that are read together. The last tile is padded by repeating the table's last column.</summary>
 internal sealed class ColumnTile
 {
     public const int Width = 4;

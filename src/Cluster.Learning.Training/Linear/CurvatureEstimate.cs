@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>The second derivatives as L-BFGS estimates them: a first guess, corrected by the last steps.</summary>
+/// <summary>The L-BFGS estimate of the Hessian: an initial guess, corrected by recent steps.</summary>
 /// <param name="Diagonal">The guess, as the inverse diagonal that all functions share. Empty if there is a factor.</param>
-/// <param name="Factor">The guess, as Cholesky's factor of the true second derivatives at a nearby point.</param>
+/// <param name="Factor">The guess, as the Cholesky factor of the true Hessian at a nearby point.</param>
 /// <param name="Steps">The last steps, the oldest first.</param>
 internal sealed record CurvatureEstimate(double[] Diagonal, CholeskyFactor? Factor, CurvatureEstimate.Secant[] Steps)
 {
@@ -50,7 +50,7 @@ internal sealed record CurvatureEstimate(double[] Diagonal, CholeskyFactor? Fact
         return step;
     }
 
-    /// <summary>Divides by the first guess.</summary>
+    /// <summary>Applies the inverse of the initial guess.</summary>
     public double[] Divide(double[] values)
     {
         if (Factor is not null)

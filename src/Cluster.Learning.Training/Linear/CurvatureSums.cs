@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>The exact sums of the losses' second derivatives by the scaled coefficients.</summary>
+/// <summary>The exact sums of the losses' second derivatives with respect to the scaled coefficients.</summary>
 internal sealed class CurvatureSums
 {
     private readonly double[] _scaled = new double[SlicedColumns.Rows];

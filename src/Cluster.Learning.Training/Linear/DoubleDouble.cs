@@ -33,7 +33,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
 
     public static DoubleDouble operator /(DoubleDouble left, DoubleDouble right)
     {
-        // Long division: each quotient takes about 53 bits off the rest.
+        // Long division: each quotient removes about 53 bits from the remainder.
         var first = left.High / right.High;
         var rest = left - right * first;
         var second = rest.High / right.High;
@@ -46,7 +46,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
     public static DoubleDouble Sqrt(DoubleDouble value)
     {
         var root = Math.Sqrt(value.High);
-        // One step of Newton's method doubles the number of right bits.
+        // One Newton step doubles the number of correct bits.
         var rest = value - (DoubleDouble)root * root;
         var (sum, error) = QuickTwoSum(root, rest.High / (2 * root));
         return new DoubleDouble(sum, error);
@@ -59,7 +59,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
     /// <summary>Rounds <paramref name="value"/> times two to the power <paramref name="exponent"/>.</summary>
     public static DoubleDouble From(BigInteger value, int exponent = 0)
     {
-        // Of long integers, 120 bits are enough, and they fit a double's range.
+        // Keep the top 120 bits of a large integer. They are enough, and fit in a double's range.
         var surplus = (int)Math.Max(0, value.GetBitLength() - 120);
         value >>= surplus;
         var high = (double)value;
@@ -74,7 +74,7 @@ internal readonly record struct DoubleDouble(double High, double Low)
         return (sum, left - (sum - part) + (right - part));
     }
 
-    // Right where |left| >= |right|.
+    // Requires |left| >= |right|.
     private static (double Sum, double Error) QuickTwoSum(double left, double right)
     {
         var sum = left + right;

@@ -13,7 +13,7 @@ internal sealed class DoubleDoubleMatrix
     public DoubleDoubleMatrix(int size)
     {
         Size = size;
-        // Rows are as long as whole vectors, so that no operation needs a remainder loop.
+        // Rows are padded to a multiple of the vector width, so no operation needs a remainder loop.
         var length = (size + 7) & ~7;
         _high = [.. Enumerable.Range(0, size).Select(_ => new double[length])];
         _low = [.. Enumerable.Range(0, size).Select(_ => new double[length])];
@@ -27,7 +27,7 @@ internal sealed class DoubleDoubleMatrix
         set => (_high[row][column], _low[row][column]) = (value.High, value.Low);
     }
 
-    /// <summary>Exchanges two rows and the columns of the same numbers.</summary>
+    /// <summary>Swaps two rows and the corresponding columns.</summary>
     public void Exchange(int one, int other)
     {
         if (one == other)

@@ -2,15 +2,10 @@ using System.Numerics;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>
-/// Solves normal equations <c>A b = c</c>, where A is a symmetric matrix without negative eigenvalues, in about 106 bits.
-/// </summary>
+/// <summary>Solves the normal equations <c>A b = c</c> for a positive semidefinite A, with about 106 bits of precision.</summary>
 internal static class LeastSquares
 {
-    /// <summary>
-    /// Solves for coefficients in their own units. Where columns depend on each other and many solutions are equally good, takes the one
-    /// with the smallest sum of squares.
-    /// </summary>
+    /// <summary>Solves for coefficients in their own units. Returns the minimum-norm solution if columns are linearly dependent.</summary>
     /// <param name="matrix">A. Overwritten.</param>
     /// <param name="right">c.</param>
     /// <param name="exponents">Coefficient i is b_i times two to the power of minus this.</param>
@@ -20,7 +15,7 @@ internal static class LeastSquares
         var size = matrix.Size;
         var (values, units) = (new DoubleDouble[size], new int[size]);
 
-        // With a diagonal near one, all columns count alike, whatever they measure. Powers of two change no digit.
+        // Scale the diagonal to about one, so that the columns' units do not matter. Scaling by powers of two is exact.
         for (var i = 0; i < size; i++)
             units[i] = matrix[i, i].High > 0 ? (Math.ILogB(matrix[i, i].High) + 1) / 2 : 0;
         for (var i = 0; i < size; i++)
@@ -45,13 +40,12 @@ internal static class LeastSquares
         return coefficients;
     }
 
-    // Cholesky's R'R with the largest remaining diagonal first; row k of R replaces row k of the matrix. Returns the number of independent
-    // columns.
+    // Cholesky factorization R'R, pivoting on the largest remaining diagonal entry. R overwrites the matrix. Returns the rank.
     private static int Factorise(DoubleDoubleMatrix matrix, int[] order, int bits = 50)
     {
         var size = matrix.Size;
-        // A remaining diagonal is the square of a column's distance from the columns before it. Below this, the distance is rounding of the
-        // input.
+        // A remaining diagonal entry is a column's squared distance from the span of the previous columns. Below this threshold, the
+        // distance is only rounding error in the input.
         var negligible = Math.ScaleB(Math.Max(16, size), -2 * bits);
         for (var k = 0; k < size; k++)
         {
@@ -101,8 +95,8 @@ internal static class LeastSquares
         return solution;
     }
 
-    // Of all b with R b = z, where R has more columns than rows, the shortest is R' (R R')^-1 z: with R's columns in the units of the
-    // coefficients.
+    // When R has more columns than rows, the minimum-norm solution of R b = z is R' (R R')^-1 z. R's columns are first scaled to the units
+    // of the coefficients.
     private static DoubleDouble[] SmallestSolution(DoubleDoubleMatrix factor, int rank, DoubleDouble[] right, int[] units)
     {
         var size = factor.Size;

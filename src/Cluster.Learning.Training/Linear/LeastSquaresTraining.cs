@@ -4,8 +4,8 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Ordinary least squares, with the coefficients of scikit-learn's <c>LinearRegression</c>.</summary>
 /// <remarks>
-/// Where columns depend on each other (one-hot columns do), the coefficients with the smallest sum of squares are taken, as scikit-learn
-/// does. See <see cref="LeastSquaresTraining"/> for the method and its limits.
+/// If columns are linearly dependent, as one-hot columns are, the minimum-norm solution is used, as in scikit-learn. See
+/// <see cref="LeastSquaresTraining"/> for the method and its limits.
 /// </remarks>
 internal sealed record LinearRegressionTrainer
 {
@@ -16,7 +16,7 @@ internal sealed record LinearRegressionTrainer
     public TrainingStep<LinearModel> Start() => new LeastSquaresTraining(0, FitIntercept).Start();
 }
 
-/// <summary>Least squares with a penalty on the squares of the coefficients, as scikit-learn's <c>Ridge</c>.</summary>
+/// <summary>Least squares with an L2 penalty, like scikit-learn's <c>Ridge</c>.</summary>
 internal sealed record RidgeTrainer
 {
     /// <summary>Strength of the penalty. Larger values give smaller coefficients.</summary>
@@ -37,7 +37,7 @@ internal sealed record RidgeTrainer
 /// <param name="FitIntercept">Whether there is an intercept.</param>
 internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
 {
-    /// <summary>The most columns. Sums of their products take up to 0.35 GB for each block that is worked on.</summary>
+    /// <summary>The column limit. The sums of products take up to 0.35 GB for each block in progress.</summary>
     public const int MaxColumns = 2000;
 
     /// <summary>The first step of the training.</summary>
@@ -61,7 +61,7 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
             if (merged.Heaviest is not { } heaviest)
                 return new ProductPass(Options, Array.ConvertAll(ranges, range => SliceFormat.For(range)), null);
 
-            // Rows are multiplied by the roots of their weights. That rounds, and a constant column would vary unless it is zero.
+            // Multiplying rows by the square roots of their weights rounds, so a constant column would vary unless shifted to zero.
             double[] origins = [0, .. ranges[1..].Select(range => Options.FitIntercept ? Math.Clamp(0, range.Smallest, range.Largest) : 0)];
             var bounds = ranges.Zip(origins, (range, at) => Math.Max(range.Largest - at, at - range.Smallest) * Math.Sqrt(heaviest));
             return bounds.ToList() is var all && all.TrueForAll(double.IsFinite)
@@ -71,8 +71,8 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
     }
 
     /// <param name="Options">The settings.</param>
-    /// <param name="Formats">How the ones, the features and the target are cut.</param>
-    /// <param name="Origins">What is subtracted from each of them; null if the table has no weights.</param>
+    /// <param name="Formats">The slice formats of the column of ones, the features and the target.</param>
+    /// <param name="Origins">The offset subtracted from each of these columns; null if the table has no weights.</param>
     private sealed record ProductPass(LeastSquaresTraining Options, SliceFormat[] Formats, double[]? Origins) : Pass<LinearModel, TableSums>
     {
         protected override TableSums ComputeBlock(FeatureBlock block)
@@ -106,7 +106,7 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
         protected override TrainingStep<LinearModel> Next(TableSums merged)
         {
             var (features, target) = (Formats.Length - 2, Formats.Length - 1);
-            // Without weights, a one is 2^(-unit) in its slice. Dividing by it leaves the number of rows and the sums of the columns.
+            // Without weights, 1 is stored as 2^(-unit) in its slice. Dividing by that leaves the row count and the column sums.
             var (shift, unit) = Origins is null ? (-Formats[0].Unit, 0) : (0, Formats[0].Unit);
             var sums = new BigInteger[Formats.Length];
             for (var column = 0; column <= target; column++)
@@ -139,8 +139,8 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
             DoubleDouble Total(int i) => DoubleDouble.From(sums[i], Formats[i].Unit - unit) + weight * (Origins?[i] ?? 0);
         }
 
-        // With an intercept, the sum of the products of both columns' distances from their means, times the total weight: in integers, so
-        // that nothing cancels.
+        // With an intercept, returns the sum of products of the two centered columns, times the total weight. Integer arithmetic avoids
+        // cancellation errors.
         private BigInteger Centred(TableSums merged, BigInteger[] sums, int one, int other)
         {
             var product = Product(merged, one, other);

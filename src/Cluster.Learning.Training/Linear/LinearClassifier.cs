@@ -1,10 +1,10 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A model that decides by linear functions: one for two classes, positive for the second; else one for each class, of which the largest
-/// wins.
+/// A classifier with linear decision functions. Two classes share one function, which is positive for the second class. Otherwise each
+/// class has a function, and the largest value wins.
 /// </summary>
-/// <param name="Loss">What the model was trained with.</param>
+/// <param name="Loss">The loss that the model was trained with.</param>
 /// <param name="Classes">The class numbers that occurred in training, ascending.</param>
 /// <param name="Functions">The linear functions.</param>
 internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, LinearModel[] Functions)
@@ -15,7 +15,7 @@ internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, Line
     /// <summary>The value of each linear function for each row, as scikit-learn's <c>decision_function</c>.</summary>
     public double[][] Decide(FeatureBlock block) => [.. Functions.Select(function => function.Predict(block))];
 
-    /// <summary>The class number for each row. The first of equally good classes is taken.</summary>
+    /// <summary>The class number for each row. Ties go to the first class.</summary>
     public int[] Predict(FeatureBlock block)
     {
         var values = Decide(block);
@@ -33,9 +33,7 @@ internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, Line
         return predictions;
     }
 
-    /// <summary>
-    /// For each of <see cref="Classes"/>, the probability of each row to belong to it. Only logistic regression gives probabilities.
-    /// </summary>
+    /// <summary>Each row's probability for each of <see cref="Classes"/>. Only logistic regression supports this.</summary>
     public double[][] PredictProbabilities(FeatureBlock block)
     {
         if (Loss == ClassifierLoss.SquaredHinge)

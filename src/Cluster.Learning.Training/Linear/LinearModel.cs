@@ -17,8 +17,8 @@ internal sealed record LinearModel(double[] Coefficients, double Intercept)
     }
 
     /// <summary>
-    /// Computes the intercept plus the weighted sum of columns for the rows from <paramref name="start"/> on. Rows are computed side by
-    /// side and columns one after the other, so a row gives the same bits wherever it lies.
+    /// Computes the intercept plus the weighted sum of columns for the rows starting at <paramref name="start"/>. It vectorizes across rows
+    /// and adds columns in order, so a row's result does not depend on its position.
     /// </summary>
     public static void Combine(double[][] columns, int start, ReadOnlySpan<double> coefficients, double intercept, Span<double> results)
     {

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 /// Brings a column near mean 0 and variance 1, where Newton's method works best. The coefficients are scaled back in the end.
 /// </summary>
 /// <param name="Centre">Subtracted from each value.</param>
-/// <param name="Factor">Multiplies the difference: a power of two, which rounds nothing.</param>
+/// <param name="Factor">Multiplies the difference. It is a power of two, so the product is exact.</param>
 /// <param name="Bound">The largest magnitude of a scaled value.</param>
 /// <param name="Square">The mean square of the scaled values.</param>
 internal readonly record struct ColumnScale(double Centre, double Factor, double Bound, double Square)
@@ -28,11 +28,11 @@ internal readonly record struct ColumnScale(double Centre, double Factor, double
 }
 
 /// <summary>
-/// What a linear classifier minimises: the sum of the losses and half of <paramref name="Penalty"/> times the sum of the squared
+/// A linear classifier's objective: the sum of the losses plus half of <paramref name="Penalty"/> times the sum of the squared
 /// coefficients.
 /// </summary>
 /// <param name="Loss">The loss of a row.</param>
-/// <param name="Penalty">The weight of the squares.</param>
+/// <param name="Penalty">The strength of the L2 penalty.</param>
 /// <param name="FitIntercept">Whether functions have an intercept.</param>
 /// <param name="Rows">Number of rows of the table.</param>
 /// <param name="Classes">The class numbers that occur, ascending.</param>
@@ -40,7 +40,7 @@ internal readonly record struct ColumnScale(double Centre, double Factor, double
 internal sealed record LinearProblem(
     ClassifierLoss Loss, double Penalty, bool FitIntercept, long Rows, int[] Classes, ColumnScale[] Columns) : IKept
 {
-    /// <summary>How many of the last columns are sparse. Their factor is 1, and their common bound is that before centring.</summary>
+    /// <summary>The number of trailing sparse columns. Their factor is 1, and their shared bound applies before centering.</summary>
     public int SparseWidth { get; init; }
 
     /// <summary>Multiplies the weights of the rows, so that none exceeds 1. The penalty includes this factor.</summary>
@@ -125,7 +125,7 @@ internal sealed record LinearProblem(
     /// <param name="point">The coefficients.</param>
     /// <param name="gradient">The first derivatives of the losses.</param>
     /// <param name="curvature">Their second derivatives.</param>
-    /// <param name="share">The share of the rows whose losses were summed: the penalty gets the same weight beside them.</param>
+    /// <param name="share">The fraction of rows whose losses were summed. The penalty is scaled by the same fraction.</param>
     public void AddPenalty(double[] point, double[] gradient, SymmetricMatrix curvature, double share)
     {
         var penalty = Penalty * share;
@@ -187,6 +187,6 @@ internal sealed record LinearProblem(
         return sum;
     }
 
-    // How much the unscaled intercept grows with a scaled coefficient.
+    // The derivative of the unscaled intercept with respect to a scaled coefficient.
     private double Share(int column) => column == Columns.Length ? 1 : -Columns[column].Factor * Columns[column].Centre;
 }

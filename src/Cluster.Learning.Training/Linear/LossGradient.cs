@@ -3,17 +3,17 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>Sums the losses and their first derivatives at one point, each product rounded to a <see cref="ProductGrid"/>.</summary>
-/// <param name="Problem">What is minimised.</param>
-/// <param name="Dense">For each function, the coefficients of the centred columns, zeros up to a whole tile, and the intercept.</param>
+/// <param name="Problem">The objective to minimize.</param>
+/// <param name="Dense">For each function, the coefficients of the centered columns, zero-padded to full tiles, and the intercept.</param>
 /// <param name="Sparse">For each sparse feature, its coefficient in each function.</param>
 /// <param name="Bound">The largest derivative of a row that the grids allow. If a row exceeds it, the sums are meaningless.</param>
 /// <param name="Sample">One group of rows in this many is used.</param>
 internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, double[] Sparse, double Bound, int Sample)
 {
-    // Long enough for the processor to read ahead in each column.
+    // Long enough for the CPU to prefetch within each column.
     private const int Group = 1024;
 
-    /// <summary>Larger losses of a row count as this, which is enough to reject the point.</summary>
+    /// <summary>The cap on a row's loss. It is high enough to reject the point.</summary>
     public double Ceiling { get; init; } = 4 * Problem.Weight * Problem.Functions;
 
     /// <summary>Whether second derivatives are summed too, from one slice.</summary>
@@ -35,7 +35,7 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
             for (var i = 0; i < first; i++)
                 dense[function][i] = scaled[i] * columns[i].Factor;
 
-            // Centred rows would not be sparse, so the intercept takes their centres.
+            // Centering would destroy sparsity, so the centers are folded into the intercept.
             var intercept = scaled[^1];
             for (var i = first; i < columns.Length; i++)
             {
@@ -93,7 +93,7 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
         return new GradientSums(sums, terms, new TableSums(curvature?.ToArray() ?? []), loss, largest);
     }
 
-    /// <summary>The derivatives by the scaled coefficients, from the sums of all blocks.</summary>
+    /// <summary>The gradient with respect to the scaled coefficients, from the sums of all blocks.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public double[] Read(GradientSums merged)
     {
@@ -112,7 +112,7 @@ internal sealed record LossGradient(LinearProblem Problem, double[][] Dense, dou
         return gradient;
     }
 
-    // Those of the dense columns, then that of the intercept.
+    // The grids of the dense columns, followed by the intercept's.
     private ProductGrid[] Grids() =>
     [
         .. Problem.Columns.Take(Problem.DenseWidth).Select(column => ProductGrid.For(Bound * column.Bound / column.Factor, Group)),

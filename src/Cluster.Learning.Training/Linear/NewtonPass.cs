@@ -4,18 +4,18 @@ namespace Cluster.Learning.Training;
 /// One pass of Newton's method: the first and second derivatives of all losses at a trial point.
 /// </summary>
 /// <remarks>
-/// The gradient decides the answer and is summed from 41 bits of each value. The curvature only decides the way there, and 20 bits do.
-/// Where the method slows down, both get more.
+/// The gradient determines the result and is summed from 41 bits of each value. The Hessian only affects the path, so 20 bits are enough.
+/// Both get more bits if convergence slows.
 /// </remarks>
-/// <param name="Problem">What is minimised.</param>
+/// <param name="Problem">The objective to minimize.</param>
 /// <param name="Point">The last accepted point: for each function the coefficients of the scaled columns and the intercept.</param>
-/// <param name="Step">Where the method goes from there.</param>
-/// <param name="Fraction">The part of the step that this pass tries.</param>
-/// <param name="Slope">How the sum of the losses falls along the step at its start.</param>
-/// <param name="Size">The largest change of a coefficient by the whole step, beside the largest coefficient.</param>
-/// <param name="Precision">The number of slices for the curvature, and the least for the gradient.</param>
+/// <param name="Step">The full Newton step from that point.</param>
+/// <param name="Fraction">The fraction of the step that this pass tries.</param>
+/// <param name="Slope">The directional derivative of the objective at the start of the step.</param>
+/// <param name="Size">The largest change to a coefficient in the full step, relative to the largest coefficient.</param>
+/// <param name="Precision">The number of slices for the Hessian, and the minimum for the gradient.</param>
 /// <param name="Sample">
-/// One group of rows in this many is used: more than 1 only on the way to a good start for the pass over all rows.
+/// One group of rows in this many is used. Greater than 1 only while finding a starting point for the passes over all rows.
 /// </param>
 /// <param name="Number">Passes of Newton's method before this one.</param>
 internal sealed record NewtonPass(
@@ -30,16 +30,14 @@ internal sealed record NewtonPass(
     /// <inheritdoc/>
     public override double? Distance => double.IsFinite(Size) ? Size : null;
 
-    // A change of the sum of the losses that a double beside the number of rows does not show.
+    // A change in the total loss that is below double precision, relative to the total weight.
     private double Negligible => Math.ScaleB(Problem.Weight, -60);
 
     /// <summary>The pass that starts at a point.</summary>
     public static NewtonPass From(LinearProblem problem, double[] point, int sample) =>
         new(problem, point, new double[point.Length], 1, 0, double.PositiveInfinity, 1, sample, 0);
 
-    /// <summary>
-    /// A sixteenth of a long table leads near the optimum at a sixteenth of the time, if it has many rows for each coefficient.
-    /// </summary>
+    /// <summary>With many rows per coefficient, a sixteenth of the table gets close to the optimum in a sixteenth of the time.</summary>
     public static int SampleFor(long rows, int coefficients) => rows / SampledGroups >= 4096 + 50L * coefficients ? SampledGroups : 1;
 
     /// <inheritdoc/>
@@ -50,7 +48,7 @@ internal sealed record NewtonPass(
         var (columns, functions, width) = (Problem.Columns, Problem.Functions, Problem.Width);
         var derivatives = new LossDerivatives(Problem, SlicedColumns.Rows, withSecond: true);
 
-        // A last column of ones gives the derivatives by the intercepts.
+        // A final column of ones gives the derivatives with respect to the intercepts.
         var scaled = columns.Select(_ => new double[SlicedColumns.Rows]).Append([.. Enumerable.Repeat(1.0, SlicedColumns.Rows)]).ToArray();
         var formats = ChooseFormats(trial);
         var first = new SlicedColumns([.. Enumerable.Repeat(formats.First, functions)]);
@@ -86,7 +84,7 @@ internal sealed record NewtonPass(
         var trial = Trial();
         var (gradient, curvature) = Derivatives(merged, trial);
 
-        // The sum of the losses is convex. Where it clearly rises again along the step, the lowest point lies before the trial point.
+        // The objective is convex. If it is clearly rising at the trial point, the step has overshot the minimum.
         var slope = Product(gradient, Step);
         if (Size > 1e-6 && -Slope > Negligible && slope > -Slope / 4)
         {
@@ -109,10 +107,10 @@ internal sealed record NewtonPass(
         if (Sample > 1)
             return isFlat || Number >= MaxSampledPasses ? next.WithAllRows() : next;
 
-        // What is missing after this step is smaller by as much as this step is smaller than the last.
+        // Estimate the error after this step, assuming that steps keep shrinking at the same rate.
         var missing = double.IsFinite(Size) ? size * Math.Min(1, size / Size) : size;
         var isSlow = isFlat && size > Size / 4;
-        // Steps that no longer shrink are rounding, if they are tiny or if more bits did not help.
+        // Steps that stop shrinking are rounding noise if they are tiny or if more precision did not help.
         if (missing <= 1e-13 || (isSlow && (size < 1e-11 || (Precision == 3 && (size < 1e-9 || -next.Slope <= Negligible)))))
             return new Trained<LinearClassifier>(Problem.ToModel(next.Trial()));
         return isSlow ? next with { Precision = Math.Min(3, Precision + 1) } : next;
@@ -123,7 +121,7 @@ internal sealed record NewtonPass(
     private NewtonPass WithAllRows() =>
         this with { Point = Trial(), Step = new double[Step.Length], Fraction = 1, Slope = 0, Size = double.PositiveInfinity, Sample = 1 };
 
-    // How the first derivatives by the functions and the features are cut.
+    // The slice formats of the first derivatives and of the features.
     private (SliceFormat First, SliceFormat[] Features) ChooseFormats(double[] trial)
     {
         var bounds = Problem.Columns.Select(column => column.Bound).Append(1).ToArray();
@@ -139,7 +137,7 @@ internal sealed record NewtonPass(
         var isWide = Problem.Loss == ClassifierLoss.SquaredHinge;
         return (
             Format(LossDerivatives.LargestFirst(Problem.Loss, largest), isWide ? 3 : Math.Max(2, Precision)),
-            // Of a column whose largest value lies far out, the others need more bits.
+            // A column with an outlier needs more bits for its other values.
             [.. bounds.Select(bound => Format(bound, bound > 64 ? 3 : Math.Max(2, Precision)))]);
     }
 
@@ -159,7 +157,7 @@ internal sealed record NewtonPass(
         return trial;
     }
 
-    // Beside an outlier, few bits of a column's other values are left, and the steps go astray.
+    // Switches to full precision after many passes: an outlier leaves few bits for a column's other values, making steps inaccurate.
     private NewtonPass Following() => Number < MaxPasses
         ? this with { Number = Number + 1, Precision = Number < MaxRoughPasses ? Precision : 3 }
         : throw new InvalidOperationException(

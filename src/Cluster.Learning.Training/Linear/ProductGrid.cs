@@ -23,7 +23,7 @@ internal readonly record struct ProductGrid(double Offset)
     public long Round(double left, double right) =>
         BitConverter.DoubleToInt64Bits(Math.FusedMultiplyAdd(left, right, Offset)) - BitConverter.DoubleToInt64Bits(Offset);
 
-    /// <summary>Adds up values in units of the grid, each counted up to a ceiling.</summary>
+    /// <summary>Sums values in grid units, capping each at a ceiling.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public long Sum(ReadOnlySpan<double> values, double ceiling)
     {

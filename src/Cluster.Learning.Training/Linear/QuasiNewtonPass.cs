@@ -2,11 +2,11 @@ namespace Cluster.Learning.Training;
 
 /// <summary>One pass of L-BFGS, which needs only first derivatives.</summary>
 /// <remarks>
-/// A wide problem has nothing but such passes. Another one gets near the optimum with a sample and then with all rows, sums the second
-/// derivatives there, and finishes with them in a few passes. If that is slow, <see cref="NewtonPass"/> takes over.
+/// A wide problem uses only these passes. Other problems approach the optimum on a sample and then on all rows, compute the Hessian there,
+/// and use it to finish in a few passes. If convergence is slow, <see cref="NewtonPass"/> takes over.
 /// </remarks>
 /// <param name="Losses">The losses at the trial point.</param>
-/// <param name="Search">What only the driver needs.</param>
+/// <param name="Search">The line search state, which only the driver needs.</param>
 /// <param name="Number">Passes over the same rows before this one.</param>
 internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line? Search, int Number) : Pass<LinearClassifier, GradientSums>
 {
@@ -47,7 +47,7 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         var loss = (double)merged.Loss * Losses.LossGrid.Unit + Problem.AddPenalty(trial, gradient, 1.0 / Losses.Sample);
         Problem.Balance(gradient);
 
-        // The sum of the losses is convex. Where it clearly rises again along the step, the lowest point lies before the trial point.
+        // The objective is convex. If it is clearly rising at the trial point, the step has overshot the minimum.
         var (before, after) = (Lanes.Dot(line.Gradient, line.Step), Lanes.Dot(gradient, line.Step));
         if (before < 0 && after > 0 && (after > -0.9 * before || loss > line.Loss * (1 + 1e-9)))
         {
@@ -93,11 +93,11 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
         }
         Problem.Balance(step);
 
-        // A poor estimate gives short steps far from the optimum, too. The gradient shows that.
+        // A poor estimate gives short steps even far from the optimum, so check the gradient too.
         var size = Math.Max(Lanes.Largest(step), Losses.Sample * Lanes.Largest(curvature.Divide(gradient)));
         size /= Math.Max(1, Lanes.Largest(point));
 
-        // With a weak penalty, every plane that separates the classes has a tiny gradient. It must be small beside the loss, too.
+        // With a weak penalty, every separating plane has a tiny gradient. The gradient must also be small relative to the loss.
         if (Problem.IsWide && size <= WideTolerance)
             size = Math.Max(size, 1e-3 * gradient.Zip(point, (slope, value) => Math.Abs(slope * value)).Sum() / loss);
         return new Line(point, loss, gradient, step, size, curvature);
@@ -129,9 +129,9 @@ internal sealed record QuasiNewtonPass(LossGradient Losses, QuasiNewtonPass.Line
     /// <param name="Point">The last accepted point.</param>
     /// <param name="Loss">The sum of the losses and the penalty there.</param>
     /// <param name="Gradient">The gradient there.</param>
-    /// <param name="Step">Leads from there to the trial point.</param>
-    /// <param name="Size">The estimated distance of the accepted point from the optimum, beside the largest coefficient.</param>
-    /// <param name="Curvature">What is known of the second derivatives.</param>
+    /// <param name="Step">The step from there to the trial point.</param>
+    /// <param name="Size">The estimated distance from the accepted point to the optimum, relative to the largest coefficient.</param>
+    /// <param name="Curvature">The current estimate of the Hessian.</param>
     internal sealed record Line(double[] Point, double Loss, double[] Gradient, double[] Step, double Size, CurvatureEstimate Curvature)
     {
         public double[] Trial()

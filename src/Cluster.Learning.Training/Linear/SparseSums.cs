@@ -23,7 +23,7 @@ internal sealed record SparseSums(int Width, int Count, int[]? Features, long[] 
         return new SparseSums(rows.Width, count, features, sums);
     }
 
-    /// <summary>The same sums, with a place for every feature.</summary>
+    /// <summary>The same sums in dense form, with an entry for every feature.</summary>
     public SparseSums Expand() => Features is null ? this : new SparseSums(Width, Count, null, new long[Width * Count]).Add(this);
 
     /// <summary>The sums of both. It may reuse the memory of this instance.</summary>
@@ -41,7 +41,7 @@ internal sealed record SparseSums(int Width, int Count, int[]? Features, long[] 
         return all;
     }
 
-    // Returns the features that occur, and sets the place of each among them.
+    // Returns the features that occur, and stores each one's index in that list.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static int[] Number(int[] indices, Span<int> places)
     {

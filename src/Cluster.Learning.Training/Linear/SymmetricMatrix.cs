@@ -7,7 +7,7 @@ namespace Cluster.Learning.Training;
 /// <summary>A symmetric matrix of doubles, of which the upper triangle is kept.</summary>
 internal sealed class SymmetricMatrix(int size)
 {
-    // Rows are as long as whole vectors, so that no operation needs a remainder loop.
+    // Rows are padded to a multiple of the vector width, so no operation needs a remainder loop.
     private readonly double[][] _rows = [.. Enumerable.Range(0, size).Select(_ => new double[(size + 7) & ~7])];
 
     public int Size => size;
@@ -16,8 +16,8 @@ internal sealed class SymmetricMatrix(int size)
     public ref double this[int row, int column] => ref _rows[row][column];
 
     /// <summary>
-    /// Returns Cholesky's factor. Adds as little to the diagonal as is needed where the matrix is not positive definite. The result has the
-    /// same bits on every processor.
+    /// Returns the Cholesky factor. If the matrix is not positive definite, increases the diagonal as little as needed. The result is
+    /// bit-identical on every processor.
     /// </summary>
     public CholeskyFactor Factorise()
     {
@@ -31,7 +31,7 @@ internal sealed class SymmetricMatrix(int size)
         }
     }
 
-    /// <summary>The product of a vector, this matrix and the vector again.</summary>
+    /// <summary>The quadratic form v'Av.</summary>
     public double Along(double[] vector) =>
         _rows.Select((row, i) => vector[i] * (row[i] * vector[i] + 2 * Lanes.Dot(vector.AsSpan(i + 1), row.AsSpan(i + 1)))).Sum();
 
@@ -43,7 +43,7 @@ internal sealed class SymmetricMatrix(int size)
             factor[i][i] *= 1 + more;
         for (var k = 0; k < size; k++)
         {
-            // What is left of a column that depends on those before it is rounding.
+            // For a column that depends linearly on earlier ones, only rounding error remains.
             if (!(factor[k][k] > Math.ScaleB(_rows[k][k], -48)))
                 return null;
             var root = Math.Sqrt(factor[k][k]);

@@ -5,14 +5,14 @@ namespace Cluster.Learning.Training;
 /// share of every shard. Each epoch shuffles a shard within windows, so a table need not fit into memory.
 /// </summary>
 /// <param name="Rows">How many rows the table has.</param>
-/// <param name="Shards">How many shards.</param>
-/// <param name="StepsPerEpoch">How many steps take each row once.</param>
-/// <param name="RandomState">Decides the order.</param>
+/// <param name="Shards">The number of shards.</param>
+/// <param name="StepsPerEpoch">The number of steps in one pass over all rows.</param>
+/// <param name="RandomState">The seed for shuffling.</param>
 internal sealed record Batches(long Rows, int Shards, int StepsPerEpoch, uint RandomState)
 {
     public const int WindowRows = 16_384;
 
-    /// <summary>A shard's share of a step, as places in its shuffled windows.</summary>
+    /// <summary>A shard's rows for a step, as index ranges in its shuffled windows.</summary>
     public IEnumerable<(RowWindow Window, int From, int To)> Of(int step, int shard)
     {
         var (epoch, turn) = Math.DivRem(step, StepsPerEpoch);

@@ -4,47 +4,44 @@ using Cluster.Learning.Onnx;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>
-/// Computes with a neural network. It keeps no weights between calls. Features and outputs lie row after row. Safe for use by many threads
-/// at once.
-/// </summary>
+/// <summary>Runs a neural network. It keeps no weights between calls. Features and outputs are row-major. Thread-safe.</summary>
 internal interface INetwork : IDisposable
 {
     /// <summary>Whether a layer takes statistics over the rows of a call, and so cannot train on a single row.</summary>
     bool NormalizesRows { get; }
 
-    /// <summary>The first weights: those of a PyTorch file, or random ones if it is empty.</summary>
+    /// <summary>Creates the initial weights from a PyTorch file, or randomly if the file is empty.</summary>
     NetworkState Create(uint seed, ReadOnlyMemory<byte> stateDict);
 
-    /// <summary>The loss of some rows, and its gradient. The seed decides dropout.</summary>
+    /// <summary>Computes the loss of some rows and its gradient. The seed controls dropout.</summary>
     Gradient Differentiate(NetworkState state, float[] features, float[] targets, uint seed);
 
     /// <summary>For each row the predicted number, or the probability of each class.</summary>
     float[] Predict(NetworkState state, float[] features);
 
-    /// <summary>The weights as a file of PyTorch.</summary>
+    /// <summary>The weights as a PyTorch file.</summary>
     byte[] ToStateDict(NetworkState state);
 
     /// <summary>The first layer that <see cref="AddTo"/> cannot write; null if it can write all.</summary>
     string? FindLayerWithoutOnnx();
 
     /// <summary>
-    /// Adds the layers to a graph and returns their output. The features and the state (weights, then buffers) are parts of the graph in
-    /// single precision.
+    /// Adds the layers to a graph and returns their output. The features and the state (weights, then buffers) name single-precision
+    /// tensors in the graph.
     /// </summary>
     string AddTo(OnnxGraph graph, string features, string state);
 }
 
 /// <summary>A network as it is built for a table.</summary>
-/// <param name="Name">The name that the silos know it by.</param>
-/// <param name="Features">How many numbers it takes for each row.</param>
-/// <param name="Classes">How many classes it tells apart; 0 if it predicts a number.</param>
+/// <param name="Name">The name under which the network is registered.</param>
+/// <param name="Features">The number of inputs per row.</param>
+/// <param name="Classes">The number of classes; 0 for a regression.</param>
 internal sealed record NetworkShape(string Name, int Features, int Classes);
 
-/// <summary>All numbers of a network.</summary>
-/// <param name="Layout">The names and sizes of its tensors. A network with others cannot take this state.</param>
-/// <param name="Weights">The numbers that are trained.</param>
-/// <param name="Buffers">The others: running statistics and frozen parameters.</param>
+/// <summary>A network's weights and buffers.</summary>
+/// <param name="Layout">The names and shapes of its tensors. Only a network with the same layout can load this state.</param>
+/// <param name="Weights">The trainable parameters.</param>
+/// <param name="Buffers">Running statistics and frozen parameters.</param>
 internal sealed record NetworkState(string Layout, float[] Weights, float[] Buffers);
 
 /// <summary>A network that was added to a silo.</summary>

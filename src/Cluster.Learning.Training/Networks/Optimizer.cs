@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// An optimizer of PyTorch with its state. A step changes nothing in place: the state before it may still be on its way to another silo.
+/// A PyTorch-compatible optimizer with its state. It is immutable, because the previous state may still be in transit to another silo.
 /// </summary>
 internal abstract record Optimizer(double LearningRate, double WeightDecay)
 {
@@ -28,7 +28,7 @@ internal sealed record Sgd(double LearningRate, double WeightDecay, double Momen
     }
 }
 
-/// <summary>Kingma and Ba's Adam, with running <paramref name="Means"/> of the slopes and of their <paramref name="Squares"/>.</summary>
+/// <summary>Kingma and Ba's Adam, with running <paramref name="Means"/> of gradients and of their <paramref name="Squares"/>.</summary>
 internal sealed record Adam(double LearningRate, double WeightDecay, float[] Means, float[] Squares) : Optimizer(LearningRate, WeightDecay)
 {
     private const double Beta1 = 0.9;

@@ -1,15 +1,15 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>What some rows contribute to a step of a network.</summary>
+/// <summary>The contribution of some rows to a training step.</summary>
 /// <param name="Rows">How many rows there are.</param>
 /// <param name="Loss">The sum of their losses.</param>
-/// <param name="Values">The gradient of that sum by each weight.</param>
+/// <param name="Values">The gradient of that sum with respect to the weights.</param>
 /// <param name="Buffers">
-/// The network's buffers after these rows. Those of the first shard count, as in PyTorch's <c>DistributedDataParallel</c>.
+/// The network's buffers after these rows. The first shard's buffers are kept, as in PyTorch's <c>DistributedDataParallel</c>.
 /// </param>
 internal sealed record Gradient(int Rows, double Loss, float[] Values, float[] Buffers)
 {
-    /// <summary>Adds the rows of later shards, in the memory of this instance.</summary>
+    /// <summary>Adds the gradient of later shards, reusing this instance's array.</summary>
     public Gradient Add(Gradient later)
     {
         var (values, added) = (Values, later.Values);

@@ -2,7 +2,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Boosted trees as operations of ONNX, and back.</summary>
+/// <summary>Converts boosted trees to and from ONNX operators.</summary>
 /// <remarks>
 /// A split of categories becomes a chain of tests for equality that share the left child. The first test has the number of the split,
 /// and the others follow the nodes of the tree. The codes of categories are negated: with positive ones, ONNX Runtime takes seconds to
@@ -10,10 +10,10 @@ namespace Cluster.Learning.Onnx;
 /// </remarks>
 internal static class BoostingGraph
 {
-    /// <summary>The fewest bytes that a node takes in a file, on average over a tree.</summary>
+    /// <summary>A lower bound on the average size of a tree's nodes in a file.</summary>
     public const int FewestNodeBytes = 28;
 
-    /// <summary>The predicted number of each row, or its score for each class.</summary>
+    /// <summary>Adds the trees. The output is each row's predicted value, or its score for each class.</summary>
     public static string Add(OnnxGraph graph, string features, BoostedModel model)
     {
         var nodes = model.Trees.SelectMany(Flatten).ToList();
@@ -38,7 +38,7 @@ internal static class BoostingGraph
             OnnxAttribute.Of("n_targets", scores));
         var all = graph.Add("Add", [graph.Cast(sums, OnnxType.Double), graph.AddConstant(model.Loss.Baseline, scores)]);
 
-        // Of two classes the first one's score is zero.
+        // With two classes, the first one's score is zero.
         return model.Loss.Classes.Length == 2 ? graph.Add("Mul", [all, graph.AddConstant([0.0, 1.0], 2)]) : all;
     }
 

@@ -2,18 +2,18 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Linear models as operations of ONNX, in double precision: those for machine learning have single precision only.</summary>
+/// <summary>Writes linear models as double-precision ONNX operators. The ai.onnx.ml ones support only single precision.</summary>
 internal static class LinearGraph
 {
-    /// <summary>The predicted number of each row.</summary>
+    /// <summary>Adds a regressor. The output is each row's predicted value.</summary>
     public static string Add(OnnxGraph graph, string features, LinearModel model) => Combine(graph, features, [model]);
 
     /// <summary>
-    /// The place of each row's class among those of the training, and for logistic regression the probabilities of all of these.
+    /// Adds a classifier. The outputs are each row's index into the trained classes and, for logistic regression, their probabilities.
     /// </summary>
     public static (string Classes, string? Probabilities) Add(OnnxGraph graph, string features, LinearClassifier model)
     {
-        // Of two classes the first one's function is zero.
+        // With two classes, the first one's function is zero.
         var functions = model.Functions.Length == 1
             ? [new LinearModel(new double[model.Functions[0].Coefficients.Length], 0), model.Functions[0]]
             : model.Functions;

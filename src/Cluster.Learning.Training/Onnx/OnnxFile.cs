@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>What can be read from an ONNX file without running it.</summary>
+/// <summary>The metadata, constants and attributes of an ONNX file.</summary>
 internal sealed class OnnxFile
 {
     private readonly Dictionary<string, ProtoField> _constants = [];
@@ -12,10 +12,9 @@ internal sealed class OnnxFile
     {
     }
 
-    /// <summary>What the file says beside the model, by key.</summary>
     public Dictionary<string, string> Metadata { get; } = [];
 
-    /// <exception cref="InvalidDataException">This is no ONNX file.</exception>
+    /// <exception cref="InvalidDataException">The bytes are not an ONNX file.</exception>
     public static OnnxFile Read(byte[] bytes)
     {
         var file = new OnnxFile();
@@ -32,17 +31,17 @@ internal sealed class OnnxFile
         return isModel ? file : throw new InvalidDataException("This is not an ONNX file: it has no model.");
     }
 
-    /// <summary>The numbers of a constant that was added with a name.</summary>
+    /// <summary>The values of a named constant.</summary>
     public double[] Doubles(string name) => Constant<double>(name, OnnxType.Double);
 
     /// <inheritdoc cref="Doubles"/>
     public float[] Singles(string name) => Constant<float>(name, OnnxType.Single);
 
-    /// <summary>The whole numbers of an attribute, which only one operation of the model may have.</summary>
+    /// <summary>The integers of an attribute. Only one node in the model may have that attribute.</summary>
     public IEnumerable<int> Attribute(string name) =>
         Find(name).Where(field => field.Number == 8).SelectMany(field => field.Numbers).Select(number => (int)number);
 
-    /// <summary>The numbers of an attribute that is a tensor.</summary>
+    /// <summary>The values of a tensor attribute.</summary>
     public double[] AttributeDoubles(string name) => NumbersOf<double>(Find(name).First(field => field.Number == 5).Message);
 
     private static T[] NumbersOf<T>(IEnumerable<ProtoField> tensor)

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>The types of tensors, with ONNX' numbers.</summary>
+/// <summary>Tensor element types, numbered as in ONNX.</summary>
 internal enum OnnxType
 {
     Single = 1,
@@ -12,7 +12,7 @@ internal enum OnnxType
     Double = 11,
 }
 
-/// <summary>An ONNX model that is being written. Each part is named when it is added, and later parts refer to it by that name.</summary>
+/// <summary>Builds an ONNX model. Each tensor is named when it is added, and later nodes refer to it by that name.</summary>
 internal sealed class OnnxGraph
 {
     private const int Input = 11;
@@ -24,7 +24,7 @@ internal sealed class OnnxGraph
     private int _last;
     private bool _hasTexts;
 
-    /// <summary>A column that the model is given: one value for each row, or a tensor of some shape.</summary>
+    /// <summary>Adds an input column, with one value or one tensor of the given shape per row.</summary>
     public string AddInput(string name, OnnxType type, int[]? shape = null)
     {
         // Columns may lack a name, or share one.
@@ -34,11 +34,11 @@ internal sealed class OnnxGraph
         return name;
     }
 
-    /// <summary>Gives a part of the model to its users.</summary>
-    /// <param name="name">How users call it; a column may have the name already, and then it gets another one.</param>
-    /// <param name="part">The part.</param>
-    /// <param name="type">Its type.</param>
-    /// <param name="width">How many values it has for each row; null for one that is no list.</param>
+    /// <summary>Exposes a tensor as an output of the model.</summary>
+    /// <param name="name">The output's name. Underscores are appended if it is taken, for example by a column.</param>
+    /// <param name="part">The tensor's name.</param>
+    /// <param name="type">The element type.</param>
+    /// <param name="width">The number of values per row; null for a scalar.</param>
     public void AddOutput(string name, string part, OnnxType type, int? width)
     {
         while (!_names.Add(name))
@@ -47,10 +47,9 @@ internal sealed class OnnxGraph
         _graph.Message(Output, Value(name, type, width is { } columns ? [columns] : []));
     }
 
-    /// <summary>Numbers that the model knows.</summary>
     public string AddConstant(double[] values, params long[] shape) => AddConstant(NewName(), values, shape);
 
-    /// <summary>Numbers that are read back from the file by their name.</summary>
+    /// <summary>Adds a constant that can be read back from the file by name.</summary>
     public string AddConstant(string name, double[] values, params long[] shape) =>
         AddConstant(name, OnnxType.Double, MemoryMarshal.AsBytes(values.AsSpan()), shape);
 
@@ -73,13 +72,13 @@ internal sealed class OnnxGraph
         return name;
     }
 
-    /// <summary>Adds an operation of ONNX with one result.</summary>
+    /// <summary>Adds an operator with one output.</summary>
     public string Add(string operation, string[] inputs, params OnnxAttribute[] attributes) =>
         AddNode(operation, inputs, NewName(), attributes);
 
     public string Cast(string part, OnnxType type) => Add("Cast", [part], OnnxAttribute.Of("to", (long)type));
 
-    /// <summary>Adds an operation with several results.</summary>
+    /// <summary>Adds an operator with several outputs.</summary>
     public string[] AddMany(string operation, string[] inputs, int results, params OnnxAttribute[] attributes)
     {
         string[] names = [.. Enumerable.Range(0, results).Select(_ => NewName())];
@@ -87,7 +86,7 @@ internal sealed class OnnxGraph
         return names;
     }
 
-    /// <summary>Adds an operation of the domain for machine learning, of which the last result is used.</summary>
+    /// <summary>Adds an ai.onnx.ml operator and returns its last output.</summary>
     public string AddLearned(string operation, string input, int results, params OnnxAttribute[] attributes)
     {
         string[] names = [.. Enumerable.Range(0, results).Select(_ => NewName())];
@@ -107,11 +106,10 @@ internal sealed class OnnxGraph
         return name;
     }
 
-    /// <summary>The file.</summary>
-    /// <param name="metadata">What the file says beside the model, by key.</param>
+    /// <summary>Serializes the model with the given metadata.</summary>
     public byte[] ToFile(IReadOnlyDictionary<string, string> metadata)
     {
-        // Version 8 of the format with operations as of 2022, which ONNX Runtime reads from 1.12 on. Joining strings needs 1.17.
+        // IR version 8 with the opset of 2022 needs ONNX Runtime 1.12 or later. String concatenation needs 1.17.
         var file = new ProtoWriter().Number(1, _hasTexts ? 9 : 8).Text(2, "Cluster").Message(7, _graph)
             .Message(8, new ProtoWriter().Text(1, "").Number(2, _hasTexts ? 20 : 17))
             .Message(8, new ProtoWriter().Text(1, "ai.onnx.ml").Number(2, 3));
@@ -157,7 +155,7 @@ internal sealed class OnnxGraph
         return name;
     }
 
-    // Columns may be called anything, and are added first.
+    // Skips names that are taken: columns can have any name, and are added first.
     private string NewName()
     {
         string name;
@@ -168,7 +166,7 @@ internal sealed class OnnxGraph
     }
 }
 
-/// <summary>A setting of an operation.</summary>
+/// <summary>An attribute of an ONNX node.</summary>
 internal readonly record struct OnnxAttribute(ProtoWriter Content)
 {
     public static OnnxAttribute Of(string name, long value) => new(Begin(name, 2).Number(3, value));
@@ -190,6 +188,6 @@ internal readonly record struct OnnxAttribute(ProtoWriter Content)
     public static OnnxAttribute Of(string name, int count, IEnumerable<double> values) => new(Begin(name, 4).Message(
         5, new ProtoWriter().Numbers(1, [count]).Number(2, (long)OnnxType.Double).Text(8, name).Doubles(9, values)));
 
-    // The numbers of the types of attributes are those of ONNX.
+    // The type is a value of ONNX's AttributeType enum.
     private static ProtoWriter Begin(string name, long type) => new ProtoWriter().Text(1, name).Number(20, type);
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Finds the integer labels that a classifier of another program was trained with.</summary>
+/// <summary>Finds the integer labels of a classifier exported by another tool.</summary>
 internal static class OnnxLabels
 {
     /// <summary>The labels that an output can have, in the order of the model's scores; null if the graph does not list them.</summary>

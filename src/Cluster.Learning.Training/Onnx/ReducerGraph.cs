@@ -2,14 +2,14 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Principal components and clusters as operations of ONNX, in double precision.</summary>
+/// <summary>Writes PCA and k-means models as double-precision ONNX operators.</summary>
 /// <remarks>
-/// They give the cluster's bits, which Gemm and ReduceSum would not. The last bit decides between equally near centers, and at a threshold
-/// of boosting, which can be the value of a training row.
+/// The results are bit-identical to the silos', which Gemm and ReduceSum would not be. The last bit matters for ties between centers, and
+/// at a boosting threshold, which can equal the value of a training row.
 /// </remarks>
 internal static class ReducerGraph
 {
-    /// <summary>The features that a step makes.</summary>
+    /// <summary>Adds a pipeline step and returns its output features.</summary>
     public static string Add(OnnxGraph graph, string features, Reducer reducer)
     {
         if (reducer is not Projection pca)
@@ -26,7 +26,7 @@ internal static class ReducerGraph
         return (graph.Add("ArgMin", [squares], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0)), graph.Add("Sqrt", [squares]));
     }
 
-    // Center by center: all differences at once would take rows times centers times features of memory.
+    // One center at a time: holding all differences would take rows x centers x features of memory.
     private static string AddSquaredDistances(OnnxGraph graph, string features, Centroids model)
     {
         var columns = graph.Add("Transpose", [features]);

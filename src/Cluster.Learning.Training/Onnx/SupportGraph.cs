@@ -2,21 +2,21 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Support vector machines as operations of ONNX in double precision, and back.</summary>
+/// <summary>Converts support vector machines to and from double-precision ONNX operators.</summary>
 internal static class SupportGraph
 {
     private const string Vectors = "support vectors";
     private const string Intercepts = "intercepts";
 
-    /// <summary>The predicted number of each row.</summary>
-    /// <param name="graph">The model.</param>
-    /// <param name="features">The part with the features.</param>
-    /// <param name="width">How many features there are.</param>
-    /// <param name="model">What predicts.</param>
+    /// <summary>Adds a regressor. The output is each row's predicted value.</summary>
+    /// <param name="graph">The graph.</param>
+    /// <param name="features">The name of the feature tensor.</param>
+    /// <param name="width">The number of features.</param>
+    /// <param name="model">The regressor.</param>
     public static string Add(OnnxGraph graph, string features, int width, SupportVectorRegressor model)
     {
         var functions = model.Functions;
-        // Where all targets are nearly the same, no row supports anything. One that counts nothing stands in.
+        // If all targets are nearly equal, there are no support vectors. Use a placeholder with a zero coefficient.
         var isEmpty = functions.Vectors.Length == 0;
         var vectors = isEmpty ? [new double[width]] : functions.Vectors;
         var kernels = AddKernel(graph, features, functions.Kernel, vectors);
@@ -25,12 +25,12 @@ internal static class SupportGraph
         return graph.Add("Gemm", [kernels, coefficients, graph.AddConstant(Intercepts, functions.Intercepts, 1)]);
     }
 
-    /// <summary>The place of each row's class among those that have rows.</summary>
+    /// <summary>Adds a classifier. The output is each row's index into the classes that have training rows.</summary>
     /// <remarks>
-    /// Each class has its vectors, and for each of them a coefficient against each other class. So the file grows with the classes, and not
-    /// with their pairs.
+    /// Vectors are grouped by class, and each has a coefficient against every other class. The file therefore grows with the number of
+    /// classes, not with the number of pairs.
     /// </remarks>
-    /// <returns>The part of the graph, and in which order the file has the vectors.</returns>
+    /// <returns>The output's name, and the order of the vectors in the file.</returns>
     public static (string Classes, int[] Order) Add(OnnxGraph graph, string features, SupportVectorClassifier model)
     {
         var (functions, pairs, present) = (model.Functions, SupportVectorClassifier.Pairs(model.Rows), Present(model.Rows));
@@ -57,7 +57,7 @@ internal static class SupportGraph
         var all = graph.Add("Concat", sides, OnnxAttribute.Of("axis", 1));
         var turned = graph.Add("Transpose", [all], OnnxAttribute.Of("perm", [0, 2, 1]));
 
-        // The function of a pair of classes is positive for the first. It stands in the rows of both.
+        // A pair's decision function is positive for its first class. It appears in the matrix rows of both classes.
         var intercepts = new double[width * width];
         foreach (var (function, pair) in pairs.Index())
         {
@@ -73,7 +73,6 @@ internal static class SupportGraph
         return (graph.Add("ArgMax", [votes], OnnxAttribute.Of("axis", 1), OnnxAttribute.Of("keepdims", 0)), order);
     }
 
-    /// <summary>Reads a regression.</summary>
     public static SupportVectorRegressor ReadRegressor(OnnxFile file, Kernel kernel, int features)
     {
         SupportTerm[][] terms = [.. file.Doubles(Name(0)).Select(coefficient => new[] { new SupportTerm(0, coefficient) })];
@@ -86,7 +85,7 @@ internal static class SupportGraph
     /// <param name="kernel">Its kernel.</param>
     /// <param name="features">How many features it has.</param>
     /// <param name="rows">How many training rows each class had.</param>
-    /// <param name="order">In which order the file has the vectors. Sums are rounded in the order of the training.</param>
+    /// <param name="order">The order of the vectors in the file. The training order is restored so that sums round the same way.</param>
     public static SupportVectorClassifier ReadClassifier(OnnxFile file, Kernel kernel, int features, long[] rows, int[] order)
     {
         var (pairs, present) = (SupportVectorClassifier.Pairs(rows), Present(rows));

@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>A <see cref="Vocabulary"/> as operations of ONNX, with the rules of <see cref="WordReader"/>.</summary>
+/// <summary>Writes a <see cref="Vocabulary"/> as ONNX operators, following the rules of <see cref="WordReader"/>.</summary>
 internal static class TextGraph
 {
     /// <summary>Occurs in no term.</summary>
@@ -14,7 +14,7 @@ internal static class TextGraph
     private static readonly ILookup<Rune, Rune> Capitals = Enumerable.Range(0, 0x20000).Where(Rune.IsValid).Select(code => new Rune(code))
         .Where(letter => WordReader.Lower(letter) != letter).ToLookup(WordReader.Lower);
 
-    /// <summary>The features of a column of texts.</summary>
+    /// <summary>Adds the operators that turn a text column into features.</summary>
     public static string Add(OnnxGraph graph, string texts, Vocabulary vocabulary)
     {
         var rules = vocabulary.Rules;
@@ -36,7 +36,7 @@ internal static class TextGraph
         if (rules.Norm == RowNorm.None)
             return values;
 
-        // Unlike ReduceSum, CumSum adds in the order of training. The last bit decides at a threshold of a boosted tree.
+        // Unlike ReduceSum, CumSum adds in the same order as training. The last bit matters at a boosted tree's threshold.
         var addends = rules.Norm == RowNorm.L2 ? graph.Add("Mul", [values, values]) : values;
         var sum = Slice(graph, graph.Add("CumSum", [addends, graph.AddConstant([1L])]), -1, long.MaxValue, 1);
 
@@ -44,7 +44,7 @@ internal static class TextGraph
         return graph.Add("Div", [values, graph.Add("Max", [rules.Norm == RowNorm.L2 ? graph.Add("Sqrt", [sum]) : sum, one])]);
     }
 
-    // A runtime's logarithm can differ from ours in the last bit, so it computes only what exceeds a table.
+    // A runtime's logarithm can differ from ours in the last bit, so it is used only for counts beyond a lookup table.
     private static string Sublinear(OnnxGraph graph, string counts, Vocabulary vocabulary)
     {
         double[] table = [0, .. Enumerable.Range(1, ExactCounts).Select(vocabulary.Frequency)];

@@ -2,22 +2,22 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Trees as an operation of ONNX, and back.</summary>
+/// <summary>Converts trees to and from an ONNX tree ensemble.</summary>
 internal static class TreeGraph
 {
-    /// <summary>The fewest bytes that a node takes in a file: two doubles, its mode, and five integers.</summary>
+    /// <summary>The minimum size of a node in a file: two doubles, its mode, and five integers.</summary>
     public const int FewestNodeBytes = 32;
 
-    /// <summary>For each row the mean of what the trees say: the probability of each class, or a number.</summary>
+    /// <summary>Adds the trees. The output is their mean prediction for each row: class probabilities, or a value.</summary>
     public static string Add(OnnxGraph graph, string features, TreeModel model)
     {
         var isClassifier = model is TreeClassifier;
 
-        // Enumerated anew for each attribute: lists would take several times the memory of the file.
+        // Enumerated again for each attribute, because lists would take several times the memory of the file.
         var (nodes, leaves) = (Nodes(model), Leaves(model));
         var (count, leafCount) = (model.Trees.Sum(tree => tree.Nodes), leaves.Count());
 
-        // Trees compare numbers of single precision.
+        // Trees compare single-precision values.
         var single = graph.Add("Cast", [features], OnnxAttribute.Of("to", (long)OnnxType.Single));
         var compared = graph.Add("Cast", [single], OnnxAttribute.Of("to", (long)OnnxType.Double));
         var outputs = model.Trees[0].Outputs;
@@ -49,9 +49,9 @@ internal static class TreeGraph
             [graph.Add("Cast", [sums], OnnxAttribute.Of("to", (long)OnnxType.Double)), graph.AddConstant([(double)model.Trees.Length], 1)]);
     }
 
-    /// <summary>Reads the trees of a file. How mixed their nodes were is not in it.</summary>
+    /// <summary>Reads the trees of a file. The file does not store node impurities.</summary>
     /// <param name="file">The file.</param>
-    /// <param name="classes">How many classes they tell apart; 0 for trees that predict numbers.</param>
+    /// <param name="classes">The number of classes; 0 for regression trees.</param>
     public static DecisionTree[] Read(OnnxFile file, int classes)
     {
         var prefix = classes > 0 ? "class" : "target";
@@ -79,7 +79,7 @@ internal static class TreeGraph
         var leaves = file.Attribute($"{prefix}_treeids").Zip(file.Attribute($"{prefix}_nodeids"), file.Attribute($"{prefix}_ids"));
         foreach (var ((tree, node, output), value) in leaves.Zip(file.AttributeDoubles($"{prefix}_weights_as_tensor")))
         {
-            // Classes were counted: the rounding of their shares is undone.
+            // Recover the integer class counts from the stored fractions.
             trees[tree].Values[node * outputs + output] = classes > 0 ? Math.Round(value * trees[tree].Weights[node]) : value;
         }
         return trees;
@@ -97,7 +97,7 @@ internal static class TreeGraph
                 all += values[leaf.Number * outputs + output];
             for (var output = 0; output < outputs; output++)
             {
-                // Of two classes, ONNX Runtime takes a lone weight s for a margin, and answers [-s, s].
+                // With two classes, ONNX Runtime treats a single weight s as a margin and returns [-s, s].
                 var value = values[leaf.Number * outputs + output];
                 if (outputs <= 2 || value != 0)
                     yield return (leaf, output, model is TreeClassifier ? value / all : value);

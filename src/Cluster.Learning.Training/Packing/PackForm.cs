@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>How values of a declared type are written.</summary>
+/// <summary>Serializes values of one declared type.</summary>
 internal abstract class PackForm
 {
     private static readonly ConcurrentDictionary<Type, PackForm> Known = [];
@@ -46,7 +46,7 @@ internal abstract class PackForm
 
     private static PackForm Make(Type form, Type argument) => (PackForm)Activator.CreateInstance(form.MakeGenericType(argument))!;
 
-    // Whether values are bytes without references.
+    // Whether the type is a non-nullable value type without references.
     private static bool IsPlain(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null
         && !(bool)typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.IsReferenceOrContainsReferences))!.MakeGenericMethod(type).Invoke(
@@ -90,12 +90,12 @@ internal sealed class NullableForm(PackForm underlying) : PackForm
 }
 
 /// <summary>
-/// Arrays of numbers and the like, of any rank. The features of a row are part of many records: an array that comes again is written once.
+/// Arrays of unmanaged values, of any rank. A repeated array is written only once, because many records share a row's features.
 /// </summary>
 internal sealed class PlainArrayForm<T> : PackForm
     where T : struct
 {
-    // In the place of a rank.
+    // Written instead of the rank.
     private const byte Repeated = byte.MaxValue;
 
     public override void Write(PackWriter writer, object? value)
@@ -168,7 +168,7 @@ internal sealed class ArrayForm(Type element) : PackForm
     }
 }
 
-/// <summary>Lists, sets and dictionaries: the array of what is in them.</summary>
+/// <summary>Lists, sets and dictionaries, written as arrays of their elements.</summary>
 internal sealed class CollectionForm(Type element, Func<object, object> toArray, Func<object, object> fromArray) : PackForm
 {
     private readonly PackForm _array = Of(element.MakeArrayType());
@@ -199,7 +199,7 @@ internal sealed class CollectionForm(Type element, Func<object, object> toArray,
     public override object? Read(PackReader reader) => _array.Read(reader) is { } items ? fromArray(items) : null;
 }
 
-/// <summary>Records and other objects of trainings: their fields, and their type where it is not the declared one.</summary>
+/// <summary>Records and other objects, written as their fields, plus their type if it differs from the declared one.</summary>
 internal sealed class ObjectForm(Type declared) : PackForm
 {
     private enum Mark : byte
@@ -268,7 +268,7 @@ internal sealed class ObjectForm(Type declared) : PackForm
         return value;
     }
 
-    // A generic type is its definition and its arguments, all of them types of trainings.
+    // A generic type is written as its definition and its arguments, all of which must be packable types.
     private static void WriteType(PackWriter writer, Type type)
     {
         var arguments = type.GetGenericArguments();

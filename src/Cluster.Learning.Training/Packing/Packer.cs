@@ -7,12 +7,11 @@ using Cluster.Formats;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Serializes the plain data of a training (passes, their results, models, tables) field by field. Arrays of numbers are copied as they
-/// lie in memory.
+/// Serializes the plain data of a training (passes, their results, models, tables) field by field. Numeric arrays are copied as raw memory.
 /// </summary>
 /// <remarks>
-/// Only the build that wrote the bytes reads them: they live no longer than a training or a client's model. Only types of trainings are
-/// created, and none of their code runs.
+/// Only the build that wrote the bytes can read them, as they do not outlive a training or a client's model. Deserialization creates only
+/// training types, and runs none of their code.
 /// </remarks>
 /// <param name="host">The assembly that runs the trainings.</param>
 /// <param name="hostNamespaces">Its namespaces whose types may be packed.</param>
@@ -29,10 +28,10 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
     // Growing a new buffer in each of thousands of rounds would fill the large object heap.
     private MemoryStream? _spare;
 
-    /// <summary>The bytes of a value.</summary>
+    /// <summary>Serializes a value.</summary>
     /// <param name="value">The value.</param>
-    /// <param name="kept">Numbers the <see cref="IKept"/> objects of several messages to one reader; null to write them as others.</param>
-    /// <param name="known">How many of them the reader has: their content is left out.</param>
+    /// <param name="kept">Numbers the <see cref="IKept"/> objects across messages to one reader; null to always write them in full.</param>
+    /// <param name="known">How many of these objects the reader already has. Their content is omitted.</param>
     public byte[] ToBytes<T>(T value, KeptNumbers? kept = null, int known = 0)
         where T : notnull
     {
@@ -47,13 +46,13 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
         return bytes;
     }
 
-    /// <summary>The value of some bytes.</summary>
-    /// <param name="bytes">What <see cref="ToBytes"/> gave for a value of the same declared type.</param>
-    /// <param name="local">Gives the objects of this process that stand for <see cref="IProcessLocal"/> ones. By default new ones.</param>
-    /// <param name="kept">The <see cref="IKept"/> objects that earlier messages brought, by number. New ones are added.</param>
+    /// <summary>Deserializes a value.</summary>
+    /// <param name="bytes">The output of <see cref="ToBytes"/> for a value of the same declared type.</param>
+    /// <param name="local">Resolves this process's <see cref="IProcessLocal"/> objects. By default, new instances are created.</param>
+    /// <param name="kept">The <see cref="IKept"/> objects from earlier messages, by number. New ones are added.</param>
     /// <exception cref="OtherVersionException">Another version of this program wrote the bytes.</exception>
     /// <exception cref="NotKeptException">The bytes refer to an object that is not in <paramref name="kept"/>.</exception>
-    /// <exception cref="InvalidDataException">They are damaged.</exception>
+    /// <exception cref="InvalidDataException">The bytes are corrupt.</exception>
     public T FromBytes<T>(byte[] bytes, Func<Type, object>? local = null, Dictionary<int, object>? kept = null)
         where T : notnull
     {
@@ -67,7 +66,7 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
     /// <exception cref="NotSupportedException">The type may not be packed.</exception>
     internal FieldInfo[] FieldsOf(Type type) => _fields.GetOrAdd(type, static (type, packer) => packer.FindFields(type), this);
 
-    /// <summary>The type of a name that packed data contain.</summary>
+    /// <summary>Resolves a type name found in packed data.</summary>
     /// <exception cref="InvalidDataException">It does not exist, or may not be packed.</exception>
     internal Type Find(string name) => (Algorithms.GetType(name) ?? host.GetType(name) ?? Formats.GetType(name)) is { } type && Allows(type)
         ? type
@@ -91,10 +90,10 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
         || (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>));
 }
 
-/// <summary>An object that is not sent to other processes: each has one of its own, which it fills as it goes.</summary>
+/// <summary>An object that is never serialized. Each process has its own instance and populates it on demand.</summary>
 internal interface IProcessLocal;
 
-/// <summary>An object that many messages of a training refer to, and that does not change. Each reader gets its content once.</summary>
+/// <summary>An immutable object that many messages of a training refer to. Each reader receives its content once.</summary>
 internal interface IKept;
 
 /// <summary>The numbers of a training's <see cref="IKept"/> objects, in the order in which they were first sent.</summary>
@@ -105,7 +104,7 @@ internal sealed class KeptNumbers
     /// <summary>How many objects have a number.</summary>
     public int Count => _numbers.Count;
 
-    /// <summary>The number of an object, a new one if it has none.</summary>
+    /// <summary>Returns an object's number, assigning one if needed.</summary>
     public int Of(object kept)
     {
         if (_numbers.TryGetValue(kept, out var number))
@@ -121,7 +120,7 @@ internal sealed class NotKeptException() : Exception("An earlier message was los
 /// <summary>Thrown when another version of this program packed some bytes.</summary>
 internal sealed class OtherVersionException() : Exception("Another version of the silos made this.");
 
-/// <summary>Bytes that are being packed.</summary>
+/// <summary>The state of one serialization.</summary>
 internal sealed class PackWriter(Packer packer, Stream stream, KeptNumbers? kept, int known)
     : BinaryWriter(stream, System.Text.Encoding.UTF8, leaveOpen: true)
 {
@@ -138,23 +137,22 @@ internal sealed class PackWriter(Packer packer, Stream stream, KeptNumbers? kept
     public int? Repeated(Array array) => _arrays.TryAdd(array, _arrays.Count) ? null : _arrays[array];
 }
 
-/// <summary>Bytes that are being unpacked.</summary>
+/// <summary>The state of one deserialization.</summary>
 internal sealed class PackReader(Packer packer, byte[] bytes, int position, Func<Type, object> local, Dictionary<int, object> kept)
 {
     private int _position = position;
 
     public Packer Packer => packer;
 
-    /// <summary>The arrays that were read so far, for those that come again.</summary>
+    /// <summary>The arrays read so far, for resolving repeated references.</summary>
     public List<Array> Arrays { get; } = [];
 
     /// <summary>The kept objects by number.</summary>
     public Dictionary<int, object> Kept { get; } = kept;
 
-    /// <summary>The object of this process for an <see cref="IProcessLocal"/> type.</summary>
+    /// <summary>This process's instance of an <see cref="IProcessLocal"/> type.</summary>
     public object Local(Type type) => local(type);
 
-    /// <summary>The next bytes.</summary>
     public ReadOnlySpan<byte> Take(long length)
     {
         if (length < 0 || length > bytes.Length - _position)
@@ -166,7 +164,7 @@ internal sealed class PackReader(Packer packer, byte[] bytes, int position, Func
 
     public byte Byte() => Take(1)[0];
 
-    /// <summary>A number of elements, each of which takes at least a byte.</summary>
+    /// <summary>Reads and validates an element count. Each element takes at least one byte.</summary>
     public int Count()
     {
         var count = MemoryMarshal.Read<int>(Take(sizeof(int)));

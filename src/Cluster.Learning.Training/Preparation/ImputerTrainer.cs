@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>What <see cref="ImputerTrainer"/> puts in the place of missing values.</summary>
+/// <summary>How <see cref="ImputerTrainer"/> fills missing values.</summary>
 internal enum ImputerStrategy
 {
     /// <summary>The mean of the column's values.</summary>
@@ -10,7 +10,7 @@ internal enum ImputerStrategy
     Median,
 
     /// <summary>
-    /// The most frequent value, of several the smallest. Meant for columns with few distinct values: silos send all of them.
+    /// The most frequent value, or the smallest on a tie. Meant for columns with few distinct values, because silos send all of them.
     /// </summary>
     MostFrequent,
 
@@ -18,10 +18,10 @@ internal enum ImputerStrategy
     Constant,
 }
 
-/// <summary>Fills missing values, as scikit-learn's <c>SimpleImputer</c>.</summary>
+/// <summary>Fills missing values, like scikit-learn's <c>SimpleImputer</c>.</summary>
 internal sealed record ImputerTrainer
 {
-    /// <summary>What missing values are filled with. The default is the mean.</summary>
+    /// <summary>Defaults to the mean.</summary>
     public ImputerStrategy Strategy { get; init; }
 
     /// <summary>The value for <see cref="ImputerStrategy.Constant"/>.</summary>
@@ -69,13 +69,13 @@ internal sealed record ImputerTrainer
 }
 
 /// <summary>Thrown when columns have no value to fill the missing ones with.</summary>
-/// <param name="columns">Their places among the columns to fill.</param>
+/// <param name="columns">Their indexes among the columns to fill.</param>
 internal sealed class EmptyColumnsException(int[] columns) : Exception($"Columns {string.Join(", ", columns)} have no values.")
 {
     public int[] Columns { get; } = columns;
 }
 
-/// <summary>Puts <paramref name="Values"/> in the place of missing ones, by column.</summary>
+/// <summary>Replaces missing values with the column's entry in <paramref name="Values"/>.</summary>
 internal sealed record FittedImputer(double[] Values) : Transformer
 {
     /// <inheritdoc/>

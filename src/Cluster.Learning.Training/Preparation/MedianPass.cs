@@ -4,14 +4,14 @@ namespace Cluster.Learning.Training;
 /// Finds the median of each column without sorting: each of eight passes fixes eight more bits of the middle value, by counting the values
 /// that share those found so far.
 /// </summary>
-/// <param name="Middles">For each column the two middle values, which are the same place for an odd number of values.</param>
-/// <param name="Shift">The place of the bits that this pass finds.</param>
+/// <param name="Middles">The two middle values of each column. They coincide if the count is odd.</param>
+/// <param name="Shift">The position of the bits that this pass finds.</param>
 internal sealed record MedianPass(MedianPass.Sought[] Middles, int Shift) : Pass<FittedImputer, DigitCounts>
 {
     private const int DigitBits = 8;
 
-    /// <summary>One value that is looked for.</summary>
-    /// <param name="Prefix">Its leading bits, as far as they are known.</param>
+    /// <summary>The search state for one value.</summary>
+    /// <param name="Prefix">The leading bits found so far.</param>
     /// <param name="Rank">How many values with these leading bits are smaller.</param>
     internal readonly record struct Sought(ulong Prefix, long Rank);
 
@@ -57,13 +57,13 @@ internal sealed record MedianPass(MedianPass.Sought[] Middles, int Shift) : Pass
         for (var column = 0; column < medians.Length; column++)
         {
             var (lower, upper) = (FromOrdered(next[2 * column].Prefix), FromOrdered(next[2 * column + 1].Prefix));
-            // Halved before they are added where the sum would overflow.
+            // Halve first if the sum would overflow.
             medians[column] = double.IsFinite(lower + upper) ? (lower + upper) / 2 : lower / 2 + upper / 2;
         }
         return new Trained<FittedImputer>(new FittedImputer(medians));
     }
 
-    // Whole numbers in the same order as the doubles.
+    // Maps doubles to integers with the same sort order.
     private static ulong ToOrdered(double value)
     {
         var bits = BitConverter.DoubleToUInt64Bits(value);

@@ -1,21 +1,21 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// Replaces each column by one column for each of its values, which is 1 where the row has this value and else 0, as scikit-learn's
-/// <c>OneHotEncoder</c>. Missing values are refused: fill them first.
+/// Replaces each column with a 0/1 indicator column per distinct value, like scikit-learn's <c>OneHotEncoder</c>. Missing values are
+/// rejected, so fill them first.
 /// </summary>
 internal sealed record OneHotTrainer
 {
-    /// <summary>The most values of a column. More would be no categories but numbers.</summary>
+    /// <summary>A column with more distinct values than this is numeric rather than categorical.</summary>
     public const int MaxCategories = 10_000;
 
-    /// <summary>Whether a value that was not seen in training becomes zeros only. By default it is an error.</summary>
+    /// <summary>Whether a value not seen in training is encoded as all zeros. By default it is an error.</summary>
     public bool IgnoreUnknown { get; init; }
 
     /// <summary>The first step of the training.</summary>
     public TrainingStep<FittedEncoder> Start() => new RangePass(IgnoreUnknown);
 
-    /// <summary>The first step towards an encoder that <see cref="FittedEncoder.IsOrdinal"/>. Values may be missing.</summary>
+    /// <summary>Starts fitting an encoder with <see cref="FittedEncoder.IsOrdinal"/> set. Values may be missing.</summary>
     public static TrainingStep<FittedEncoder> StartOrdinal() => new CategoryPass(IgnoreUnknown: true, IsOrdinal: true);
 
     private sealed record RangePass(bool IgnoreUnknown) : Pass<FittedEncoder, TableRange>
@@ -49,10 +49,10 @@ internal sealed record OneHotTrainer
 }
 
 /// <summary>Makes a column for each of <paramref name="Categories"/>, which are ascending in each column.</summary>
-/// <remarks>If it <paramref name="IsOrdinal"/>, it replaces each value by its place among them instead, or by NaN.</remarks>
+/// <remarks>If <paramref name="IsOrdinal"/> is set, it instead replaces each value with its category index, or with NaN.</remarks>
 internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, bool IsOrdinal = false) : Transformer
 {
-    /// <summary>What an unknown category stands for, in a message.</summary>
+    /// <summary>Describes how an unknown category is treated, for messages.</summary>
     public string Unknown => IsOrdinal ? "a missing value" : "none of the known categories";
 
     /// <inheritdoc/>
@@ -86,7 +86,7 @@ internal sealed record FittedEncoder(double[][] Categories, bool IgnoreUnknown, 
 }
 
 /// <summary>Thrown when a row has a category that did not occur in training, or has none.</summary>
-/// <param name="column">The place of the column among those that are encoded.</param>
+/// <param name="column">The column's index among the encoded columns.</param>
 /// <param name="row">The number of the row over the whole table.</param>
 internal sealed class UnknownCategoryException(int column, long row)
     : Exception($"Column {column} has an unknown category in row {row}, both counted from 0.")

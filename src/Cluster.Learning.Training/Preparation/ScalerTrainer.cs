@@ -38,7 +38,7 @@ internal sealed record ScalerTrainer
                 [.. moments.Select(column => Options.WithDeviation ? Deviation(column) : 1)]));
         }
 
-        // Scikit-learn's test for columns that vary by rounding only: they are not divided.
+        // Scikit-learn's test for columns that vary only by rounding error. Such columns are not scaled.
         private static double Deviation(ColumnMoments column)
         {
             var epsilon = Math.ScaleB(1, -52);

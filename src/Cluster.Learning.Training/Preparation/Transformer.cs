@@ -3,12 +3,12 @@ namespace Cluster.Learning.Training;
 /// <summary>Makes new columns from those of a block, row by row.</summary>
 internal abstract record Transformer
 {
-    /// <summary>The block with other columns; rows and target stay.</summary>
+    /// <summary>Returns the block with transformed columns. The rows and the target are unchanged.</summary>
     public FeatureBlock Transform(FeatureBlock block) => block.Columns.Length == Inputs
         ? block with { Columns = TransformColumns(block.Columns, block.FirstRow) }
         : throw new ArgumentException($"These rows have {block.Columns.Length} columns; {Inputs} were seen before.", nameof(block));
 
-    /// <summary>Number of columns that it was made for.</summary>
+    /// <summary>The number of columns that the transformer was fitted on.</summary>
     protected abstract int Inputs { get; }
 
     /// <summary>Makes the new columns.</summary>

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 /// The generator behind <c>numpy.random.RandomState(seed)</c>: MT19937 with numpy's way to draw integers below a bound.
 /// The same seed gives the numbers that numpy gives, so that splits, bootstraps and trees are those of scikit-learn.
 /// </summary>
-/// <remarks>Not safe for several threads. Not for secrets.</remarks>
+/// <remarks>Not thread-safe, and not cryptographically secure.</remarks>
 internal sealed class MersenneTwister
 {
     private const int Length = 624;
@@ -46,7 +46,7 @@ internal sealed class MersenneTwister
         if (largest == 0)
             return 0;
 
-        // Draws of as many bits as the largest number has, until one is small enough.
+        // Rejection sampling: draw as many bits as the largest value has, until the result is in range.
         var mask = ulong.MaxValue >> BitOperations.LeadingZeroCount(largest);
         while (true)
         {

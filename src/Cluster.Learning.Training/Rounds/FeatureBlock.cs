@@ -25,8 +25,8 @@ internal sealed record FeatureBlock(long FirstRow, double[][] Columns, double[] 
     public int Width => Columns.Length + (Sparse?.Width ?? 0);
 
     /// <summary>
-    /// The rows in groups that stay in the processor's cache, or one group in <paramref name="sample"/>. They are counted over the whole
-    /// table: a sample holds the same rows however it is cut.
+    /// Returns the rows in cache-sized groups, or one group in <paramref name="sample"/>. Groups are numbered over the whole table, so a
+    /// sample does not depend on block boundaries.
     /// </summary>
     public IEnumerable<(int Start, int Rows)> Groups(int sample = 1, int size = SlicedColumns.Rows)
     {

@@ -2,14 +2,14 @@ using System.Runtime.ExceptionServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Runs a training over blocks that lie in this process.</summary>
+/// <summary>Runs a training over blocks in this process.</summary>
 internal static class LocalTraining
 {
     /// <summary>Runs passes until the model is trained.</summary>
     /// <param name="step">The first step.</param>
     /// <param name="blocks">All blocks of the table, in any order.</param>
-    /// <param name="threads">How many blocks are worked on at once. The model does not depend on it.</param>
-    /// <param name="cancellationToken">Ends the training between two blocks.</param>
+    /// <param name="threads">The number of blocks processed in parallel. It does not affect the model.</param>
+    /// <param name="cancellationToken">Cancels the training between blocks.</param>
     public static TModel Run<TModel>(
         TrainingStep<TModel> step, IReadOnlyCollection<FeatureBlock> blocks, int threads = 1, CancellationToken cancellationToken = default)
     {
@@ -38,7 +38,7 @@ internal static class LocalTraining
         }
         catch (AggregateException error)
         {
-            // Callers expect the error of a block itself, as from a training on one thread.
+            // Callers expect the block's own exception, as in a single-threaded training.
             ExceptionDispatchInfo.Throw(error.InnerExceptions[0]);
         }
         return merged!;

@@ -60,7 +60,7 @@ internal sealed record TableRange(long Rows, ColumnRange[] Columns, ColumnRange 
     }
 }
 
-/// <summary>Thrown when a training meets a value that it cannot use.</summary>
+/// <summary>Thrown when training encounters a missing or infinite value.</summary>
 /// <param name="column">Index of the feature; null for the target.</param>
 /// <param name="row">Number of the row over the whole table.</param>
 /// <param name="isMissing">Whether the value is missing; otherwise it is infinite.</param>

@@ -5,8 +5,8 @@ namespace Cluster.Learning.Training;
 /// <see cref="Trained{TModel}"/>.
 /// </summary>
 /// <remarks>
-/// A step is plain, immutable data and holds all that the rest of the training needs. So a pass may be repeated, and whoever has the newest
-/// step can go on from it.
+/// A step is plain, immutable data with all the state that the rest of the training needs. A pass can therefore be retried, and any driver
+/// can resume from the latest step.
 /// </remarks>
 internal abstract record TrainingStep<TModel> : TrainingStep;
 
@@ -23,13 +23,13 @@ internal abstract record TrainingStep
 /// <summary>How another silo keeps a step, in case the driver dies.</summary>
 internal enum StepNote
 {
-    /// <summary>Beside the earlier steps.</summary>
+    /// <summary>Stored in addition to the earlier steps.</summary>
     Append,
 
-    /// <summary>In place of the earlier steps, which would fill its memory.</summary>
+    /// <summary>Replaces the earlier steps, which would otherwise fill the silo's memory.</summary>
     Replace,
 
-    /// <summary>Not at all: sending the step costs more than repeating it.</summary>
+    /// <summary>Not stored, because sending the step costs more than recomputing it.</summary>
     Skip,
 }
 
@@ -41,10 +41,10 @@ internal sealed record Trained<TModel>(TModel Model) : TrainingStep<TModel>;
 /// </summary>
 internal abstract record Pass<TModel> : TrainingStep<TModel>
 {
-    /// <summary>This pass without what only <see cref="Complete"/> needs.</summary>
+    /// <summary>This pass without the state that only <see cref="Complete"/> needs.</summary>
     public virtual Pass<TModel> ForSilos => this;
 
-    /// <summary>About how many passes that read each value once take as long. A costly pass is worth more silos.</summary>
+    /// <summary>The approximate cost relative to a pass that reads each value once. A costly pass justifies more silos.</summary>
     public virtual int Cost => 1;
 
     /// <summary>Computes the partial result of one block, which depends on nothing but this pass and the block's rows.</summary>
@@ -75,8 +75,7 @@ internal abstract record Pass<TModel, TPartial> : Pass<TModel>
 internal abstract record Partial
 {
     /// <summary>
-    /// The result for the blocks of both. Merging is exact: neither order nor grouping changes a bit. It may reuse the memory of this
-    /// instance.
+    /// Combines two results. Merging is exact, so neither order nor grouping affects the result. It may reuse this instance's memory.
     /// </summary>
     public abstract Partial Merge(Partial other);
 }

@@ -1,15 +1,15 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>How the scores of single classes become one.</summary>
+/// <summary>How per-class scores are averaged.</summary>
 internal enum Average
 {
     /// <summary>The mean over classes: rare ones count as much as common ones.</summary>
     Macro,
 
-    /// <summary>The score of all decisions together.</summary>
+    /// <summary>The score over all predictions together.</summary>
     Micro,
 
-    /// <summary>The mean over classes, weighted with their rows.</summary>
+    /// <summary>The mean over classes, weighted by row count.</summary>
     Weighted,
 }
 
@@ -32,7 +32,7 @@ internal sealed class ConfusionMatrix
     /// <summary>How many rows of class <paramref name="truth"/> were predicted as class <paramref name="predicted"/>.</summary>
     public long this[int truth, int predicted] => _counts[truth, predicted];
 
-    /// <summary>The share of right predictions.</summary>
+    /// <summary>The fraction of correct predictions.</summary>
     public double Accuracy => (double)Right / Rows;
 
     private long Rows => _counts.Cast<long>().Sum();
@@ -40,8 +40,8 @@ internal sealed class ConfusionMatrix
     private long Right => Enumerable.Range(0, Classes).Sum(number => _counts[number, number]);
 
     /// <summary>Counts the predictions of some rows.</summary>
-    /// <param name="truth">The class numbers that the rows have.</param>
-    /// <param name="predicted">The class numbers that a model gave them.</param>
+    /// <param name="truth">The true class numbers.</param>
+    /// <param name="predicted">The predicted class numbers.</param>
     /// <param name="classes">Number of classes; all numbers are below it.</param>
     public static ConfusionMatrix Of(ReadOnlySpan<int> truth, ReadOnlySpan<int> predicted, int classes)
     {
@@ -53,7 +53,6 @@ internal sealed class ConfusionMatrix
         return new ConfusionMatrix(counts);
     }
 
-    /// <summary>The counts of both.</summary>
     public ConfusionMatrix Merge(ConfusionMatrix other)
     {
         var counts = (long[,])_counts.Clone();
@@ -65,7 +64,7 @@ internal sealed class ConfusionMatrix
         return new ConfusionMatrix(counts);
     }
 
-    /// <summary>The scores of one class; a share of no rows is 0.</summary>
+    /// <summary>The scores of one class. A score with a zero denominator is 0.</summary>
     public ClassScores Score(int number) => Score(_counts[number, number], PredictedAs(number), RowsOf(number));
 
     /// <summary>The scores of all classes that occur among rows or predictions.</summary>

@@ -3,11 +3,11 @@ namespace Cluster.Learning.Training;
 /// <summary>Scores of predicted probabilities.</summary>
 internal static class ProbabilityScores
 {
-    /// <summary>How far the two rates of a curve move together before it gets another point.</summary>
+    /// <summary>The minimum change in the sum of the two rates between points of a curve.</summary>
     private const double CurveStep = 0.005;
 
     /// <summary>The sum whose mean is scikit-learn's <c>log_loss</c>. A probability of zero counts as 2^-52.</summary>
-    /// <param name="truth">For each row the place of its class. A place beyond the classes has the probability zero.</param>
+    /// <param name="truth">The class index of each row. An index beyond the classes has probability zero.</param>
     /// <param name="probabilities">For each class the probability of each row.</param>
     public static ExactTotal LogLoss(ReadOnlySpan<int> truth, double[][] probabilities)
     {
@@ -21,7 +21,7 @@ internal static class ProbabilityScores
         return total;
     }
 
-    /// <summary>How well scores tell a class from the others. Null unless there are rows of both kinds. Sorts the arrays.</summary>
+    /// <summary>Measures how well scores separate a class from the rest. Returns null if either array is empty. Sorts both.</summary>
     /// <param name="positives">The scores of the rows of the class.</param>
     /// <param name="negatives">The scores of the other rows.</param>
     public static ClassRanking? Rank(double[] positives, double[] negatives)
@@ -63,5 +63,5 @@ internal static class ProbabilityScores
 /// <summary>Scikit-learn's <c>roc_auc_score</c> and <c>average_precision_score</c>, and some points of their curves.</summary>
 internal sealed record ClassRanking(double RocAuc, double AveragePrecision, List<RankedPoint> Points);
 
-/// <summary>The outcome of taking all rows from a threshold up for the class.</summary>
+/// <summary>The result of predicting the class for all rows that score at least the threshold.</summary>
 internal readonly record struct RankedPoint(double Threshold, double FalsePositiveRate, double Recall, double Precision);

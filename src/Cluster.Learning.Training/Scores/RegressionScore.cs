@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>How far predicted numbers are off. Sums are exact: the scores of merged parts are those of the table, bit for bit.</summary>
+/// <summary>Regression error metrics. Sums are exact, so merged parts give bit-identical scores to the whole table.</summary>
 internal sealed class RegressionScore
 {
     private readonly ExactTotal _truths = new();
@@ -12,10 +12,8 @@ internal sealed class RegressionScore
     /// <summary>How many rows were predicted.</summary>
     public long Rows => _rows;
 
-    /// <summary>The mean of the squared errors.</summary>
     public double MeanSquaredError => _squaredErrors.Mean(_rows);
 
-    /// <summary>The mean of the errors' magnitudes.</summary>
     public double MeanAbsoluteError => _errors.Mean(_rows);
 
     /// <summary>

@@ -12,10 +12,10 @@ internal static class Splits
     /// <param name="rows">Number of rows of the table.</param>
     /// <param name="seed">The <c>random_state</c>; null to test with the last rows (<c>shuffle=False</c>).</param>
     /// <param name="testSize">
-    /// Below 1 the share of rows to test with, else their number. By default what <paramref name="trainSize"/> leaves, or a quarter.
+    /// The fraction of test rows if below 1, otherwise their count. Defaults to the rest after <paramref name="trainSize"/>, or a quarter.
     /// </param>
-    /// <param name="trainSize">Below 1 the share of rows to train on, else their number. By default all other rows.</param>
-    /// <param name="classes">If given, both parts have as much of each class as the table: <c>stratify</c>.</param>
+    /// <param name="trainSize">The fraction of training rows if below 1, otherwise their count. Defaults to all other rows.</param>
+    /// <param name="classes">If given, both parts keep the table's class proportions: <c>stratify</c>.</param>
     public static RowSplit TrainTest(
         int rows, uint? seed, double? testSize = null, double? trainSize = null, IReadOnlyList<int>? classes = null)
     {
@@ -26,7 +26,7 @@ internal static class Splits
         return classes is null ? Shuffled(random, rows, train, test) : Stratified(random, rows, train, test, classes);
     }
 
-    /// <summary>Divides rows several times, each time anew: <c>ShuffleSplit</c>. Without sizes, a tenth is tested with.</summary>
+    /// <summary>Makes several independent random splits: <c>ShuffleSplit</c>. The test size defaults to a tenth.</summary>
     public static RowSplit[] Shuffle(int rows, uint seed, int count = 10, double? testSize = null, double? trainSize = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
@@ -38,7 +38,7 @@ internal static class Splits
         return splits;
     }
 
-    /// <summary>Divides rows into folds, each of which is tested with once: <c>KFold</c>, with <c>shuffle</c> if there is a seed.</summary>
+    /// <summary>Divides rows into folds, each used once for testing: <c>KFold</c>, with <c>shuffle</c> if there is a seed.</summary>
     public static RowSplit[] Folds(int rows, int folds = 5, uint? seed = null)
     {
         CheckFolds(rows, folds);
@@ -47,7 +47,7 @@ internal static class Splits
         var next = 0;
         for (var fold = 0; fold < folds; fold++)
         {
-            // The first folds take a row more each if the rows do not come out even.
+            // The first folds get one extra row each if the rows do not divide evenly.
             for (var end = next + rows / folds + (fold < rows % folds ? 1 : 0); next < end; next++)
                 foldOf[order[next]] = fold;
         }
@@ -55,12 +55,12 @@ internal static class Splits
     }
 
     /// <summary>
-    /// Divides rows into folds with as much of each class as the table has: <c>StratifiedKFold</c>, with <c>shuffle</c> if there is a seed.
+    /// Divides rows into folds that keep the class proportions: <c>StratifiedKFold</c>, with <c>shuffle</c> if there is a seed.
     /// </summary>
     public static RowSplit[] StratifiedFolds(IReadOnlyList<int> classes, int folds = 5, uint? seed = null)
     {
         CheckFolds(classes.Count, folds);
-        // Classes count in the order in which they first occur.
+        // Classes are ordered by first occurrence.
         var rowsOf = classes.Select((number, row) => (number, row)).GroupBy(pair => pair.number, pair => pair.row)
             .Select(group => group.ToArray()).ToArray();
         if (rowsOf.All(rows => rows.Length < folds))
@@ -71,7 +71,7 @@ internal static class Splits
         var first = 0;
         foreach (var rows in rowsOf)
         {
-            // Were all rows sorted by class and dealt out in turn, this class would begin at the fold of its first row.
+            // Assign folds round-robin over the rows sorted by class, so each class continues where the previous one stopped.
             var dealt = Enumerable.Range(first, rows.Length).Select(place => place % folds).Order().ToArray();
             first += rows.Length;
             var order = random?.Permutation(rows.Length);
@@ -148,8 +148,7 @@ internal static class Splits
         return new RowSplit(mixedTrain, [.. random.Permutation(test).Select(place => testRows[place])]);
     }
 
-    // Shares out a number of rows in proportion to the classes' rows. What rounding down leaves goes to the largest remainders, equal ones
-    // by lot.
+    // Allocates rows in proportion to the class sizes by the largest remainder method. Ties are broken randomly.
     private static int[] Share(int[] counts, int rows, MersenneTwister random)
     {
         var total = counts.Sum();

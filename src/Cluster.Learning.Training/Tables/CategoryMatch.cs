@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Finds the category that a value means: true for True, and 1067 for 01067 unless another category is that number, too.</summary>
+/// <summary>Matches a value to a category: true matches True, and 1067 matches 01067 unless the match is ambiguous.</summary>
 internal sealed partial class CategoryMatch
 {
     private readonly Dictionary<string, int> _exact = [];
@@ -23,7 +23,7 @@ internal sealed partial class CategoryMatch
     public int IndexOf(string text) =>
         _exact.TryGetValue(text, out var index) || (Meaning(text) is { } meaning && _meant.TryGetValue(meaning, out index)) ? index : -1;
 
-    // Only integers are compared as numbers, and by their digits: 1.10 is another version than 1.1, and a double would merge long ids.
+    // Only integers are compared numerically, and by their digits: versions 1.10 and 1.1 differ, and a double would merge long IDs.
     private static object? Meaning(string text) =>
         bool.TryParse(text, out var truth) ? truth
         : Integer().Match(text) is { Success: true } match ? match.Groups[1].Value + match.Groups[2].Value

@@ -3,7 +3,7 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Collects what the fields of a column are, in one part of a table.</summary>
+/// <summary>Profiles the fields of a column in one part of a table.</summary>
 internal sealed class ColumnCounter(CsvSettings settings)
 {
     /// <summary>Fields up to this length are looked up without making a string.</summary>
@@ -43,10 +43,10 @@ internal sealed class ColumnCounter(CsvSettings settings)
     }
 }
 
-/// <summary>Turns the fields of a column into numbers: a category into its place in the sorted list, a missing value into NaN.</summary>
+/// <summary>Converts a column's fields to numbers: a category to its index in the sorted list, a missing value to NaN.</summary>
 /// <param name="column">The column.</param>
-/// <param name="file">The place of the file in the table.</param>
-/// <param name="settings">What the user says of the files.</param>
+/// <param name="file">The file's index in the table.</param>
+/// <param name="settings">The user's CSV settings.</param>
 internal sealed class ColumnLoader(SourceColumn column, int file, CsvSettings settings)
 {
     private readonly FeatureText? _numbers = column.Kind == SourceColumnKind.Number ? column.Forms[file] : null;

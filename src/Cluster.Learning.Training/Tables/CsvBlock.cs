@@ -4,16 +4,16 @@ using Cluster.Formats;
 namespace Cluster.Learning.Training;
 
 /// <summary>Consecutive rows of a file. A row that ends early has no values in its last columns.</summary>
-/// <param name="Text">The text that begins with them.</param>
+/// <param name="Text">A stream positioned at the first row.</param>
 /// <param name="Path">The file, for errors.</param>
-/// <param name="Dialect">How it is written.</param>
-/// <param name="Settings">What the user says of it.</param>
-/// <param name="File">The place of the file in the table.</param>
+/// <param name="Dialect">The file's CSV dialect.</param>
+/// <param name="Settings">The user's CSV settings.</param>
+/// <param name="File">The file's index in the table.</param>
 /// <param name="FirstLine">The number of the first row's line in the file, from 1.</param>
 /// <param name="Rows">How many rows there are.</param>
 internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, CsvSettings Settings, int File, long FirstLine, int Rows)
 {
-    /// <summary>Finds out what the columns hold.</summary>
+    /// <summary>Collects the statistics from which column types are inferred.</summary>
     public (ColumnProfile Profile, ColumnSurvey Survey)[] Profile()
     {
         var columns = Array.ConvertAll(Dialect.Names, _ => new ColumnCounter(Settings));

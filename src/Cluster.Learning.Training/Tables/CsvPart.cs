@@ -4,7 +4,7 @@ using Cluster.Formats;
 namespace Cluster.Learning.Training;
 
 /// <summary>Some consecutive rows of a text.</summary>
-/// <param name="Offset">How many bytes of the text lie before them.</param>
+/// <param name="Offset">The byte offset of the first row.</param>
 /// <param name="Line">The number of their first line.</param>
 /// <param name="Rows">How many rows there are.</param>
 internal readonly record struct CsvPart(long Offset, long Line, int Rows)
@@ -13,15 +13,14 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
     private const int LongestLabel = 32;
 
     /// <summary>
-    /// Cuts a text into parts. It is read from its beginning, since only who has read all quotes before a line break knows whether a row
-    /// ends there.
+    /// Splits a text into parts. Reads from the beginning, because whether a line break ends a row depends on all quotes before it.
     /// </summary>
     /// <param name="text">The text from <paramref name="start"/> on.</param>
     /// <param name="path">The file, for messages.</param>
-    /// <param name="dialect">How it is written.</param>
+    /// <param name="dialect">The file's CSV dialect.</param>
     /// <param name="start">Where the rows begin.</param>
     /// <param name="bytes">About how many bytes a part has; null for a single part.</param>
-    /// <param name="warnings">Gets what the user should know about the rows.</param>
+    /// <param name="warnings">Receives warnings about the rows.</param>
     /// <param name="cancellationToken">Stops the reading.</param>
     /// <exception cref="TableException">A row does not fit the table.</exception>
     public static List<CsvPart> Cut(

@@ -2,8 +2,8 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>The rows that begin in a range of bytes. Silos cut the sections of a file at the same time.</summary>
-/// <param name="Parts">The rows. Their line numbers are right only relative to each other, except in the first section.</param>
+/// <summary>The rows that begin in a byte range. Silos split the sections of a file concurrently.</summary>
+/// <param name="Parts">The rows. Line numbers are relative, except in the first section.</param>
 /// <param name="Next">The row after them; null at the end of the text.</param>
 internal sealed record CsvSection(List<CsvPart> Parts, CsvStart? Next)
 {

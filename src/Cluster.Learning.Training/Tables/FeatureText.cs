@@ -6,10 +6,9 @@ namespace Cluster.Learning.Training;
 /// <summary>How the values of a number column are written in one file. A date is the number of days since 1970-01-01 UTC.</summary>
 internal readonly record struct FeatureText(bool IsDate, bool DecimalComma, bool? DayFirst)
 {
-    /// <summary>The number that stands for a date.</summary>
     public static double Days(DateTime date) => (date - DateTime.UnixEpoch).TotalDays;
 
-    /// <summary>Reads a single value, such as 1.5, 12%, $5 or 2025-01-31. Returns false for one that has two meanings.</summary>
+    /// <summary>Parses a single value, such as 1.5, 12%, $5 or 2025-01-31. Returns false if it is ambiguous.</summary>
     public static bool TryNumber(string text, out double number) => TryNumber(text, out number, out _);
 
     /// <summary>Reads a single value, and reports whether it is written as a date.</summary>

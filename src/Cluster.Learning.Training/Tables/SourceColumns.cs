@@ -3,16 +3,16 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>A file of a table, as far as the meaning of its values depends on it.</summary>
+/// <summary>The properties of a file that affect how its values are parsed.</summary>
 /// <param name="Path">The file, for messages.</param>
-/// <param name="Separator">What stands between fields.</param>
+/// <param name="Separator">The field separator.</param>
 /// <param name="DecimalComma">The decimal sign, if the user or the file's format gives it.</param>
 internal sealed record SurveyedFile(string Path, byte Separator, bool? DecimalComma);
 
-/// <summary>Decides what the columns of a table hold for a training, by the rules of <see cref="ColumnForm"/>.</summary>
+/// <summary>Infers the types of a table's columns for training, by the rules of <see cref="ColumnForm"/>.</summary>
 internal sealed class SourceColumns
 {
-    // So many different numbers for each different text: then the texts are taken for faults of the file, not for categories.
+    // With at least this many distinct numbers per distinct string, the strings are treated as data errors, not as categories.
     private const int ManyNumbers = 5;
     private const int ManyCategories = 20;
 
@@ -33,7 +33,7 @@ internal sealed class SourceColumns
         _surveys = [.. files.Select((_, file) => Merged(parts[file]))];
         _forms = new ColumnForm[files.Count][];
 
-        // Files that are written alike settle each other's form: the file of 1 February says nothing about the order of dates.
+        // Files with the same format are evaluated together: a file for 1 February alone does not reveal the date order.
         foreach (var alike in files.Index().GroupBy(file => (file.Item.Separator, file.Item.DecimalComma), file => file.Index))
         {
             var common = Decide(Merged(alike.Select(file => _surveys[file])));
@@ -50,8 +50,8 @@ internal sealed class SourceColumns
             [.. profile.Columns.Select((_, column) => Merge(rows.Select(surveys => surveys[column])))];
     }
 
-    /// <summary>Decides what each column holds.</summary>
-    /// <exception cref="TableException">A column has two meanings, or a few texts among many numbers.</exception>
+    /// <summary>Infers the type of each column.</summary>
+    /// <exception cref="TableException">A column is ambiguous, or has a few strings among many numbers.</exception>
     public static SourceColumn[] Decide(string[] names, TableProfile profile, IReadOnlyList<SurveyedFile> files, CsvSettings settings)
     {
         var columns = new SourceColumns(profile, files, settings);
@@ -163,7 +163,7 @@ internal sealed class SourceColumns
                 return (new Doubt(kind, example.Line, example.Value), _files[file].Path);
             }
 
-            // A column that is text in any case has no form to be doubted.
+            // An ambiguous format does not matter if the column is text anyway.
             if (example is null && _forms[file][column].Doubt is { } doubt && (all.NoNumber is null || all.Dates > all.Texts))
             {
                 return (doubt, _files[file].Path);

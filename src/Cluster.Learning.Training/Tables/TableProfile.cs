@@ -2,9 +2,9 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>What the fields of some parts of a table are, column by column.</summary>
-/// <param name="Columns">What the columns would be as categories.</param>
-/// <param name="Parts">What they would be as numbers or dates. Each file may write these in its own way.</param>
+/// <summary>Per-column statistics for some parts of a table.</summary>
+/// <param name="Columns">The columns interpreted as categories.</param>
+/// <param name="Parts">The columns interpreted as numbers or dates, whose format may differ between files.</param>
 internal sealed record TableProfile(ColumnProfile[] Columns, List<PartSurvey> Parts) : Partial
 {
     /// <summary>The profile of one part.</summary>
@@ -28,10 +28,10 @@ internal sealed record PartSurvey(int Part, int File, ColumnSurvey[] Columns);
 /// <param name="Spaces">How many gaps between words the values have.</param>
 internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long Spaces = 0)
 {
-    /// <summary>The most categories of a column. Texts with more values are names or notes.</summary>
+    /// <summary>A string column with more distinct values than this holds names or notes, not categories.</summary>
     public const int MaxCategories = 1000;
 
-    /// <summary>The texts that marked missing values, such as NA, and those that do so only among numbers, such as none.</summary>
+    /// <summary>The missing-value markers seen, such as NA, including those that apply only to numbers, such as none.</summary>
     public string[] Markers { get; init; } = [];
 
     /// <summary>The gaps between the words of a value. Padding does not count.</summary>
@@ -44,7 +44,6 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
         return count;
     }
 
-    /// <summary>The fields of both.</summary>
     public ColumnProfile Merge(ColumnProfile other)
     {
         var values = Values is null || other.Values is null ? null : Values.Union(other.Values).ToHashSet();
@@ -55,16 +54,16 @@ internal sealed record ColumnProfile(long Missing, HashSet<string>? Values, long
     }
 }
 
-/// <summary>What a column of a table holds.</summary>
+/// <summary>The type of a table column.</summary>
 internal enum SourceColumnKind
 {
     /// <summary>Numbers, or dates as numbers.</summary>
     Number,
 
-    /// <summary>One of a few texts; the table holds their places in the sorted list.</summary>
+    /// <summary>One of a few strings, stored as its index in the sorted list.</summary>
     Category,
 
-    /// <summary>Texts of which there are too many to be categories. Read only to find their terms.</summary>
+    /// <summary>Too many distinct strings to be categories. They are read only to extract terms.</summary>
     Text,
 
     /// <summary>No value in any row. Not loaded.</summary>
@@ -76,22 +75,22 @@ internal enum SourceColumnKind
 
 /// <summary>A column of a table.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="Kind">What it holds.</param>
+/// <param name="Kind">Its type.</param>
 /// <param name="Missing">How many rows have no value.</param>
-/// <param name="Categories">The texts of a category column, sorted by code unit; else empty.</param>
+/// <param name="Categories">The values of a category column in ordinal order; otherwise empty.</param>
 /// <param name="Distinct">How many different values it has; null for more than <see cref="ColumnProfile.MaxCategories"/>.</param>
 internal sealed record SourceColumn(string Name, SourceColumnKind Kind, long Missing, string[] Categories, int? Distinct)
 {
     /// <summary>For a number column, how each file writes it.</summary>
     public FeatureText[] Forms { get; init; } = [];
 
-    /// <summary>Whether a number column has values that are no integers.</summary>
+    /// <summary>Whether a number column has non-integer values.</summary>
     public bool HasFractions { get; init; }
 
-    /// <summary>What the user should know about how the column is read, if anything.</summary>
+    /// <summary>A warning about how the column is read, if any.</summary>
     public string? Warning { get; init; }
 
-    /// <summary>The texts that are read as missing values although the user has not declared them, such as NA.</summary>
+    /// <summary>The strings that are read as missing values although the user has not declared them, such as NA.</summary>
     public string[] Markers { get; init; } = [];
 
     /// <summary>Whether the strings are sentences, or the user has declared them as texts.</summary>

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 /// Trains scikit-learn's <c>MultinomialNB</c>: this pass finds the ranges, and a second one sums each feature by class. The logarithms of
 /// the frequencies are the coefficients of a linear classifier.
 /// </summary>
-/// <param name="Alpha">What is added to each sum; positive.</param>
+/// <param name="Alpha">The additive smoothing parameter; positive.</param>
 /// <param name="FitPrior">Whether frequent classes are more probable.</param>
 internal sealed record NaiveBayesPass(double Alpha = 1, bool FitPrior = true) : Pass<LinearClassifier, TableRange>
 {
@@ -66,7 +66,7 @@ internal sealed record NaiveBayesPass(double Alpha = 1, bool FitPrior = true) : 
             if (classes.Length < 2)
                 throw new OneClassException(classes[0]);
 
-            // Only the differences between classes matter, and they show a reader which features speak for which class.
+            // Only the differences between classes matter, and they show which features indicate which class.
             var logs = Array.ConvertAll(classes, number => Logarithms(merged, number));
             for (var feature = 0; feature <= width; feature++)
             {

@@ -8,10 +8,10 @@ namespace Cluster.Learning.Training;
 /// <param name="Rules">How terms are found and weighted.</param>
 internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Vocabulary, TermCounts>
 {
-    /// <summary>In how many texts a term must occur: a share below 1, a count, or infinity for all.</summary>
+    /// <summary>The minimum document frequency of a term: a fraction below 1, a count, or infinity for all documents.</summary>
     public double MinDf { get; init; } = 1;
 
-    /// <summary>In how many texts a term may occur, in the form of <see cref="MinDf"/>.</summary>
+    /// <summary>The maximum document frequency, in the same form as <see cref="MinDf"/>.</summary>
     public double MaxDf { get; init; } = double.PositiveInfinity;
 
     public int? MaxFeatures { get; init; }
@@ -78,8 +78,8 @@ internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Voc
 }
 
 /// <summary>How often a term occurs.</summary>
-/// <param name="Texts">In how many texts.</param>
-/// <param name="Total">How often in all.</param>
+/// <param name="Texts">The number of documents that contain it.</param>
+/// <param name="Total">The total number of occurrences.</param>
 /// <param name="LastRow">While a block is counted, the last row that had the term.</param>
 internal readonly record struct TermCount(long Texts, long Total, int LastRow = 0);
 

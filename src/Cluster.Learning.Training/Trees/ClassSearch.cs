@@ -3,13 +3,13 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>How the impurity of a node is measured where targets are classes.</summary>
+/// <summary>The impurity measure for classification.</summary>
 internal enum ClassCriterion
 {
     /// <summary>The chance that two rows of the node have different classes.</summary>
     Gini,
 
-    /// <summary>The bits that name the class of a row of the node.</summary>
+    /// <summary>The Shannon entropy of the node's classes, in bits.</summary>
     Entropy,
 }
 
@@ -37,7 +37,7 @@ internal sealed class ClassSearch : SplitSearch
     /// <param name="rows">The rows of the tree.</param>
     /// <param name="classes">The class of each row, from 0.</param>
     /// <param name="count">How many classes there are.</param>
-    /// <param name="criterion">What makes a split good.</param>
+    /// <param name="criterion">The impurity measure.</param>
     /// <param name="smallestLeaf">How many rows each side of a split must have.</param>
     public ClassSearch(TreeRows rows, int[] classes, int count, ClassCriterion criterion, int smallestLeaf)
         : base(rows.Columns, smallestLeaf)
@@ -97,7 +97,7 @@ internal sealed class ClassSearch : SplitSearch
     {
         var (aside, left, right) = (_aside, 0, 0);
 
-        // Without a branch, which could not be foreseen. The sign of a row says its side.
+        // Branchless, because the branch would be unpredictable. The sign bit marks each row's side.
         foreach (ref var row in rows)
             row |= (leftRank - ranks[row]) & int.MinValue;
         foreach (var marked in rows)
@@ -123,7 +123,7 @@ internal sealed class ClassSearch : SplitSearch
         return new Children(_leftWeight, ImpurityOf(_left, _leftWeight), ImpurityOf(_right, _weight - _leftWeight));
     }
 
-    /// <summary>With two classes and the default settings, the same split is found without a call or a division for most ranks.</summary>
+    /// <summary>Has a fast path for two classes and default settings, which finds the same split with few calls and divisions.</summary>
     public override bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
     {
         if (_allRanks is null)
@@ -168,7 +168,7 @@ internal sealed class ClassSearch : SplitSearch
         for (var i = 0; i < cells.Length; i++)
             cells[i] = ranks[rows[i]] * count + ofRows[i].Class;
 
-        // Places are found ahead of the stores, so that no load from the column waits for one.
+        // Indexes are computed before the stores, so that loads from the column never wait for a store.
         for (; cells.Length >= 4 && ofRows.Length >= 4; cells = cells[4..], ofRows = ofRows[4..])
         {
             var (a, b, c, d) = (cells[0], cells[1], cells[2], cells[3]);
@@ -194,7 +194,7 @@ internal sealed class ClassSearch : SplitSearch
         var (left, right) = (_left, _right);
         var counts = _atRank.AsSpan(rank * _count, _count);
         var (leftSquares, rightSquares, weight) = (0L, 0L, 0L);
-        // Without a branch for classes that do not occur: with few classes it could not be foreseen.
+        // Absent classes are not skipped, because with few classes that branch would be unpredictable.
         for (var i = 0; i < counts.Length && i < left.Length && i < right.Length; i++)
         {
             long moved = counts[i];
@@ -213,7 +213,7 @@ internal sealed class ClassSearch : SplitSearch
 
     protected override double Gain()
     {
-        // Rounded as in scikit-learn, which decides between splits that are equally good.
+        // Round as scikit-learn does, because rounding breaks ties between equally good splits.
         double left = _leftWeight, right = _weight - _leftWeight;
         return _criterion == ClassCriterion.Gini
             ? GiniGain(left, _leftSquares, right, _rightSquares)
@@ -224,8 +224,8 @@ internal sealed class ClassSearch : SplitSearch
     private static double GiniGain(double left, double leftSquares, double right, double rightSquares) =>
         -right * (1 - rightSquares / (right * right)) - left * (1 - leftSquares / (left * left));
 
-    // A gain is -2 times the sum over both sides of zeros * ones / weight. The margin is far above its rounding, so no better split is
-    // passed over.
+    // A gain is -2 times the sum over both sides of zeros * ones / weight. The margin far exceeds its rounding error, so no better split is
+    // skipped.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private double BarOf(double gain) => _weight * 1e-12 - gain / 2;
 
@@ -249,7 +249,7 @@ internal sealed class ClassSearch : SplitSearch
 
     private double ImpurityOf(long[] counts, long weight) => ImpurityOf(_criterion, counts, weight);
 
-    /// <summary>The impurity of a node, from the weight of each class and of all.</summary>
+    /// <summary>The impurity of a node, from its class weights and their total.</summary>
     public static double ImpurityOf<T>(ClassCriterion criterion, T[] counts, double all)
         where T : struct, INumber<T>
     {

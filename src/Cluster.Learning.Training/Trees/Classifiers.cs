@@ -1,9 +1,8 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Predicts classes with one tree, the one that scikit-learn's class of this name grows.</summary>
+/// <summary>Grows the same tree as scikit-learn's <c>DecisionTreeClassifier</c>.</summary>
 internal sealed record TreeClassifierTrainer : TreeTraining<TreeClassifier>
 {
-    /// <summary>What makes a split good.</summary>
     public ClassCriterion Criterion { get; init; }
 
     /// <summary>Grows the tree.</summary>
@@ -15,12 +14,11 @@ internal sealed record TreeClassifierTrainer : TreeTraining<TreeClassifier>
     }
 }
 
-/// <summary>Predicts classes with many trees, those that scikit-learn's class of this name grows.</summary>
+/// <summary>Grows the same trees as scikit-learn's <c>RandomForestClassifier</c>.</summary>
 internal sealed record ForestClassifierTrainer : ForestTraining<TreeClassifier>
 {
     public ForestClassifierTrainer() => MaxFeatures = MaxFeatures.Sqrt;
 
-    /// <summary>What makes a split good.</summary>
     public ClassCriterion Criterion { get; init; }
 
     /// <summary>Grows the trees.</summary>
@@ -33,15 +31,13 @@ internal sealed record ForestClassifierTrainer : ForestTraining<TreeClassifier>
 /// <summary>Trees that predict classes.</summary>
 internal sealed record TreeClassifier(DecisionTree[] Trees, int Features) : TreeModel(Trees, Features)
 {
-    /// <summary>
-    /// For each class number, the probability of each row to belong to it: the mean share of the class in the leaves that the row ends in.
-    /// </summary>
+    /// <summary>Each row's probability for each class: the class's mean fraction in the leaves that the row reaches.</summary>
     public double[][] PredictProbabilities(FeatureBlock block) => Average(block);
 
-    /// <summary>The most probable class of each row; the first of equally probable ones.</summary>
+    /// <summary>The most probable class of each row. Ties go to the first class.</summary>
     public int[] Predict(FeatureBlock block) => MostProbable(PredictProbabilities(block), block.Rows);
 
-    /// <summary>The class of each row whose probability is the highest; the first of equally probable ones.</summary>
+    /// <summary>The index of each row's highest probability. Ties go to the first.</summary>
     public static int[] MostProbable(double[][] probabilities, int rows)
     {
         var classes = new int[rows];

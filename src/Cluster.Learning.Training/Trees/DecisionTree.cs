@@ -5,12 +5,12 @@ namespace Cluster.Learning.Training;
 /// the threshold.
 /// </summary>
 /// <param name="Features">The feature that each node compares, or -1 for a leaf.</param>
-/// <param name="Thresholds">What it is compared with.</param>
-/// <param name="Right">The right child of each node that is no leaf.</param>
+/// <param name="Thresholds">The threshold of each node.</param>
+/// <param name="Right">The right child of each internal node.</param>
 /// <param name="Values">For each node, integers in proportion to the weights of its classes, or the mean of its targets.</param>
-/// <param name="Impurities">How mixed each node's rows are.</param>
+/// <param name="Impurities">The impurity of each node.</param>
 /// <param name="Weights">The sum of weights of each node's rows.</param>
-/// <param name="Depth">The number of comparisons on the longest way to a leaf.</param>
+/// <param name="Depth">The number of comparisons on the longest path to a leaf.</param>
 internal sealed record DecisionTree(
     int[] Features, double[] Thresholds, int[] Right, double[] Values, double[] Impurities, double[] Weights, int Depth)
 {
@@ -29,9 +29,7 @@ internal sealed record DecisionTree(
         return Values.AsSpan(node * Outputs, Outputs);
     }
 
-    /// <summary>
-    /// The share of each feature in making nodes less mixed. The shares add up to 1, or are all 0 for a tree without splits.
-    /// </summary>
+    /// <summary>Each feature's share of the impurity decrease. The shares sum to 1, or are all 0 for a tree without splits.</summary>
     public double[] Importances(int features)
     {
         var importances = new double[features];

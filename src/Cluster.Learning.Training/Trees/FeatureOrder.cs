@@ -1,12 +1,12 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// The features that a tree tries at a node, in the random order of scikit-learn 1.2. The order decides between splits of equal gain, and
-/// which features are tried at all where only some are.
+/// The features that a tree tries at a node, in the random order of scikit-learn 1.2. The order breaks ties between splits of equal gain,
+/// and selects the features when only a subset is tried.
 /// </summary>
 /// <remarks>
-/// A feature that has one value in a node has one value in all nodes below. Such features are not tried again, but they are still drawn and
-/// use up random numbers, so they are kept at the front of the order.
+/// A feature that is constant in a node is constant in all its descendants. Such features are not tried again, but they are still drawn and
+/// consume random numbers, so they are kept at the front of the order.
 /// </remarks>
 internal sealed class FeatureOrder
 {
@@ -23,8 +23,8 @@ internal sealed class FeatureOrder
     private int _position;
 
     /// <param name="features">How many features the table has.</param>
-    /// <param name="atLeast">How many features are drawn at each node, if one of them has several values.</param>
-    /// <param name="seed">Where the random numbers begin.</param>
+    /// <param name="atLeast">The number of features drawn per node. More are drawn while all of them are constant.</param>
+    /// <param name="seed">The random seed.</param>
     public FeatureOrder(int features, int atLeast, uint seed)
     {
         _features = [.. Enumerable.Range(0, features)];
@@ -64,14 +64,14 @@ internal sealed class FeatureOrder
         return false;
     }
 
-    /// <summary>The feature drawn last has one value in this node.</summary>
+    /// <summary>Records that the last drawn feature is constant in this node.</summary>
     public void WasConstant()
     {
         Swap(_position, Constants);
         _found++;
     }
 
-    /// <summary>The feature drawn last has several values in this node.</summary>
+    /// <summary>Records that the last drawn feature varies in this node.</summary>
     public void WasTried() => Swap(_position, --_open);
 
     /// <summary>

@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>What all forests have in common. Each tree is grown from rows drawn with replacement, as many as the table has.</summary>
+/// <summary>The base of forest trainers. Each tree is grown from a bootstrap sample as large as the table.</summary>
 /// <remarks>
-/// Trees need nothing of each other. A silo that has the table grows any of them from its random state: see <see cref="TreeStates"/> and
+/// Trees are independent. A silo that has the table can grow any of them from its random state: see <see cref="TreeStates"/> and
 /// <see cref="GrowTree"/>.
 /// </remarks>
 internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
@@ -42,10 +42,10 @@ internal abstract record ForestTraining<TModel> : TreeTraining<TModel>
         return Workers.Compute(states.Length, i => GrowTree(table, states[i], cancellation), cancellation);
     }
 
-    /// <summary>What finds the splits of a tree.</summary>
+    /// <summary>Creates the split search for a tree.</summary>
     protected abstract SplitSearch Search(TreeRows rows, double[] target);
 
-    // How often each row is drawn. As in scikit-learn 1.9, a row's weight is its chance, and does not count again in the tree.
+    // How often each row is drawn. As in scikit-learn 1.9, a weight sets the row's probability and is not applied again in the tree.
     private static int[] Draw(RankedTable table, MersenneTwister random)
     {
         var counts = new int[table.Rows];

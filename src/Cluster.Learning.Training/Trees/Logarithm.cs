@@ -1,8 +1,8 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A logarithm with the same bits on every processor and operating system, which <see cref="Math.Log(double)"/> does not promise: silos
-/// must agree which of two splits is better.
+/// A logarithm that is bit-identical on every processor and operating system, which <see cref="Math.Log(double)"/> does not guarantee.
+/// Silos must agree on which of two splits is better.
 /// </summary>
 internal static class Logarithm
 {

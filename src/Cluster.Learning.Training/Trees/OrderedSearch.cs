@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A search whose sums are rounded, so that the order of rows matters. It is that of scikit-learn, and does not depend on how the table is
-/// cut into blocks.
+/// A split search with floating-point sums, where row order affects rounding. The order matches scikit-learn's, and does not depend on
+/// block boundaries.
 /// </summary>
 internal abstract class OrderedSearch : SplitSearch
 {
@@ -14,7 +14,7 @@ internal abstract class OrderedSearch : SplitSearch
     private readonly bool _isWeighted;
     private int _count;
 
-    // The split between two ranks, and the rows whose sum was taken last.
+    // The position of the current split, and the position up to which the left sums are current.
     private int _position;
     private int _summed;
 
@@ -87,8 +87,8 @@ internal abstract class OrderedSearch : SplitSearch
     }
 
     /// <summary>
-    /// The rows that bring the left sums up to the split. Scikit-learn adds rows to the last sums, or takes the right rows off the node's
-    /// sums from the last one on, whichever is less work. The results are rounded differently.
+    /// Returns the rows needed to update the left sums to the current split. Scikit-learn either adds rows to the previous sums, or
+    /// subtracts the right rows from the node's sums in reverse order, whichever is less work. The two round differently.
     /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     protected ReadOnlySpan<int> Advance(out bool areAdded)

@@ -4,12 +4,12 @@ using System.Runtime.Intrinsics;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A set of ranks that gives them back in ascending order. Its two levels of bits make a node cost about as much as it has rows, however
-/// many ranks exist.
+/// A set of ranks that returns them in ascending order. A two-level bitmap makes a node's cost roughly proportional to its row count,
+/// regardless of the number of ranks.
 /// </summary>
 internal sealed class RankSet(int ranks)
 {
-    /// <summary>So few ranks have a byte each: bits would have to wait for those set just before in the same word.</summary>
+    /// <summary>Up to this many ranks use a byte each, because consecutive bit updates to the same word would stall.</summary>
     private const int FewRanks = 1024;
 
     private readonly byte[]? _marks = ranks <= FewRanks ? new byte[(ranks + 31) & ~31] : null;

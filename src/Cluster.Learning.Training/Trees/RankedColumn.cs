@@ -1,16 +1,16 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// A feature as trees read it: its distinct values in ascending order, and for each row the place of its value among them. Values are of
-/// single precision as in scikit-learn.
+/// A feature prepared for trees: its distinct values in ascending order, and each row's index into them. Values are single-precision, as in
+/// scikit-learn.
 /// </summary>
-/// <param name="Values">The distinct values; of groups of values the highest of each.</param>
-/// <param name="Ranks">For each row the place of its value.</param>
+/// <param name="Values">The distinct values, or the highest of each group if values are grouped.</param>
+/// <param name="Ranks">The index of each row's value.</param>
 /// <param name="Lowest">The lowest value of each group; null where values are not grouped.</param>
 internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest = null)
 {
-    /// <summary>Puts neighbouring values into groups with about as many rows each.</summary>
-    /// <param name="most">The most groups.</param>
+    /// <summary>Bins adjacent values into groups with roughly equal row counts.</summary>
+    /// <param name="most">The maximum number of groups.</param>
     public RankedColumn Group(int most)
     {
         if (Values.Length <= most)

@@ -9,15 +9,15 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target, doub
     /// <summary>How many rows the table has.</summary>
     public int Rows => Target.Length;
 
-    /// <summary>The first step towards the table itself, for a silo that grows some trees of a forest.</summary>
+    /// <summary>Starts the passes that build the table, for a silo that grows some trees of a forest.</summary>
     public static TrainingStep<RankedTable> Start() => new TableTraining().Start();
 
-    /// <summary>The table with the values of each feature in at most so many groups; null for as many as there are.</summary>
+    /// <summary>Bins each feature into at most the given number of groups. Null leaves the table unchanged.</summary>
     public RankedTable Group(int? most) =>
         most is { } groups ? this with { Columns = [.. Columns.Select(column => column.Group(groups))] } : this;
 
     /// <summary>The table with its rows in another order.</summary>
-    /// <param name="rows">For each new place the row that goes there.</param>
+    /// <param name="rows">The source row for each new position.</param>
     public RankedTable Take(int[] rows) => new(
         [.. Columns.Select(column => column with { Ranks = Array.ConvertAll(rows, row => column.Ranks[row]) })],
         Array.ConvertAll(rows, row => Target[row]),
@@ -34,7 +34,7 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target, doub
 /// </summary>
 internal abstract record RankedTraining<TModel>
 {
-    /// <summary>The most groups of values of a feature. Null: every value counts.</summary>
+    /// <summary>The maximum number of bins per feature; null for no binning.</summary>
     public int? MaxBins { get; init; }
 
     /// <summary>The first step of the training.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Predicts numbers with one tree, as scikit-learn's class of this name with squared error.</summary>
+/// <summary>Grows a tree like scikit-learn's <c>DecisionTreeRegressor</c> with squared error.</summary>
 internal sealed record TreeRegressorTrainer : TreeTraining<TreeRegressor>
 {
     /// <summary>Grows the tree.</summary>
@@ -12,7 +12,7 @@ internal sealed record TreeRegressorTrainer : TreeTraining<TreeRegressor>
     }
 }
 
-/// <summary>Predicts numbers with many trees, as scikit-learn's class of this name with squared error.</summary>
+/// <summary>Grows a forest like scikit-learn's <c>RandomForestRegressor</c> with squared error.</summary>
 internal sealed record ForestRegressorTrainer : ForestTraining<TreeRegressor>
 {
     /// <summary>Grows the trees.</summary>

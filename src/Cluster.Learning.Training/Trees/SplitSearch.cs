@@ -7,8 +7,8 @@ namespace Cluster.Learning.Training;
 /// </summary>
 /// <param name="Feature">The feature, or -1 when no split was found.</param>
 /// <param name="LeftRank">The rank of the largest value that goes left.</param>
-/// <param name="Threshold">The middle between that value and the next.</param>
-/// <param name="Gain">What the criterion says of the split. Only comparisons within a node mean something.</param>
+/// <param name="Threshold">The midpoint between that value and the next.</param>
+/// <param name="Gain">The criterion's score for the split. Scores are comparable only within a node.</param>
 internal readonly record struct Split(int Feature, int LeftRank, double Threshold, double Gain)
 {
     public static readonly Split None = new(-1, -1, 0, double.NegativeInfinity);
@@ -23,7 +23,7 @@ internal readonly record struct Children(double LeftWeight, double LeftImpurity,
 /// <param name="IsWeighted">Whether the user gave weights. Such trees break ties as scikit-learn 1.9 does, and the others as 1.2.</param>
 internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights, bool IsWeighted = false)
 {
-    /// <summary>Weights that need not be integers. If given, <see cref="Weights"/> only tells which rows take part.</summary>
+    /// <summary>Fractional weights. If set, <see cref="Weights"/> only indicates which rows are included.</summary>
     public double[]? Fractions { get; init; }
 
     /// <summary>Every row of a table, with its weight.</summary>
@@ -38,12 +38,11 @@ internal sealed record TreeRows(RankedColumn[] Columns, int[] Weights, bool IsWe
 }
 
 /// <summary>
-/// Finds the best split of a node. Sums are taken and rounded as in scikit-learn, where rounding decides between splits that are equally
-/// good.
+/// Finds the best split of a node. Sums are computed and rounded as in scikit-learn, because rounding breaks ties between splits.
 /// </summary>
 internal abstract class SplitSearch
 {
-    // As in scikit-learn: values closer than this are not told apart.
+    // As in scikit-learn, values closer than this are treated as equal.
     private const float SmallestGap = 1e-7f;
 
     private readonly RankSet _set;
@@ -70,26 +69,24 @@ internal abstract class SplitSearch
     /// <summary>The sum of the weights of the node's rows.</summary>
     public abstract double Weight { get; }
 
-    /// <summary>How mixed the node's rows are; 0 when all have the same target.</summary>
+    /// <summary>The node's impurity; 0 when all rows have the same target.</summary>
     public abstract double Impurity { get; }
 
     /// <summary>Begins a node with these rows.</summary>
     public abstract void Begin(ReadOnlySpan<int> rows);
 
-    /// <summary>Writes what the node predicts.</summary>
+    /// <summary>Writes the node's prediction.</summary>
     public abstract void Value(Span<double> value);
 
-    /// <summary>Moves the rows whose rank is at most <paramref name="leftRank"/> to the front, and returns how many they are.</summary>
+    /// <summary>Moves the rows whose rank is at most <paramref name="leftRank"/> to the front, and returns their count.</summary>
     public abstract int Partition(Span<int> rows, int[] ranks, int leftRank);
 
-    /// <summary>What the children of the node are like, if its first <paramref name="left"/> rows go left.</summary>
+    /// <summary>Computes the children's statistics if the node's first <paramref name="left"/> rows go left.</summary>
     public abstract Children Divide(ReadOnlySpan<int> rows, int left);
 
-    /// <summary>
-    /// Compares all splits by one feature with <paramref name="best"/>, which is replaced by a better one only, never by an equal one.
-    /// </summary>
+    /// <summary>Tries all splits on one feature. Replaces <paramref name="best"/> only with a strictly better split.</summary>
     /// <remarks>It may change the order of rows.</remarks>
-    /// <returns>False if the rows of the node have one value.</returns>
+    /// <returns>False if the feature is constant in the node.</returns>
     public virtual bool Try(int feature, RankedColumn column, Span<int> rows, ref Split best)
     {
         var ranks = column.Ranks;
@@ -145,9 +142,9 @@ internal abstract class SplitSearch
     /// <summary>Adds up the rows by rank, and puts all rows to the right of the split.</summary>
     protected abstract void Add(ReadOnlySpan<int> rows, int[] ranks);
 
-    /// <summary>Moves the rows with this rank to the left, and forgets them.</summary>
+    /// <summary>Moves the rows with this rank to the left, and clears any counts kept for the rank.</summary>
     protected abstract void MoveLeft(int rank);
 
-    /// <summary>How good the split between left and right is; more is better.</summary>
+    /// <summary>The score of the current split; higher is better.</summary>
     protected abstract double Gain();
 }

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 internal readonly record struct TreeLimits(int MaxDepth, int MinSamplesSplit, int MinSamplesLeaf, int Features);
 
 /// <summary>
-/// Grows one tree, node by node from the left, as scikit-learn 1.2 does: each node's random numbers follow those of the node before.
+/// Grows one tree depth-first from the left, so that nodes consume random numbers in the same order as in scikit-learn 1.2.
 /// </summary>
 internal sealed class TreeGrower
 {
@@ -111,10 +111,10 @@ internal sealed class TreeGrower
     }
 
     /// <param name="From">The first of the node's rows.</param>
-    /// <param name="To">The end of them.</param>
+    /// <param name="To">The exclusive end of the node's rows.</param>
     /// <param name="Depth">How many comparisons lead to it.</param>
     /// <param name="RightOf">Its parent if it is a right child, otherwise -1.</param>
     /// <param name="Constants">How many features were constant in its parent.</param>
-    /// <param name="Impurity">How mixed its rows are; null for the root.</param>
+    /// <param name="Impurity">Its impurity; null for the root.</param>
     private readonly record struct Node(int From, int To, int Depth, int RightOf, int Constants, double? Impurity);
 }

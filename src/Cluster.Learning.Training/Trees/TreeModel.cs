@@ -51,6 +51,6 @@ internal abstract record TreeModel(DecisionTree[] Trees, int Features)
         return means;
     }
 
-    /// <summary>Adds what one tree predicts.</summary>
+    /// <summary>Adds one tree's prediction to the sums.</summary>
     protected abstract void Add(ReadOnlySpan<double> leaf, Span<double> sums);
 }

@@ -2,23 +2,23 @@ using System.Security.Cryptography;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>What all trees and forests have in common. Names, defaults and meaning are those of scikit-learn 1.2.</summary>
+/// <summary>The base of tree and forest trainers. Settings have the names, defaults and meanings of scikit-learn 1.2.</summary>
 /// <remarks>Later versions of scikit-learn may draw other random numbers, and thus grow other trees.</remarks>
 internal abstract record TreeTraining<TModel> : RankedTraining<TModel>
 {
-    /// <summary>The most comparisons before a leaf. Null: no limit.</summary>
+    /// <summary>Null for no limit.</summary>
     public int? MaxDepth { get; init; }
 
     /// <summary>Nodes with fewer rows are leaves. At least 2.</summary>
     public int MinSamplesSplit { get; init; } = 2;
 
-    /// <summary>The fewest rows of a leaf.</summary>
+    /// <summary>The minimum number of rows in a leaf.</summary>
     public int MinSamplesLeaf { get; init; } = 1;
 
     /// <summary>How many features are tried at each node.</summary>
     public MaxFeatures MaxFeatures { get; init; }
 
-    /// <summary>The same number gives the same trees, and those of scikit-learn. Null: another number each time.</summary>
+    /// <summary>The seed. The same seed gives the same trees as scikit-learn. Null picks a random seed each time.</summary>
     public uint? RandomState { get; init; }
 
     /// <summary>The given random state, or a new one.</summary>

@@ -4,7 +4,7 @@ namespace Cluster.Learning.Training;
 internal sealed class WeightedClassSearch(TreeRows table, int[] classes, int count, ClassCriterion criterion, int smallestLeaf)
     : OrderedSearch(table, smallestLeaf)
 {
-    // A model's file restores a leaf bit for bit only if its values are integers, so each node shares out this many among its classes.
+    // A model file restores a leaf exactly only if its values are integers, so each node's class weights are scaled to this total.
     private const double Shares = 1L << 50;
 
     private readonly double[] _node = new double[count];

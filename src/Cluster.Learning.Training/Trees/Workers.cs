@@ -5,7 +5,7 @@ namespace Cluster.Learning.Training;
 /// <summary>Spreads independent work over the processors of this machine.</summary>
 internal static class Workers
 {
-    /// <summary>Computes a result for each number below <paramref name="count"/>. A failure is thrown as it is.</summary>
+    /// <summary>Computes a result for each index below <paramref name="count"/>. Rethrows the first exception unwrapped.</summary>
     public static T[] Compute<T>(int count, Func<int, T> compute, CancellationToken cancellation = default)
     {
         var results = new T[count];

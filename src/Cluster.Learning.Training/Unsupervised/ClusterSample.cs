@@ -2,10 +2,10 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>What a sample of the rows shows about their clusters.</summary>
+/// <summary>Cluster statistics from a sample of the rows.</summary>
 /// <param name="Silhouette">The mean silhouette coefficient; null unless there are at least two clusters, and more rows than that.</param>
-/// <param name="Rows">Some of the sampled rows, for a picture.</param>
-/// <param name="Centers">The centers in the same picture.</param>
+/// <param name="Rows">Some of the sampled rows, for a scatter plot.</param>
+/// <param name="Centers">The centers in the same plot.</param>
 internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, PlanePoint[] Centers)
 {
     /// <summary>The silhouette compares each sampled row with all others.</summary>
@@ -13,7 +13,7 @@ internal sealed record ClusterSample(double? Silhouette, PlanePoint[] Rows, Plan
 
     private const int MaxPoints = 500;
 
-    /// <summary>For a picture, the axes of a wider table need not be exact.</summary>
+    /// <summary>Approximate axes are good enough for plotting a wider table.</summary>
     private const int MaxRank = 100;
 
     public static TrainingStep<ClusterSample> Start(Clustering clustering) =>

@@ -5,10 +5,10 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Squared Euclidean distances. A row gets the same bits wherever it lies, and whatever the processor's vectors.</summary>
+/// <summary>Squared Euclidean distances. A row's result is bit-identical regardless of its position and the vector width.</summary>
 /// <remarks>
-/// These square differences. Expanding them into dot products would lose all digits on columns such as timestamps. They do not fuse
-/// multiplications with additions, because a model's ONNX file cannot.
+/// Differences are squared directly, because expanding them into dot products would lose all precision on columns such as timestamps. Fused
+/// multiply-add is avoided because a model's ONNX file cannot use it.
 /// </remarks>
 internal static class Distances
 {
@@ -20,7 +20,7 @@ internal static class Distances
         return sum;
     }
 
-    /// <summary>Measures from a point to the rows from <paramref name="start"/> on, as many as there are results.</summary>
+    /// <summary>Fills the results with the squared distances from a point to the rows starting at <paramref name="start"/>.</summary>
     /// <remarks>
     /// A caller that measures the same rows from several points counts them in <paramref name="turn"/>. Each turn prefetches a quarter of
     /// the next rows, so that reading memory overlaps with the arithmetic.
@@ -80,10 +80,10 @@ internal static class Distances
     }
 }
 
-/// <summary>The nearest centers of a few rows at a time. Of equally near centers, the first one wins.</summary>
+/// <summary>Finds the nearest centers for a few rows at a time. Ties go to the first center.</summary>
 internal sealed class NearestCenters
 {
-    /// <summary>Few enough to stay in the processor's first cache while all centers are tried.</summary>
+    /// <summary>Small enough to stay in the L1 cache while all centers are tried.</summary>
     public const int Rows = 64;
 
     private readonly double[] _distances = new double[Rows];

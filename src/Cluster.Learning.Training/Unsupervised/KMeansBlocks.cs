@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// What a silo remembers about its rows between the passes of k-means. It only saves time: a silo that takes over a block, or rereads it,
-/// computes the same bits from nothing.
+/// A silo's per-row cache between k-means passes. It only saves time: a silo that takes over or rereads a block computes identical results
+/// from scratch.
 /// </summary>
 internal sealed class KMeansBlocks : IProcessLocal
 {
@@ -28,7 +28,7 @@ internal sealed class KMeansBlocks : IProcessLocal
     /// <summary>The cluster of each row. A row changes the sums only when it changes its cluster.</summary>
     private sealed class Assignment(int rows, int clusters, double[] scales)
     {
-        /// <summary>Clear clusters, and blocks that are not cached, see too few updates to repay a <see cref="RowScreen"/>.</summary>
+        /// <summary>Well-separated clusters and uncached blocks see too few updates to justify a <see cref="RowScreen"/>.</summary>
         private const int PlainUpdates = 2;
 
         private readonly int[] _labels = new int[rows];
@@ -84,7 +84,7 @@ internal sealed class SeedDistances(int rows)
 
     public double[] Nearest { get; } = new double[rows];
 
-    /// <summary>Returns the centers with which the caller must lower <see cref="Nearest"/> for it to hold for all of them.</summary>
+    /// <summary>Returns the centers that the caller must still apply to bring <see cref="Nearest"/> up to date.</summary>
     public double[][] Advance(double[][] centers)
     {
         var same = _centers.Zip(centers).TakeWhile(pair => pair.First.AsSpan().SequenceEqual(pair.Second)).Count();

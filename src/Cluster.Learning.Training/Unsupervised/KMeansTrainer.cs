@@ -8,7 +8,7 @@ internal sealed record KMeansTrainer : IKept
     public const int MaxClusters = 1000;
     public const int MaxFeatures = 2000;
 
-    /// <summary>The most numbers in all centers. Each round sends them to every silo.</summary>
+    /// <summary>The limit on clusters times features. Each round sends all centers to every silo.</summary>
     public const int MaxNumbers = 250_000;
 
     public int NClusters { get; init; } = 8;
@@ -21,7 +21,7 @@ internal sealed record KMeansTrainer : IKept
 
     public uint RandomState { get; init; }
 
-    /// <summary>The first centers; null for k-means++.</summary>
+    /// <summary>The initial centers; null for k-means++.</summary>
     public double[][]? Init { get; init; }
 
     /// <summary>For each row its position after a shuffled split, by which scikit-learn draws rows; null for the table's order.</summary>
@@ -66,7 +66,7 @@ internal sealed record KMeansTrainer : IKept
 /// <param name="Rows">The number of rows.</param>
 /// <param name="Diameter">An upper bound on the squared distance between two rows.</param>
 /// <param name="Scales">For each feature, the power of two that makes its values integers of 62 bits.</param>
-/// <param name="Blocks">What this silo remembers of its rows.</param>
+/// <param name="Blocks">This silo's per-row cache.</param>
 internal sealed record KMeansRun(KMeansTrainer Options, long Rows, double Diameter, double[] Scales, KMeansBlocks Blocks)
 {
     /// <summary>How many starts came before this one.</summary>
@@ -92,7 +92,7 @@ internal sealed record KMeansRun(KMeansTrainer Options, long Rows, double Diamet
 
         protected override TrainingStep<Clustering> Next(ClusterTotals merged)
         {
-            // As in scikit-learn, the same clusters under other numbers are no improvement.
+            // As in scikit-learn, the same clusters with different labels are not an improvement.
             var best = Run.Best is { } earlier
                 && (earlier.Totals.Inertia <= merged.Inertia || earlier.Totals.Members.Order().SequenceEqual(merged.Members.Order()))
                     ? earlier

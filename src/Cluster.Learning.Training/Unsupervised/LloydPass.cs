@@ -24,7 +24,7 @@ internal sealed record LloydPass(KMeansRun Run, double[][] Centers, int Iteratio
         double[][] centers = [.. Centers.Select((center, i) => sums.Sizes[i] == 0 ? center : sums.Mean(i, 1, Run.Scales))];
         var shift = centers.Zip(Centers, Distances.Between).Sum();
 
-        // The variance costs a pass, so it is measured only when its bounds do not decide.
+        // Computing the variance costs a pass, so do it only when its upper bound cannot rule out convergence.
         if (Run.Tolerance is null && shift > 0 && shift <= Run.Options.Tol * Run.Diameter / Run.Scales.Length)
             return new VariancePass(this, sums, new Centroids([sums.Mean(0, Centers.Length, Run.Scales)]));
         var hasConverged = shift <= (Run.Tolerance ?? 0);
@@ -82,7 +82,7 @@ internal sealed record LloydPass(KMeansRun Run, double[][] Centers, int Iteratio
 /// <summary>The size of each cluster, and the sums of its rows' features as integers, cluster by cluster.</summary>
 internal sealed record ClusterSums(long[] Sizes, Int128[] Sums) : Partial
 {
-    /// <summary>Adds a row to a cluster, or with the sign -1 takes it out without a trace.</summary>
+    /// <summary>Adds a row to a cluster, or removes it exactly if the sign is -1.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public void Add(int cluster, int sign, double[][] columns, int row, double[] scales)
     {

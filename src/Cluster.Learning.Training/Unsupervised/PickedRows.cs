@@ -10,14 +10,14 @@ internal sealed record PickedRow(long Number, double[] Values)
 /// <summary>Some rows of a table, in any order.</summary>
 internal sealed record PickedRows(List<PickedRow> Rows) : Partial
 {
-    /// <summary>The numbers of a fixed sample, ascending: a random row from each of <paramref name="most"/> equal stretches.</summary>
+    /// <summary>The ascending row numbers of a fixed sample: one random row from each of <paramref name="most"/> equal ranges.</summary>
     public static long[] Sample(long rows, int most)
     {
         var (count, random) = ((int)Math.Min(rows, most), new MersenneTwister(0));
         return [.. Enumerable.Range(0, count).Select(i => rows * i / count + random.NextBelow(rows * (i + 1) / count - rows * i / count))];
     }
 
-    /// <summary>Those of the numbered rows that a block has.</summary>
+    /// <summary>Picks the requested rows that are in this block.</summary>
     public static PickedRows Of(FeatureBlock block, IEnumerable<long> numbers) => new(
     [
         .. numbers.Where(number => number >= block.FirstRow && number < block.FirstRow + block.Rows)

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Training;
 
 /// <summary>
 /// The eigenvectors of a <see cref="Scatter"/>: Jacobi rotations make the vectors of its Cholesky factor orthogonal (Veselić and Hari,
-/// 1989). Small eigenvalues stay accurate beside columns of a much larger scale, and every processor computes the same bits.
+/// 1989). Small eigenvalues stay accurate despite columns of a much larger scale, and results are bit-identical on every processor.
 /// </summary>
 internal static class PrincipalAxes
 {
@@ -20,7 +20,7 @@ internal static class PrincipalAxes
 
     /// <summary>One unit vector per column with the sum of squares along it, largest first.</summary>
     /// <param name="scatter">The matrix.</param>
-    /// <param name="rank">The most vectors of the factor. Fewer than the matrix needs approximate the first axes.</param>
+    /// <param name="rank">The maximum rank of the factor. A rank below the matrix's approximates the leading axes.</param>
     public static IEnumerable<(double Squares, double[] Axis)> Of(Scatter scatter, int rank)
     {
         var width = scatter.Origin.Length;
@@ -49,7 +49,7 @@ internal static class PrincipalAxes
 
     private static double[] Padded(int width) => new double[(width + 7) & ~7];
 
-    // Cholesky with the largest pivot first. Also returns the columns that were no pivot.
+    // Cholesky with the largest pivot first. Also returns the columns that were not used as pivots.
     private static (List<double[]> Vectors, List<int> Others) Factor(Scatter scatter, int rank)
     {
         var width = scatter.Origin.Length;
@@ -95,7 +95,7 @@ internal static class PrincipalAxes
         return hasRotated;
     }
 
-    // As in scikit-learn, the largest entry becomes positive. Among entries that only rounding tells apart, that is the first.
+    // As in scikit-learn, the largest entry becomes positive. If entries differ only by rounding, the first one is used.
     private static double[] Normalize(double[] vector)
     {
         var largest = vector.Max(Math.Abs) * (1 - 1e-12);

@@ -14,7 +14,7 @@ namespace Cluster.Learning.Training;
 /// </remarks>
 internal sealed class RowScreen
 {
-    /// <summary>How many centers are scored at once.</summary>
+    /// <summary>The number of centers scored together.</summary>
     private const int Batch = 8;
 
     /// <summary>Squares up to this cannot overflow, and underflow costs less than its inverse.</summary>
@@ -44,10 +44,10 @@ internal sealed class RowScreen
         }
     }
 
-    /// <summary>The e above: twice what rounding the inputs and each step of a score can cost.</summary>
+    /// <summary>The e in the class remarks: twice the maximum rounding error from the inputs and each step of a score.</summary>
     private float Error => (_origin.Length + 4f) / (1 << 23);
 
-    /// <summary>The rows whose nearest center may be another than their label says.</summary>
+    /// <summary>The rows whose nearest center may differ from their label.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public List<int> FindOpen(double[][] centers, int[] labels)
     {

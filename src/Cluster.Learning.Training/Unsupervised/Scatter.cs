@@ -15,14 +15,14 @@ internal sealed record Scatter(long Rows, double[] Origin, double[] Offsets, dou
 {
     public const int GroupRows = 512;
 
-    // Columns a multiple of 4 KiB apart would compete for the same places in the processor's cache.
+    // Columns a multiple of 4 KiB apart would compete for the same cache sets.
     private const int Stride = GroupRows + 8;
 
     public double[] Means => [.. Origin.Zip(Offsets, (origin, offset) => origin + offset)];
 
     public double this[int one, int other] => Products[Index(Math.Max(one, other), Math.Min(one, other))];
 
-    /// <summary>Sums up to <see cref="GroupRows"/> rows. Row i goes to lane i modulo 4 on every processor, which fixes the bits.</summary>
+    /// <summary>Sums up to <see cref="GroupRows"/> rows. Row i goes to lane i mod 4 on every processor, for identical results.</summary>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static Scatter Of(double[][] columns, int start, int rows)
     {

@@ -52,7 +52,7 @@ internal sealed record ScatterTree(Dictionary<long, Scatter> Nodes, List<Feature
         return this;
     }
 
-    /// <summary>The scatter of the table, once all blocks are merged. This uses the tree up.</summary>
+    /// <summary>The scatter of the table, once all blocks are merged. This consumes the tree.</summary>
     public Scatter Finish() => Nodes.OrderBy(node => node.Key).Select(node => node.Value).Concat(Edges.Count > 0 ? [Join(Edges)] : [])
         .Aggregate((all, next) => all.Append(next));
 

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>How alike two rows are.</summary>
+/// <summary>The kernel function, which measures the similarity of two rows.</summary>
 internal enum KernelKind
 {
     /// <summary>exp(-gamma |x - y|^2).</summary>
@@ -16,7 +16,7 @@ internal enum KernelKind
     Poly,
 }
 
-/// <summary>A kernel with its parameters. A pair of rows gives the same bits wherever the rows lie.</summary>
+/// <summary>A kernel with its parameters. Its value for a pair of rows is bit-identical regardless of their positions.</summary>
 internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree, double Coef0)
 {
     /// <summary>How many numbers <see cref="Compute"/> writes.</summary>
@@ -34,7 +34,7 @@ internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree
     /// <summary>The kernel of a row with itself, from the sum of its squares.</summary>
     public double OfOne(double squares) => Kind == KernelKind.Rbf ? 1 : Shape(Vector.Create(squares), default, 0)[0];
 
-    // Two vectors of rows, from a lane on: their eight sums fit into the registers of any processor.
+    // Processes two vectors of rows, starting at the given lane. Their eight sums fit in the registers of any processor.
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private void ComputeLanes(KernelRows rows, int rowGroup, KernelPoints points, int pointGroup, int lane, Span<double> tile)
     {
@@ -78,7 +78,7 @@ internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree
         Shape(b3, lastSquares, squares[3]).StoreUnsafe(ref result, 48 + next);
     }
 
-    // The kernel from the product of two rows and the squares of their lengths; of the RBF kernel only the exponent.
+    // Computes the kernel from two rows' dot product and squared norms. For the RBF kernel, returns only the exponent.
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private Vector<double> Shape(Vector<double> product, Vector<double> rowSquares, double pointSquares)
     {
@@ -99,10 +99,10 @@ internal readonly record struct Kernel(KernelKind Kind, double Gamma, int Degree
     }
 }
 
-/// <summary>Rows as the vector loop of <see cref="Kernel"/> reads them: groups of 16 rows, each feature of a group side by side.</summary>
+/// <summary>Rows laid out for the SIMD loop of <see cref="Kernel"/>: groups of 16 rows, each stored feature by feature.</summary>
 internal sealed class KernelRows
 {
-    /// <summary>Rows in a group. The last group is filled up with zeros.</summary>
+    /// <summary>Rows per group. The last group is padded with zeros.</summary>
     public const int Lanes = 16;
 
     /// <param name="features">How many features a row has.</param>
@@ -138,7 +138,7 @@ internal sealed class KernelRows
 /// <summary>Points that rows are compared with, in groups of four.</summary>
 internal sealed class KernelPoints
 {
-    /// <summary>Points in a group. The last group is filled up with zeros.</summary>
+    /// <summary>Points per group. The last group is padded with zeros.</summary>
     public const int Lanes = 4;
 
     public KernelPoints(IReadOnlyList<double[]> points)

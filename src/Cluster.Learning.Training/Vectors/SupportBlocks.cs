@@ -5,8 +5,8 @@ using System.Runtime.Intrinsics;
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// What a process keeps of a training beside its blocks: the outputs of their rows after the changes so far. It may be lost at any time,
-/// and is then computed again. It is no part of a pass that is sent to another process, which begins with an empty one.
+/// A per-process cache of each row's output after the changes so far. It may be lost at any time, and is then recomputed. It is not
+/// serialized with a pass, so another process starts with an empty cache.
 /// </summary>
 internal sealed class SupportBlocks : IProcessLocal
 {
@@ -25,17 +25,17 @@ internal sealed class SupportBlock(FeatureBlock block)
     private readonly Dictionary<int, RowsOfClass> _classes = [];
     private readonly Dictionary<int, RowsOfSide[]> _problems = [];
 
-    /// <summary>The rows that violate the conditions of a problem most, and those of its last working set.</summary>
+    /// <summary>Returns the rows that most violate a problem's optimality conditions, and the rows of its last working set.</summary>
     /// <param name="number">The number of the problem.</param>
     /// <param name="problem">The problem with all changes so far.</param>
-    /// <param name="conditions">What all rows have in common.</param>
+    /// <param name="conditions">The solver parameters.</param>
     public SupportCandidates Candidates(int number, SupportProblem problem, SupportConditions conditions)
     {
         lock (_gate)
         {
             var sides = Advance(number, problem, conditions.Kernel);
             var rising = new WorstRows(problem.Wanted);
-            // Of a problem that is solved as a whole, the rising side has all rows, and of the other only the worst one counts.
+            // If the problem is solved in one round, the rising list has all rows, so only the worst falling row is needed.
             var falling = new WorstRows(problem.Wanted >= problem.Rows ? 1 : problem.Wanted);
             for (var side = 0; side < sides.Length; side++)
             {
@@ -56,7 +56,7 @@ internal sealed class SupportBlock(FeatureBlock block)
         }
     }
 
-    /// <summary>What the rows of a solved problem say of its intercept.</summary>
+    /// <summary>The constraints that these rows put on the intercept of a solved problem.</summary>
     public SupportIntercepts Intercepts(int number, SupportProblem problem, SupportConditions conditions)
     {
         lock (_gate)
@@ -80,7 +80,7 @@ internal sealed class SupportBlock(FeatureBlock block)
 
     private RowsOfSide[] Advance(int number, SupportProblem problem, Kernel kernel)
     {
-        // A round that is repeated late begins anew.
+        // A late retry of an earlier round rebuilds the outputs from scratch.
         if (!_problems.TryGetValue(number, out var sides) || sides.Any(side => side.Changes > problem.Changes.Count))
             sides = _problems[number] = [.. problem.Sides.Select(side => new RowsOfSide(side, Rows(side.Class), block))];
         foreach (var side in sides)
@@ -115,7 +115,7 @@ internal sealed class SupportBlock(FeatureBlock block)
 
         public KernelRows Packed { get; }
 
-        /// <summary>The features of a row. The same rows are asked for again and again.</summary>
+        /// <summary>The features of a row, cached because the same rows are requested repeatedly.</summary>
         public double[] Features(int i)
         {
             if (_features[i] is { } known)
@@ -180,7 +180,7 @@ internal sealed class SupportBlock(FeatureBlock block)
         private double Target(int i) => side.Target ?? block.Target[rows.Positions[i]];
     }
 
-    /// <summary>Keeps the rows with the largest values; of equal ones those with the smallest numbers.</summary>
+    /// <summary>Keeps the rows with the largest values. Ties go to the smallest row numbers.</summary>
     private sealed class WorstRows(int most)
     {
         private readonly List<Found> _rows = new(2 * most);
@@ -214,13 +214,13 @@ internal sealed class SupportBlock(FeatureBlock block)
     }
 }
 
-/// <summary>The intercept that makes a row's output right.</summary>
+/// <summary>The intercept implied by one row.</summary>
 internal readonly record struct SupportIntercept(long Row, double Value);
 
-/// <summary>What some blocks say of the intercept of a function.</summary>
-/// <param name="Least">The least one that no row asks to be larger.</param>
-/// <param name="Most">The largest one that no row asks to be smaller.</param>
-/// <param name="Free">The rows that ask for one value, since their coefficient is at no bound.</param>
+/// <summary>The constraints that some blocks put on a function's intercept.</summary>
+/// <param name="Least">The greatest lower bound over the rows.</param>
+/// <param name="Most">The least upper bound over the rows.</param>
+/// <param name="Free">The rows that imply an exact value, because their coefficient is not at a bound.</param>
 internal sealed record SupportIntercepts(double Least, double Most, SupportIntercept[] Free)
 {
     public SupportIntercepts Merge(SupportIntercepts other) =>

@@ -4,12 +4,12 @@ namespace Cluster.Learning.Training;
 
 /// <summary>Rows that take part in a problem in the same way.</summary>
 /// <param name="Class">The class whose rows these are, or null for all rows.</param>
-/// <param name="Target">What the function should give for them, or null for the target of each row.</param>
+/// <param name="Target">Their common target, or null to use each row's own.</param>
 /// <param name="Lowest">The lower bound of their coefficients, at weight 1.</param>
 /// <param name="Highest">The upper bound of their coefficients, at weight 1.</param>
 internal readonly record struct SupportSide(int? Class, double? Target, double Lowest, double Highest);
 
-/// <summary>Coefficients that a driver changed in one round, with what silos need to change their outputs.</summary>
+/// <summary>The coefficients that the driver changed in one round, with the data that silos need to update their outputs.</summary>
 /// <param name="Rows">The numbers of the rows.</param>
 /// <param name="Features">Their features.</param>
 /// <param name="Coefficients">Their new coefficients.</param>
@@ -17,36 +17,36 @@ internal readonly record struct SupportSide(int? Class, double? Target, double L
 internal sealed record SupportChange(long[] Rows, double[][] Features, double[] Coefficients, double[] Steps) : IKept;
 
 /// <summary>
-/// One function that is being learned: a pair of classes, or a regression. It holds every change so far, so a silo that lost its outputs
-/// computes them again, with the same bits.
+/// One function being learned, for a pair of classes or a regression. It holds every change so far, so a silo that lost its outputs can
+/// recompute them exactly.
 /// </summary>
 /// <param name="Sides">The rows that take part.</param>
 /// <param name="Rows">How many there are.</param>
 internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
 {
-    /// <summary>The most rounds. Problems that can be solved at all need a few hundred.</summary>
+    /// <summary>Solvable problems need only a few hundred rounds.</summary>
     public const int MaxRounds = 10_000;
 
     /// <summary>All changes, the oldest first.</summary>
     public ImmutableList<SupportChange> Changes { get; init; } = [];
 
-    /// <summary>The rows of the last working set, those that joined it last first.</summary>
+    /// <summary>The rows of the last working set, newest first.</summary>
     public long[] Working { get; init; } = [];
 
-    /// <summary>How much the conditions of an optimum were violated before the last round.</summary>
+    /// <summary>The largest violation of the optimality conditions before the last round.</summary>
     public double Violation { get; init; } = double.PositiveInfinity;
 
-    /// <summary>Whether the conditions of an optimum are met.</summary>
+    /// <summary>Whether the optimality conditions are met.</summary>
     public bool IsSolved { get; init; }
 
     /// <summary>
-    /// Problems with up to so many rows are solved in one round. Of many classes each pair is such a problem, and rounds would cost more
-    /// than the solution.
+    /// Problems with up to this many rows are solved in one round. With many classes, each pair is such a problem, and more rounds would
+    /// cost more than solving it.
     /// </summary>
     private const int MaxTogether = 1536;
 
     /// <summary>
-    /// How many rows are solved at once. A problem that takes many rounds has many coefficients at no bound (C is large), which settle only
+    /// The size of the working set. It grows with the rounds: a slow problem has many free coefficients (C is large), which converge only
     /// when most of them are solved together.
     /// </summary>
     public int Size => Rows <= MaxTogether ? (int)Rows : 512 << Math.Min(Changes.Count / 16, 3);
@@ -69,13 +69,13 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
         }
 
         var working = Choose(candidates);
-        // In the order of LIBSVM: the positive class first. It decides ties.
+        // Use LIBSVM's order, with the positive class first, because the order breaks ties.
         var rows = working.OrderByDescending(row => row.Highest > 0).ThenBy(row => row.Row).ToArray();
         var tolerance = rows.Length == Rows ? conditions.Tolerance : Math.Max(violation / 10, conditions.Tolerance / 2);
         var coefficients = WorkingSet.Solve(rows, conditions, tolerance, out var isSettled);
 
         var changed = Enumerable.Range(0, rows.Length).Where(i => coefficients[i] != rows[i].Coefficient).ToArray();
-        // Where rounding leaves nothing to gain, the solution is as good as numbers of this size allow.
+        // If rounding prevents any progress, the solution is as good as the precision allows.
         if (changed.Length == 0)
             return this with { IsSolved = true };
         var change = new SupportChange(
@@ -129,7 +129,7 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
 /// <summary>A row that violates the conditions, and how much.</summary>
 internal readonly record struct SupportCandidate(double Value, SupportRow Row);
 
-/// <summary>What some blocks say of a problem.</summary>
+/// <summary>The candidates from some blocks for a problem's next working set.</summary>
 /// <param name="Wanted">How many of the worst rows are kept.</param>
 /// <param name="Rising">The rows that gain most when their coefficient rises, the best first.</param>
 /// <param name="Falling">The rows that gain most when it falls, the best first.</param>

@@ -1,22 +1,22 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>What the solver must know of all rows alike.</summary>
-/// <param name="Kernel">How alike two rows are.</param>
-/// <param name="Epsilon">Errors up to this one cost nothing. 0 for classes.</param>
-/// <param name="Tolerance">How far rows may violate the conditions of an optimum.</param>
+/// <summary>The solver parameters, which are the same for all rows.</summary>
+/// <param name="Kernel">The kernel.</param>
+/// <param name="Epsilon">Errors up to this size are not penalized. 0 for classification.</param>
+/// <param name="Tolerance">The allowed violation of the optimality conditions.</param>
 internal readonly record struct SupportConditions(Kernel Kernel, double Epsilon, double Tolerance);
 
 /// <summary>
-/// A row in one problem of support vectors: minimise half the squared length of the function, with the sum of coefficients 0 and each one
-/// within its bounds. A class is learned as the target 1 or -1 with coefficients on that side of 0.
+/// A row in one support vector problem: minimize half the function's squared norm, with bounded coefficients that sum to 0. Classification
+/// uses the targets 1 and -1, with coefficients of the same sign.
 /// </summary>
 /// <param name="Row">Its number in the table.</param>
 /// <param name="Features">Its features.</param>
-/// <param name="Target">What the function should give.</param>
+/// <param name="Target">The desired output.</param>
 /// <param name="Lowest">The lower bound of the coefficient, at most 0.</param>
 /// <param name="Highest">The upper bound of the coefficient, at least 0.</param>
-/// <param name="Coefficient">The coefficient now.</param>
-/// <param name="Output">What the function gives now, without its intercept.</param>
+/// <param name="Coefficient">The current coefficient.</param>
+/// <param name="Output">The function's current output, without its intercept.</param>
 internal sealed record SupportRow(
     long Row, double[] Features, double Target, double Lowest, double Highest, double Coefficient, double Output)
 {

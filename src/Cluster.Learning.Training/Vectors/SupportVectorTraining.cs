@@ -1,21 +1,18 @@
 namespace Cluster.Learning.Training;
 
 /// <summary>
-/// What classifiers and regressors with support vectors have in common. Names, defaults and meaning are those of scikit-learn's <c>SVC</c>
-/// and <c>SVR</c>.
+/// The base of support vector trainers. Settings have the names, defaults and meanings of scikit-learn's <c>SVC</c> and <c>SVR</c>.
 /// </summary>
 /// <remarks>
-/// Every row keeps its own output, and nothing is added up over rows, so the model does not depend on where rows lie. In each round the
-/// driver solves the problem for the rows that violate the conditions of an optimum most, and blocks add the changes to their outputs. Time
-/// grows with the square of the number of rows. Until the training ends, the features of all rows are kept a second time, in the order in
-/// which kernels read them.
+/// Every row keeps its own output and blocks sum nothing across rows, so the model does not depend on row placement. In each round, the
+/// driver solves for the rows that most violate the optimality conditions, and blocks apply the changes to their outputs. Time is quadratic
+/// in the number of rows. During training, a second copy of all features is kept in the layout that kernels read.
 /// </remarks>
 internal abstract record SupportVectorTraining<TModel>
 {
-    /// <summary>The cost of errors. The larger, the closer the model follows the training rows.</summary>
+    /// <summary>The penalty for errors. Larger values fit the training rows more closely.</summary>
     public double C { get; init; } = 1;
 
-    /// <summary>How alike two rows are.</summary>
     public KernelKind Kernel { get; init; }
 
     /// <summary>
@@ -30,7 +27,7 @@ internal abstract record SupportVectorTraining<TModel>
     /// <summary>The constant term of the polynomial kernel.</summary>
     public double Coef0 { get; init; }
 
-    /// <summary>How far the result may be from the conditions of an optimum.</summary>
+    /// <summary>The allowed violation of the optimality conditions.</summary>
     public double Tol { get; init; } = 0.001;
 
     /// <summary>The first step of the training.</summary>
@@ -45,22 +42,19 @@ internal abstract record SupportVectorTraining<TModel>
         return new RangePass(this);
     }
 
-    /// <summary>Errors up to this one cost nothing.</summary>
+    /// <summary>Errors up to this size are not penalized.</summary>
     protected abstract double FreeError { get; }
 
-    /// <summary>
-    /// Throws if the target is none that this estimator can learn, and returns the number of classes, or 0 for a regression.
-    /// </summary>
+    /// <summary>Validates the target and returns the number of classes, or 0 for a regression.</summary>
     protected abstract int CountClasses(ColumnRange target);
 
     /// <summary>The functions to learn.</summary>
-    /// <param name="rows">The number of rows of each class; for a regression of all rows.</param>
+    /// <param name="rows">The row count of each class, or the total for a regression.</param>
     protected abstract SupportProblem[] Problems(long[] rows);
 
     /// <summary>Makes the model from the functions, which are in the order of <see cref="Problems"/>.</summary>
     protected abstract TModel Complete(SupportFunctions functions, long[] rows);
 
-    /// <summary>Throws an exception that names a setting, unless it is right.</summary>
     private static void Require(bool isRight, string name, object? value, string allowed)
     {
         if (!isRight)
@@ -101,7 +95,7 @@ internal abstract record SupportVectorTraining<TModel>
             return new CandidatesPass(Options, rows, conditions, Options.Problems(rows), new SupportBlocks());
         }
 
-        // Of all values of all columns together.
+        // The variance of the values of all columns together.
         private static double Variance(ColumnMoments[] columns)
         {
             var mean = columns.Sum(column => column.Mean) / columns.Length;
@@ -153,7 +147,7 @@ internal abstract record SupportVectorTraining<TModel>
             new Trained<TModel>(
                 Options.Complete(SupportFunctions.From(Conditions.Kernel, Problems, [.. merged.Problems.Select(Intercept)]), Rows));
 
-        // The mean, in the order of rows. Where no coefficient is free, the middle of what the others allow.
+        // The mean over the free rows, summed in row order. Without free rows, the midpoint of the allowed range.
         private static double Intercept(SupportIntercepts intercepts)
         {
             if (intercepts.Free.Length == 0)

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifier>
 {
-    /// <summary>The most classes. Each pair of them is a problem of its own.</summary>
+    /// <summary>Limited because each pair of classes is a separate problem.</summary>
     public const int MaxClasses = 1000;
 
     protected override double FreeError => 0;
@@ -46,7 +46,7 @@ internal sealed record SupportVectorClassifier(SupportFunctions Functions, long[
            select (first, second),
     ];
 
-    /// <summary>The class that wins against most others; of several the first.</summary>
+    /// <summary>The class with the most one-vs-one votes. Ties go to the first class.</summary>
     public int[] Predict(FeatureBlock block)
     {
         var pairs = Pairs(Rows);

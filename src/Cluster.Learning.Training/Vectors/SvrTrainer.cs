@@ -1,9 +1,9 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Predicts numbers with support vectors, as scikit-learn's <c>SVR</c>.</summary>
+/// <summary>Support vector regression, like scikit-learn's <c>SVR</c>.</summary>
 internal sealed record SvrTrainer : SupportVectorTraining<SupportVectorRegressor>
 {
-    /// <summary>Errors up to this one cost nothing.</summary>
+    /// <summary>Errors up to this size are not penalized.</summary>
     public double Epsilon { get; init; } = 0.1;
 
     protected override double FreeError => Epsilon;

@@ -4,18 +4,17 @@ using System.Runtime.Intrinsics;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Solves the problem of support vectors for a few rows, while the coefficients of all others stay.</summary>
+/// <summary>Solves the support vector problem for a few rows, with all other coefficients fixed.</summary>
 /// <remarks>
-/// Each step moves two coefficients by the same amount: that of the row that gains most when its coefficient rises, and of the row whose
-/// fall then gains most. These are the steps of LIBSVM, in its order of ties, so that small problems end with nearly the coefficients of
-/// scikit-learn.
+/// Each step raises the coefficient that gains most from rising, and lowers its best partner by the same amount. The steps and tie-breaking
+/// are LIBSVM's, so small problems end with nearly the same coefficients as in scikit-learn.
 /// </remarks>
 internal sealed class WorkingSet : IDisposable
 {
-    // A bound for the rare problem that a few rows cannot settle: others may have to change first.
+    // Bounds the rare working set that does not converge because other rows may have to change first.
     private const int MaxSteps = 1 << 17;
 
-    // What two rows without any distance are taken to have, as in LIBSVM.
+    // The curvature assumed for two identical rows, as in LIBSVM.
     private const double SmallestCurvature = 1e-12;
 
     private static readonly Vector512<long> FirstPlaces = Vector512.Create(0L, 1, 2, 3, 4, 5, 6, 7);
@@ -30,7 +29,7 @@ internal sealed class WorkingSet : IDisposable
     private readonly double[] _own;
     private readonly double[] _coefficients;
 
-    // What is missing to a row's target, and what to add to it for a change in either direction: infinite where a bound forbids the change.
+    // Each row's residual, and the offsets added to it for a rise or a fall. An offset is infinite if a bound forbids that change.
     private readonly double[] _missing;
     private readonly double[] _rise;
     private readonly double[] _fall;
@@ -60,9 +59,9 @@ internal sealed class WorkingSet : IDisposable
 
     /// <summary>Changes coefficients until no pair of these rows violates the conditions by more than the tolerance.</summary>
     /// <param name="rows">The rows.</param>
-    /// <param name="conditions">What all rows have in common.</param>
-    /// <param name="tolerance">The violation to end with.</param>
-    /// <param name="isSettled">Whether it did.</param>
+    /// <param name="conditions">The solver parameters.</param>
+    /// <param name="tolerance">The violation at which to stop.</param>
+    /// <param name="isSettled">Whether the solver converged within its step limit.</param>
     /// <returns>The new coefficients.</returns>
     public static double[] Solve(IReadOnlyList<SupportRow> rows, SupportConditions conditions, double tolerance, out bool isSettled)
     {
@@ -106,7 +105,7 @@ internal sealed class WorkingSet : IDisposable
         _fall[i] = SupportRow.Falling(0, 0, coefficient, row.Lowest, _conditions.Epsilon);
     }
 
-    // The last of the rows that gain most when their coefficient rises.
+    // Finds the row that gains most when its coefficient rises. Ties go to the last row.
     private int FindRising(out double highest)
     {
         ref var missing = ref _missing[0];
@@ -125,14 +124,14 @@ internal sealed class WorkingSet : IDisposable
         return Last(best, places, out highest);
     }
 
-    // The last of the rows that gain most when their coefficient falls as that of the rising row rises; -1 if none gains.
+    // Finds the best row to lower together with the rising row, or -1 if none gains. Ties go to the last row.
     private int FindFalling(double highest, double own, ReadOnlySpan<double> kernels, out double lowest)
     {
         ref var missing = ref _missing[0];
         ref var fall = ref _fall[0];
         ref var others = ref _own[0];
         ref var kernel = ref MemoryMarshal.GetReference(kernels);
-        // The gain is a quotient. Quotients are compared by products, since a division takes as long as all the rest.
+        // Gains are quotients. Compare them by cross-multiplying, because a division would cost as much as the rest of the loop.
         var (square, divisor) = (Vector512<double>.Zero, Vector512<double>.One);
         var least = Vector512.Create(double.PositiveInfinity);
         var places = Vector512.Create(-1L);

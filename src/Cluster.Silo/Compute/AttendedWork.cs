@@ -1,10 +1,10 @@
 namespace Cluster.Silo.Compute;
 
-/// <summary>Work for somebody who asks for its result again and again. It is cancelled when nobody has asked for a while.</summary>
+/// <summary>Background work whose result a caller polls for. The work is canceled if polling stops.</summary>
 internal sealed class AttendedWork<T> : IDisposable
     where T : class
 {
-    /// <summary>Callers ask several times a second; one that is silent for this long has ended or lost interest.</summary>
+    /// <summary>Callers poll several times a second. A caller that is silent for this long has exited or given up.</summary>
     internal static readonly TimeSpan Abandoned = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource _stop = new();
@@ -16,14 +16,13 @@ internal sealed class AttendedWork<T> : IDisposable
         _time = time;
         _abandonment = time.CreateTimer(_ => _ = _stop.CancelAsync(), null, Abandoned, Timeout.InfiniteTimeSpan);
 
-        // Off the grain's scheduler: results are large, and calls have to get through.
+        // Run off the grain's scheduler, so that processing large results does not block calls.
         Result = Task.Run(() => work(_stop.Token));
     }
 
-    /// <summary>The result, once it is there.</summary>
     public Task<T> Result { get; }
 
-    /// <summary>Waits for the result; false when the work still runs after <paramref name="wait"/>.</summary>
+    /// <summary>Waits for the result. Returns false if the work is still running after <paramref name="wait"/>.</summary>
     public async Task<bool> EndsWithinAsync(TimeSpan wait, CancellationToken cancellationToken)
     {
         _abandonment.Change(Abandoned, Timeout.InfiniteTimeSpan);
@@ -31,7 +30,7 @@ internal sealed class AttendedWork<T> : IDisposable
         return Result.IsCompleted;
     }
 
-    /// <summary>Cancels the work, if it runs.</summary>
+    /// <summary>Cancels the work if it is still running.</summary>
     public void Dispose()
     {
         _abandonment.Dispose();

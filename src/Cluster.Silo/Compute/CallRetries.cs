@@ -1,6 +1,6 @@
 namespace Cluster.Silo.Compute;
 
-/// <summary>How a call that a silo did not answer is repeated. By default it is repeated for as long as the silo is active.</summary>
+/// <summary>The retry policy for calls to a silo. By default, a call is retried for as long as the silo is active.</summary>
 internal sealed record CallRetries
 {
     private static readonly TimeSpan MembershipCheck = TimeSpan.FromMilliseconds(100);
@@ -16,8 +16,8 @@ internal sealed record CallRetries
     public Action<Exception>? OnFailure { get; init; }
 
     /// <summary>
-    /// Makes a call that is safe to repeat until the silo answers. Returns null when the silo is lost: it is dead, or an attempt failed and
-    /// the silo is no longer active or the limit is reached. The call may have taken effect all the same.
+    /// Retries an idempotent call until the silo responds. Returns null if the silo is dead, or if an attempt failed and either the silo is
+    /// no longer active or the retry limit is reached. The call may still have taken effect.
     /// </summary>
     /// <remarks>
     /// The first attempt does not require an active silo, because the caller may know of a new silo before membership does.
@@ -72,5 +72,5 @@ internal sealed record CallRetries
     }
 }
 
-/// <summary>A silo's answer, which may itself be null.</summary>
+/// <summary>A silo's response, which may itself be null.</summary>
 internal readonly record struct Reply<T>(T Value);

@@ -1,8 +1,8 @@
 namespace Cluster.Silo.Compute;
 
 /// <summary>
-/// A temporary folder that is created at first use and deleted when the silo ends. Folders of killed processes are recognized by a lock
-/// that nobody holds, and are deleted as well.
+/// A temporary folder that is created on first use and deleted when the silo stops. Folders left by killed processes are recognized by
+/// their unlocked lock file, and are deleted too.
 /// </summary>
 internal sealed class LockedFolder(string root) : IDisposable
 {
@@ -51,7 +51,7 @@ internal sealed class LockedFolder(string root) : IDisposable
             DeleteIfLeft(left);
         }
 
-        // The lock stands before the folder has its name, so that no other process takes it for one that was left behind.
+        // Take the lock before giving the folder its final name, so that no other process mistakes it for an orphan.
         var folder = Path.Combine(root, Guid.NewGuid().ToString("N"));
         var making = folder + ".new";
         _ = OperatingSystem.IsWindows()
@@ -66,7 +66,7 @@ internal sealed class LockedFolder(string root) : IDisposable
     {
         var lockFile = Path.Combine(folder, LockName);
 
-        // In a folder that is being made, the file exists a moment before its owner has locked it.
+        // Skip folders that are being created: the lock file exists briefly before its owner locks it.
         if (!File.Exists(lockFile) || folder.EndsWith(".new", StringComparison.Ordinal))
         {
             return;
@@ -93,7 +93,7 @@ internal sealed class LockedFolder(string root) : IDisposable
         }
         catch (DirectoryNotFoundException)
         {
-            // Another silo of this machine was faster in taking away what a dead one left.
+            // Another silo on this machine deleted the orphaned folder first.
         }
     }
 }

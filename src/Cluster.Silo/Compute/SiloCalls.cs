@@ -15,7 +15,7 @@ internal sealed class SiloCalls<THost>(IServiceProvider services, IClusterMember
     public IReadOnlyList<ClusterMember> ActiveMembers =>
         [.. membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active)];
 
-    /// <summary>False once the silo drains or is dead: what it holds is lost.</summary>
+    /// <summary>False once the silo is draining or dead. Its data must then be treated as lost.</summary>
     public bool IsActive(SiloAddress silo) => membership.CurrentSnapshot.GetSiloStatus(silo) == SiloStatus.Active;
 
     public THost At(SiloAddress silo) => GetGrainService(silo);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Options;
 namespace Cluster.Silo.Compute;
 
 /// <summary>
-/// The threads that do a silo's heavy work, as many as <see cref="ClusterDataOptions.Workers"/>. They are threads of their own, so that
-/// neither grains nor membership probes wait for a thread-pool thread behind a map task.
+/// The <see cref="ClusterDataOptions.Workers"/> threads that do a silo's heavy work. They are dedicated threads, so that map tasks cannot
+/// starve grains and membership probes of thread-pool threads.
 /// </summary>
 internal sealed class WorkerSet : IDisposable
 {
@@ -18,7 +18,7 @@ internal sealed class WorkerSet : IDisposable
 
     public int Count => _count;
 
-    /// <summary>Runs <paramref name="work"/> on a worker, in the order of the calls, and yields what it yields or throws.</summary>
+    /// <summary>Queues <paramref name="work"/> for a worker, in FIFO order. The task completes with its result or exception.</summary>
     public Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellationToken)
     {
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -40,7 +40,7 @@ internal sealed class WorkerSet : IDisposable
             }
             catch (Exception e)
             {
-                // Not hidden: whoever awaits the work gets it.
+                // The caller observes the exception when it awaits the task.
                 done.SetException(e);
             }
         };
@@ -57,7 +57,7 @@ internal sealed class WorkerSet : IDisposable
         },
         cancellationToken);
 
-    /// <summary>Takes no more work; what was queued is still done.</summary>
+    /// <summary>Stops accepting work. Queued work still runs.</summary>
     public void Dispose() => _queue.CompleteAdding();
 
     private void StartOneMore()

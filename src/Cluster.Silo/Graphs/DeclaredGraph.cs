@@ -4,7 +4,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>Applies the header of a KONECT or Matrix Market file. It holds for all files, because a split file has only one.</summary>
+/// <summary>Applies the header of a KONECT or Matrix Market file to all input files, because a split file has only one header.</summary>
 internal sealed record DeclaredGraph(string Path, GraphHeader Header)
 {
     /// <summary>Returns null if no file has a header.</summary>

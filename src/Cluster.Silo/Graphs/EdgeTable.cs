@@ -15,7 +15,7 @@ namespace Cluster.Silo.Graphs;
 /// <param name="IsUndirected">Whether edges lead in both directions.</param>
 internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, int To, int? Weight, bool IsUndirected)
 {
-    /// <summary>The most rows of a part, and the most edges into a vertex. Either must fit into one array.</summary>
+    /// <summary>The limit on rows in a part and on edges into a vertex. Each must fit in one array.</summary>
     public const int MaxTogether = 50_000_000;
 
     private const int MaxRows = 1_000_000_000;
@@ -53,7 +53,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         if (from == to)
             throw new TableException($"Column '{file.Names[from]}' cannot hold both ends of the edges. Name two columns (--from, --to).");
 
-        // Each silo gets equally many chunks.
+        // Give each silo the same number of chunks.
         var (count, silos) = ((source.Rows - 1) / ChunkRows(services) + 1, Math.Max(1, services.Hosts.Active.Count));
         count = count <= silos ? count : (Math.Min(count, MaxChunks) + silos - 1) / silos * silos;
         var rows = source.Rows / count + 1;
@@ -81,7 +81,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
             : null;
     }
 
-    /// <summary>Finds out how the weights of a part are written.</summary>
+    /// <summary>Profiles the weight column of a part, to detect its number format.</summary>
     public TableProfile ProfileWeights(int number)
     {
         var (part, file) = (Source.Parts[number], Source.Files[Source.Parts[number].File]);
@@ -110,7 +110,7 @@ internal sealed record EdgeTable(TableSource Source, int[][] Chunks, int From, i
         return [.. weights];
     }
 
-    // An unknown header is not taken by position: it may be the first edge of a file of strings, which would be lost.
+    // Unknown headers are not matched by position: the row may be the first edge of a file with string IDs, and would be lost.
     private static string Usual(TableFile file, string[] usual, int position) =>
         file.Names.Length > 1 && file is CsvTableFile { Dialect.HasHeader: false } ? file.Names[position]
         : Array.FindAll(file.Names, name => usual.Contains(name, StringComparer.OrdinalIgnoreCase)) is [var exact] ? exact

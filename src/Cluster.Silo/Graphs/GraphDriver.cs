@@ -7,11 +7,11 @@ using Cluster.Silo.Stores.Results;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>Drives an algorithm on a stored graph. It reports on the scheduler of its grain, and computes elsewhere.</summary>
+/// <summary>Drives an algorithm on a stored graph. It reports progress on its grain's scheduler, and computes off it.</summary>
 internal sealed class GraphDriver(
     Learner learner, TrainingWorkers workers, RunGraphTask task, Action<TrainingProgress> report, CancellationToken cancellationToken)
 {
-    /// <summary>A graph of up to so many chunks stays on the driver's silo: sending its values costs more than sharing saves.</summary>
+    /// <summary>A graph of up to this many chunks stays on the driver's silo, because distributing it costs more than it saves.</summary>
     private const int SmallChunks = 8;
 
     /// <summary>A round with fewer senders takes less time than waking the worker threads.</summary>
@@ -21,7 +21,7 @@ internal sealed class GraphDriver(
 
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>A note copies all values, so the time between notes grows with them.</summary>
+    /// <summary>A checkpoint copies all values, so the checkpoint interval grows with the number of vertices.</summary>
     private static readonly TimeSpan NotePauseAVertex = TimeSpan.FromMicroseconds(5);
 
     private readonly LearningServices _services = learner.Services;
@@ -115,7 +115,7 @@ internal sealed class GraphDriver(
         static VertexState Copy(VertexState state) => state with { Values = [.. state.Values] };
     }
 
-    // One round on all silos, or a turn's worth of them on this one.
+    // Runs one distributed round, or as many local rounds as fit in one turn.
     private async Task<VertexState> TakeTurnAsync(GraphRun run, VertexProgram program, VertexState state)
     {
         var (began, isHere) = (_services.Time.GetTimestamp(), StaysHere(run));
@@ -151,7 +151,7 @@ internal sealed class GraphDriver(
 
     private bool StaysHere(GraphRun run) => IsSmall(run) || _services.Hosts.Active.Count == 1;
 
-    // Each unit has an array of all vertices, so a silo gets no more units than there are edges for each vertex.
+    // Each unit allocates an array over all vertices, so the units per silo are capped at the edges per vertex.
     private int UnitsOf(GraphRun run, int vertices, bool isHere) =>
         (isHere ? 1 : _services.Hosts.Active.Count) * (int)Math.Clamp(run.Layout.Edges / vertices, 1, Environment.ProcessorCount);
 

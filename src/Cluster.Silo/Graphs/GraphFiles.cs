@@ -7,7 +7,7 @@ using Orleans.Concurrency;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>What the driver must know of a stored graph.</summary>
+/// <summary>The metadata of a stored graph.</summary>
 /// <param name="Edges">How many rows were edges.</param>
 /// <param name="Blocks">How many blocks hold them.</param>
 /// <param name="IsUndirected">Whether the blocks have each edge in both directions.</param>
@@ -69,7 +69,7 @@ internal sealed class GraphFiles(Guid id, LearningServices services, Cancellatio
     /// <summary>Deletes the graph's files whose names begin with a prefix.</summary>
     public Task DeleteAsync(string prefix) => DeleteAsync(KeyOf(prefix), DateTimeOffset.MaxValue);
 
-    /// <summary>Checks that the store can take a graph, and deletes the graphs that programs have left behind.</summary>
+    /// <summary>Checks that the store is writable, and deletes expired graphs that clients did not delete.</summary>
     public async Task PrepareAsync()
     {
         await Store.CheckWritableAsync(cancellationToken);

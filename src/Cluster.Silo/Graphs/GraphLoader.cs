@@ -8,7 +8,7 @@ namespace Cluster.Silo.Graphs;
 /// <summary>Drives the rounds that turn a table of edges into blocks in the main store. No silo holds all edges.</summary>
 internal sealed class GraphLoader(LearningServices services, TrainingWorkers workers, CancellationToken cancellationToken)
 {
-    /// <summary>Bounds a round's answers, which must fit into one array.</summary>
+    /// <summary>Limits the size of a round's results, which must fit in one array.</summary>
     public const long MaxVertexBytes = 512 << 20;
 
     /// <summary>Each block reads from each run, so a large graph gets larger blocks instead of more.</summary>

@@ -48,7 +48,7 @@ internal abstract record GraphWork(GraphRun Run) : Work
     public sealed override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) => Compute(
         unit, new GraphFiles(Run.Graph, memory.Services, cancellationToken), memory, cancellationToken);
 
-    /// <summary>A value that the units on a silo share, until they ask for another version of it. A failure is not kept.</summary>
+    /// <summary>Caches a value for all units on a silo until they request another version. Failures are not cached.</summary>
     protected static T Share<T>(TrainingMemory memory, Func<T> create, string version = "")
     {
         var shared = (Shared<T>)memory.Local(typeof(Shared<T>));
@@ -75,7 +75,7 @@ internal abstract record GraphWork(GraphRun Run) : Work
 /// <summary>One round of a <see cref="VertexProgram"/>. A unit is a block.</summary>
 /// <param name="Run">The algorithm.</param>
 /// <param name="Senders">The values; null if they are too large for a message.</param>
-/// <param name="File">The file in the graph's folder that then has them.</param>
+/// <param name="File">The file in the graph's folder that holds the values in that case.</param>
 internal sealed record DeliverWork(GraphRun Run, Frontier? Senders, string? File = null) : GraphWork(Run)
 {
     /// <summary>A third of the blocks' bytes, because each silo also receives the values of all vertices.</summary>

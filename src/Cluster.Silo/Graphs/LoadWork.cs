@@ -36,7 +36,7 @@ internal sealed record FoundVertices(VertexTable? Vertices, long MostBytes) : Pa
         Of(((FoundVertices)other).Vertices is { } more ? Vertices?.Union(more) : null, MostBytes);
 }
 
-/// <summary>Finds out how the weights are written. A unit is a part.</summary>
+/// <summary>Detects the number format of the weights. A unit is a part.</summary>
 internal sealed record ProfileWeightsWork(EdgeTable Table) : Work
 {
     public override long Size => Table.Source.Size(1);
@@ -75,7 +75,7 @@ internal sealed record WriteRunsWork(EdgeTable Table, int[] Starts, SourceColumn
 /// <param name="Chunk">Its number.</param>
 /// <param name="Offsets">Where the edges of each block begin, and the end.</param>
 /// <param name="Edges">How many rows are edges.</param>
-/// <param name="Incomplete">Where the first other row is, or null.</param>
+/// <param name="Incomplete">The location of the first row that lacks a vertex, or null.</param>
 /// <param name="Negative">Where the first negative weight is, or null.</param>
 internal sealed record EdgeRun(int Chunk, int[] Offsets, int Edges, string? Incomplete, string? Negative);
 

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>Loads the user's functions for Pregel, by the rules for the code of pipelines.</summary>
+/// <summary>Loads the user's Pregel functions, under the same rules as pipeline code.</summary>
 internal sealed class PregelCode(SiloUploads uploads, IOptions<ClusterDataOptions> options, WriteRules rules)
 {
     /// <exception cref="AccessDeniedException">The task runs the user's code, and the calling program may not run jobs.</exception>

@@ -9,7 +9,7 @@ using Parquet.Schema;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>Reads the IDs of vertices exactly. A training's columns cannot hold them: they are doubles, or few strings.</summary>
+/// <summary>Reads vertex IDs losslessly. Training columns are unsuitable: they hold doubles or a limited set of strings.</summary>
 internal static class VertexFields
 {
     /// <summary>Adds two columns of some rows. Returns false if they must be read as strings.</summary>

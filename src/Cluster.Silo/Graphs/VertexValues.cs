@@ -5,7 +5,7 @@ using Parquet.Schema;
 
 namespace Cluster.Silo.Graphs;
 
-/// <summary>The final values of an algorithm, as the user gets them.</summary>
+/// <summary>Converts an algorithm's final values to the user-facing result.</summary>
 internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices, VertexState state)
 {
     private const int RowsAtOnce = 1 << 16;

@@ -28,7 +28,7 @@ public sealed class Graph : IAsyncDisposable
 
     internal Guid Id => _isDisposed ? throw new ObjectDisposedException(nameof(Graph)) : _stored.Id;
 
-    /// <summary>Ranks the vertices by PageRank. The ranks sum to 1, and the top has the highest.</summary>
+    /// <summary>Ranks the vertices by PageRank. The ranks sum to 1, and the top results have the highest ranks.</summary>
     /// <param name="damping">The probability of following an edge instead of jumping to any vertex, from 0 to 0.999.</param>
     /// <param name="rounds">The exact number of rounds. By default, it runs until the errors of all ranks sum to less than 1e-9.</param>
     /// <param name="weighted">Whether a vertex divides its rank in proportion to the weights of its edges, instead of equally.</param>
@@ -41,14 +41,14 @@ public sealed class Graph : IAsyncDisposable
     }
 
     /// <summary>
-    /// Finds the connected components, ignoring directions. Each is named by its smallest vertex ID. A file has the component of each
-    /// vertex, and the top has the largest components with their sizes.
+    /// Finds the connected components, ignoring directions. Each is named by its smallest vertex ID. An output file lists each vertex's
+    /// component, and the top results are the largest components with their sizes.
     /// </summary>
     public GraphQuery<long> ConnectedComponents() => new(this, new(GraphAlgorithmKind.Components));
 
     /// <summary>
-    /// Computes the distance from a vertex to all others: the least sum of weights, which must not be negative. The top has the nearest
-    /// vertices. A vertex that cannot be reached is not in the top, and its distance in a file is null.
+    /// Computes the distance from a vertex to all others: the minimum sum of weights, which must not be negative. The top results are the
+    /// nearest vertices. Unreachable vertices are omitted from them, and have a null distance in an output file.
     /// </summary>
     /// <param name="source">The vertex's ID, such as <c>"Lisbon"</c> or <c>"42"</c>.</param>
     public GraphQuery<double> ShortestPaths(string source)
@@ -57,19 +57,19 @@ public sealed class Graph : IAsyncDisposable
         return new(this, new(GraphAlgorithmKind.Paths) { Source = source });
     }
 
-    /// <summary>Counts the triangles at each vertex, ignoring directions, loops and repeated edges. The top has the most.</summary>
+    /// <summary>Counts each vertex's triangles, ignoring directions, loops and repeated edges. Top results have the most.</summary>
     public GraphQuery<long> Triangles() => new(this, new(GraphAlgorithmKind.Triangles));
 
     /// <summary>
-    /// Passes messages along the edges in rounds, until no value changes. The top has the largest values. The functions are uploaded like
-    /// those of a pipeline. They run on several threads and may run again, so they must have no side effects.
+    /// Passes messages along the edges in rounds, until no value changes. The top results have the largest values. The functions are
+    /// uploaded like those of a pipeline. They run on several threads and may be retried, so they must have no side effects.
     /// </summary>
     /// <typeparam name="T"><c>long</c> or <c>double</c>.</typeparam>
-    /// <param name="start">Returns the first value of a vertex.</param>
+    /// <param name="start">Returns the initial value of a vertex.</param>
     /// <param name="send">Returns the message for the vertex where an edge ends, or null for none.</param>
-    /// <param name="combine">How the messages for a vertex become one.</param>
+    /// <param name="combine">How the messages for a vertex are combined.</param>
     /// <param name="update">Returns a vertex's new value from its value and that message. Without a message, the value stays.</param>
-    /// <param name="mostRounds">The limit of rounds. <see cref="GraphResult{T}.HasConverged"/> is false if it ended the run.</param>
+    /// <param name="mostRounds">The round limit. <see cref="GraphResult{T}.HasConverged"/> is false if it ended the run.</param>
     /// <param name="onlyChanged">Whether, after the first round, only vertices whose value has just changed send messages.</param>
     /// <exception cref="ArgumentException">A function uses something that cannot be sent to the silos.</exception>
     public GraphQuery<T> Pregel<T>(

@@ -3,7 +3,7 @@ using Cluster.Learning.Protocol;
 
 namespace Cluster.Graphs;
 
-/// <summary>Deletes the stored copies of graphs. Clients also take its presence as the sign that a silo knows graphs.</summary>
+/// <summary>Deletes the stored copies of graphs. Clients also use its presence to detect that a silo supports graphs.</summary>
 [Alias("Cluster.Graphs.IGraphFilesGrain")]
 internal interface IGraphFilesGrain : IGrainWithIntegerKey
 {
@@ -13,7 +13,7 @@ internal interface IGraphFilesGrain : IGrainWithIntegerKey
     Task DeleteAsync(Guid graph, CancellationToken cancellationToken);
 }
 
-/// <summary>Read edges, and store them in blocks.</summary>
+/// <summary>Reads edges and stores them in blocks.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Graphs.ReadGraphTask")]
 internal sealed record ReadGraphTask([property: Id(0)] string[] Paths, [property: Id(1)] GraphOptions Options) : LearningTask;
 
@@ -23,12 +23,12 @@ internal sealed record ReadGraphResult(
     [property: Id(0)] Guid Id, [property: Id(1)] int Vertices, [property: Id(2)] long Edges, [property: Id(3)] string[] Warnings)
     : LearningResult;
 
-/// <summary>Run an algorithm.</summary>
+/// <summary>Runs an algorithm.</summary>
 /// <param name="Graph">The stored graph.</param>
 /// <param name="Algorithm">A <see cref="GraphAlgorithm"/> as JSON.</param>
 /// <param name="Top">How many vertices to return.</param>
 /// <param name="Output">The file for all vertices, or null.</param>
-/// <param name="Format">The extension that stands for the file's format; null for the file's own.</param>
+/// <param name="Format">An extension that selects the output format; null to use the file's own.</param>
 /// <param name="EscapeFormulas">Whether IDs in a text file stay text in a spreadsheet.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Graphs.RunGraphTask")]
 internal sealed record RunGraphTask(
@@ -59,7 +59,7 @@ internal enum GraphAlgorithmKind
 /// <summary>An algorithm with the arguments of its method in <see cref="Graph"/>.</summary>
 internal sealed record GraphAlgorithm(GraphAlgorithmKind Kind)
 {
-    /// <summary>What Pregel's functions may name.</summary>
+    /// <summary>The names that Pregel functions may reference.</summary>
     public static PlanNames Names { get; } = PlanNames.Datasets with
     {
         Types = new Dictionary<string, Type>(PlanNames.Datasets.Types)

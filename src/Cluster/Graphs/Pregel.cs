@@ -13,7 +13,7 @@ public readonly record struct Vertex(string Id, long Index, long OutDegree, long
 /// <param name="Weight">Its weight; 1 in a graph without weights.</param>
 public readonly record struct Edge<T>(T FromValue, long FromOutDegree, double Weight);
 
-/// <summary>Specifies how the messages for a vertex become one.</summary>
+/// <summary>Specifies how the messages for a vertex are combined.</summary>
 public enum Combine
 {
     /// <summary>Their sum. An overflow of <c>long</c> fails the run.</summary>

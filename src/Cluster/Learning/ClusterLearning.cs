@@ -53,7 +53,7 @@ public sealed class ClusterLearning
     /// label is the name of the subfolder; without subfolders there is none. The silos need the <c>Cluster.Learning.Media</c> package.
     /// </summary>
     /// <param name="folder">A store path, or an absolute path that every silo can read.</param>
-    /// <param name="options">How a file becomes numbers. A trained model takes only tables with the options of its training.</param>
+    /// <param name="options">How files are decoded. A trained model accepts only tables read with the options used in training.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="LearningFailedException">An option is out of range, or files are damaged. The message names them.</exception>
     /// <exception cref="ClusterUnreachableException">No silo responds.</exception>

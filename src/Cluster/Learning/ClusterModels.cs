@@ -17,7 +17,7 @@ namespace Cluster.Learning;
 /// </summary>
 public sealed class ClusterModels
 {
-    /// <summary>The most rows of one call.</summary>
+    /// <summary>The row limit per call.</summary>
     private const int MaxRows = 100_000;
 
     private static readonly JsonSerializerOptions Options = new() { NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals };

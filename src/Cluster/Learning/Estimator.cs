@@ -68,7 +68,7 @@ public abstract record Estimator : PipelineStep
         var parts = table.Folds(folds, IsClassifier ? table.Schema.Find(target).Name : null);
         var fixedState = WithRandomState((uint)Random.Shared.Next());
         var scores = new double[folds];
-        // Small tables wait for messages more than for processors.
+        // Run folds concurrently, because small tables are limited by message latency rather than CPU.
         await Parallel.ForEachAsync(
             Enumerable.Range(0, folds),
             new ParallelOptions { MaxDegreeOfParallelism = 4, CancellationToken = cancellationToken },
@@ -98,7 +98,7 @@ public abstract record Estimator : PipelineStep
         this is LogisticRegression or LinearSVC or SVC or DecisionTreeClassifier or RandomForestClassifier;
 
     /// <summary>
-    /// This estimator with a random state if it needs one and has none. A training that another silo repeats must draw the same numbers.
+    /// Returns this estimator with a seed if it needs one and has none. A training retried on another silo must draw the same numbers.
     /// </summary>
     internal virtual Estimator WithRandomState(uint randomState) => this;
 }

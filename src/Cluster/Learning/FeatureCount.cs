@@ -11,7 +11,7 @@ public readonly record struct FeatureCount
 {
     internal FeatureCount(double encoded) => Encoded = encoded;
 
-    /// <summary>A share below 1, a count, or infinity for all features. Silos that take 1 for a count refuse infinity.</summary>
+    /// <summary>A fraction below 1, a count, or infinity for all features. Silos that treat 1 as a count reject infinity.</summary>
     internal double Encoded { get; }
 
     /// <summary>Converts a number of features.</summary>

@@ -13,7 +13,7 @@ namespace Cluster.Learning;
 /// <param name="folds">The number of folds. See <see cref="Estimator.CrossValidateAsync"/>.</param>
 public sealed class GridSearch(Estimator estimator, int folds = 5)
 {
-    // In the order of their names, as scikit-learn tries them: of equally good combinations the first is taken.
+    // Sorted by name, as in scikit-learn. The order matters because ties go to the first combination.
     private readonly SortedDictionary<string, IReadOnlyList<object?>> _values = new(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the values to try for a setting. See <see cref="Estimator.WithSetting"/> for names and values.</summary>
@@ -75,7 +75,7 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         (all, setting) =>
             all.SelectMany(_ => setting.Value, (settings, value) => new Dictionary<string, object?>(settings) { [setting.Key] = value }));
 
-    // Grids have always taken more than WithSetting does: a computed 2.5 for an integer, and "scale" for any null.
+    // For compatibility, grids accept more than WithSetting does: a computed 2.5 for an integer, and "scale" for any null.
     private static Estimator With(Estimator estimator, string setting, object? value) => estimator.WithSetting(
         setting, (value, NamedSettings.Find(estimator, setting)?.PropertyType) switch
         {

@@ -6,18 +6,18 @@ using Orleans.Runtime;
 
 namespace Cluster.Learning;
 
-/// <summary>Has the silos carry out tasks, and begins a task anew on another silo when its own has died.</summary>
+/// <summary>Runs tasks on the silos, and resubmits a task if its silo dies.</summary>
 internal sealed class LearningWork(IGrainFactory grains)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long silos may fail to answer before the task does: longer than the others need to declare a silo dead.</summary>
+    /// <summary>How long to retry without a response. This exceeds the time that the cluster needs to declare a silo dead.</summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(30);
 
     public ModelFiles Files => new(grains);
 
     /// <exception cref="LearningFailedException">The task failed.</exception>
-    /// <exception cref="ClusterUnreachableException">No silo answers.</exception>
+    /// <exception cref="ClusterUnreachableException">No silo responds.</exception>
     public async Task<TResult> RunAsync<TResult>(
         LearningTask task, IProgress<TrainingProgress>? progress, CancellationToken cancellationToken)
         where TResult : LearningResult
@@ -29,7 +29,7 @@ internal sealed class LearningWork(IGrainFactory grains)
         }
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
-            // A silo that is not reached stops the work by itself, since nobody asks for it any more.
+            // Best effort: if the call fails, the silo cancels the task once polling has stopped.
             await grain.CancelAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ExceptionDispatchInfo.Throw(cancelled);
             throw;
@@ -63,14 +63,13 @@ internal sealed class LearningWork(IGrainFactory grains)
                     progress?.Report(now);
                 }
 
-                // A driver that does not know the task goes on where the one before it ended, if there was one.
+                // Keep the last seen version when the driver does not know the task, so that it resumes from the previous driver.
                 (seen, isKnown) = (answer.IsUnknown ? seen : answer.Version, !answer.IsUnknown);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException
                 && TimeProvider.System.GetElapsedTime(answered) < RetryTimeout)
             {
-                // The silo is gone or not to be reached. The next call finds the task's new silo, which is told the task when it asks for
-                // it.
+                // The silo is dead or unreachable. If a retry reaches a new silo, that silo asks for the task to be resent.
                 await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception e) when (e is TimeoutException or OrleansMessageRejectionException or OutcomeUnknownException)

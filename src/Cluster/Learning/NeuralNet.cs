@@ -40,8 +40,8 @@ public abstract record NeuralNet : Estimator
     public int BatchSize { get; init; } = 128;
 
     /// <summary>
-    /// Gets the number of shards into which the rows are divided, which is how many cores can work at once. Changing it changes the model.
-    /// 1 to 1,024; the default is 8.
+    /// Gets the number of shards into which the rows are divided, which is how many cores can work in parallel. Changing it changes the
+    /// model. 1 to 1,024; the default is 8.
     /// </summary>
     [Id(3)]
     public int Shards { get; init; } = 8;

@@ -64,7 +64,7 @@ public sealed record OneHotEncoder : PipelineStep
 /// <summary>
 /// A sequence of preprocessing steps followed by an estimator: <c>new Pipeline(new SimpleImputer(), new StandardScaler(), new SVC())</c>.
 /// Missing values are filled first, regardless of the order of the steps. A pipeline can have one step of each type.
-/// <see cref="PCA"/> and <see cref="KMeans"/> can stand between the preprocessing steps and the estimator, and run in their order.
+/// <see cref="PCA"/> and <see cref="KMeans"/> can appear between the preprocessing steps and the estimator, and run in the given order.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.Pipeline")]
 public sealed record Pipeline : Estimator

@@ -81,7 +81,7 @@ public sealed record ModelPrediction
     [Id(3)]
     public int Version { get; init; }
 
-    /// <summary>Gets warnings about values that the model could not use: one for each category that was not seen in training.</summary>
+    /// <summary>Gets warnings about the row's values, such as categories that were not seen in training.</summary>
     public IReadOnlyList<string> Warnings { get => _warnings ?? []; init => _warnings = value; }
 
     /// <summary>Returns the predicted class or number.</summary>

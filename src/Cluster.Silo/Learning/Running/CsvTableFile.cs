@@ -6,11 +6,11 @@ namespace Cluster.Learning.Running;
 
 /// <summary>A CSV file of a table, or another file that is read as CSV text.</summary>
 /// <param name="File">The file.</param>
-/// <param name="Dialect">How it is written.</param>
+/// <param name="Dialect">Its CSV dialect.</param>
 /// <param name="Start">Where its rows begin.</param>
 internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart Start) : TableFile(File, Dialect.Names)
 {
-    /// <summary>Some rows that another silo has read. They take the place of the file's text.</summary>
+    /// <summary>Rows that another silo has already read. If set, they are used instead of the file's text.</summary>
     public byte[]? Lines { get; init; }
 
     public bool IsOnePart => IsJson || !CanSeek(File);
@@ -50,7 +50,7 @@ internal sealed record CsvTableFile(InputFile File, CsvDialect Dialect, CsvStart
             .Select(part => new RowRange(part.Offset, part.Line, part.Rows));
     }
 
-    /// <summary>Cuts the file, whose first parts are known.</summary>
+    /// <summary>Splits the file into parts, continuing after the parts that are already known.</summary>
     public IEnumerable<RowRange> Cut(CsvSection known, long bytes, List<string> warnings, CancellationToken cancellationToken)
     {
         var ranges = known.Parts.Select(part => new RowRange(part.Offset, part.Line, part.Rows));

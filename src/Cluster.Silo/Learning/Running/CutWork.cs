@@ -10,7 +10,7 @@ internal sealed record CutWork(CsvTableFile?[] Files, CutWork.Place[] Sections, 
 {
     public override long Size => Files.Sum(file => file?.File.Length ?? 0);
 
-    /// <summary>Returns each file's parts, as far as the silos have found them; null if they did not read the file.</summary>
+    /// <summary>Returns the leading parts that the silos found in each file, or null for a file that they did not read.</summary>
     public static async Task<CsvSection?[]> RunAsync(
         List<TableFile> table, long partBytes, TrainingWorkers workers, CancellationToken cancellationToken)
     {

@@ -4,8 +4,8 @@ using Orleans.Services;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// A silo's share of all trainings. It is addressed by silo, so a call goes to that incarnation of it or fails. All methods are safe to
-/// repeat.
+/// Runs a silo's share of all trainings. It is addressed by silo, so a call reaches that incarnation or fails. All methods are safe to
+/// retry.
 /// </summary>
 [Alias("Cluster.Learning.ILearningHost")]
 internal interface ILearningHost : IGrainService
@@ -14,11 +14,11 @@ internal interface ILearningHost : IGrainService
     [Alias("Run"), ResponseTimeout("00:00:10")]
     Task<WorkAnswer> RunAsync([Immutable] WorkOrder order, TimeSpan wait);
 
-    /// <summary>A piece of a result that was too large for its answer; null if the silo no longer has it.</summary>
+    /// <summary>Reads a piece of a result that was too large for one response; null if the silo no longer has it.</summary>
     [Alias("ReadResult"), ResponseTimeout("00:00:10")]
     Task<byte[]?> ReadResultAsync(Guid training, int order, int offset);
 
-    /// <summary>Forgets a training.</summary>
+    /// <summary>Releases a training's state on this silo.</summary>
     [Alias("Close"), ResponseTimeout("00:00:05")]
     Task CloseAsync(Guid training);
 
@@ -30,7 +30,7 @@ internal interface ILearningHost : IGrainService
     [Alias("FindNotes"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<HeldNotes>> FindNotesAsync(Guid task);
 
-    /// <summary>A note by its number from 0; null if it is not there any more.</summary>
+    /// <summary>Reads a journal entry by zero-based index; null if it no longer exists.</summary>
     [Alias("ReadNote"), ResponseTimeout("00:00:10")]
     Task<byte[]?> ReadNoteAsync(Guid task, Guid driver, int number);
 
@@ -38,7 +38,7 @@ internal interface ILearningHost : IGrainService
     [Alias("ListTrainings"), ResponseTimeout("00:00:05")]
     Task<IReadOnlyList<TrainingStatus>> ListTrainingsAsync();
 
-    /// <summary>Forgets all notes of a training.</summary>
+    /// <summary>Deletes all journal entries of a training.</summary>
     [Alias("ForgetNotes"), ResponseTimeout("00:00:05")]
     Task ForgetNotesAsync(Guid task);
 }
@@ -48,16 +48,16 @@ internal interface ILearningHost : IGrainService
 /// <param name="Driver">The driver. A training gets a new one when its silo fails.</param>
 /// <param name="Rounds">How many rounds are done.</param>
 /// <param name="Steps">The packed steps.</param>
-/// <param name="IsWhole">Whether it has all steps, and replaces the notes before it.</param>
+/// <param name="IsWhole">Whether the entry has all steps and replaces the earlier entries.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TrainingNote")]
 internal sealed record TrainingNote(
     [property: Id(0)] Guid Task, [property: Id(1)] Guid Driver, [property: Id(2)] int Rounds, [property: Id(3)] byte[] Steps, [property: Id(
         4)] bool IsWhole);
 
-/// <summary>The notes of one driver.</summary>
+/// <summary>A summary of one driver's journal.</summary>
 /// <param name="Driver">The driver.</param>
-/// <param name="Rounds">How many rounds were done by the last one.</param>
-/// <param name="Count">How many there are.</param>
+/// <param name="Rounds">The number of rounds completed as of the last entry.</param>
+/// <param name="Count">The number of entries.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.HeldNotes")]
 internal sealed record HeldNotes([property: Id(0)] Guid Driver, [property: Id(1)] int Rounds, [property: Id(2)] int Count);
 
@@ -75,13 +75,13 @@ internal sealed record WorkOrder(
     public WorkShare[]? Others { get; init; }
 }
 
-/// <summary>The units of an order that one silo does.</summary>
+/// <summary>The units of an order that are assigned to one silo.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkShare")]
 internal sealed record WorkShare([property: Id(0)] SiloAddress Silo, [property: Id(1)] int[] Units);
 
 /// <summary>The status of an order.</summary>
 /// <param name="State">Whether it is done.</param>
-/// <param name="Result">The packed result of all units together; null if there is nothing in them.</param>
+/// <param name="Result">The packed, merged result of all units; null if they produced none.</param>
 /// <param name="Error">Why it failed.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.WorkAnswer")]
 internal sealed record WorkAnswer(
@@ -96,22 +96,20 @@ internal sealed record WorkAnswer(
     public int[]? Undone { get; init; }
 }
 
-/// <summary>Whether an order is done.</summary>
+/// <summary>The state of an order on a silo.</summary>
 internal enum WorkState
 {
-    /// <summary>It runs.</summary>
     Running,
 
-    /// <summary>The silo does not know the order: it must be sent as a whole.</summary>
+    /// <summary>The silo does not know the order. Resend it in full.</summary>
     Unknown,
 
-    /// <summary>The silo lacks objects that earlier orders of the training brought: they must be sent again.</summary>
+    /// <summary>The silo lacks objects from the training's earlier orders. Resend them.</summary>
     Incomplete,
 
-    /// <summary>It is done.</summary>
     Done,
 
-    /// <summary>It failed, and would fail on another silo, too.</summary>
+    /// <summary>The order failed, and would fail on another silo too.</summary>
     Failed,
 
     /// <summary>The silo runs another version of the program and cannot take part.</summary>

@@ -11,7 +11,7 @@ namespace Cluster.Learning.Running;
 /// <param name="task">Identifies the training. It is the same for all its drivers.</param>
 internal sealed class Journal(LearningServices services, Guid task) : IAsyncDisposable
 {
-    /// <summary>A training sends no notes before this age. A short one would spend more on them than it can lose.</summary>
+    /// <summary>A training sends no checkpoints before this age. For a short one, they would cost more than redoing the work.</summary>
     private readonly TimeSpan _minAge = TimeSpan.FromSeconds(services.Options.SplitBytes == 0 ? 0 : 1);
 
     private readonly long _began = services.Time.GetTimestamp();

@@ -15,7 +15,7 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
     private readonly Dictionary<string, int> _columns = names.Index().ToDictionary(name => name.Item, name => name.Index);
     private ReadOnlyMemory<byte> _pending;
 
-    /// <summary>Whether a file's name is that of JSON, compressed or not.</summary>
+    /// <summary>Whether a file has a JSON extension, optionally followed by a compression extension.</summary>
     public static bool IsJson(string path) => Path.GetExtension(path).ToLowerInvariant() is var ending && ending is ".gz" or ".zst"
         ? IsJson(path[..^ending.Length])
         : ending is ".json" or ".jsonl" or ".ndjson";

@@ -53,13 +53,13 @@ internal sealed class Learner(
     public Task<OpenTable> OpenAsync(TrainingWorkers workers, TableRows rows) =>
         new TableTasks(this, workers, cancellationToken).OpenAsync(rows);
 
-    /// <summary>Numbers the next part of the training, for the journal. All drivers of a task ask in the same order.</summary>
+    /// <summary>Numbers the next part of the training, for the journal. All drivers of a task call this in the same order.</summary>
     public int NextPart() => _parts++;
 
     /// <summary>Counts a round and reports it.</summary>
     public void BeginRound(string step, double? distance = null) => report(new TrainingProgress(step, ++Rounds, distance));
 
-    /// <summary>Refuses a model that exceeds the limit.</summary>
+    /// <summary>Throws if a model exceeds the size limit.</summary>
     public void CheckSize(long bytes)
     {
         if (bytes <= services.Options.ModelBytes)
@@ -70,10 +70,10 @@ internal sealed class Learner(
     }
 
     /// <summary>Runs the passes of a training.</summary>
-    /// <param name="workers">The silos that do them.</param>
-    /// <param name="step">The first one.</param>
+    /// <param name="workers">The silos that run the passes.</param>
+    /// <param name="step">The first step.</param>
     /// <param name="view">The table.</param>
-    /// <param name="isNoted">Whether the steps are small enough to be noted for another driver.</param>
+    /// <param name="isNoted">Whether the steps are small enough to be journaled for another driver.</param>
     public async Task<TModel> TrainAsync<TModel>(TrainingWorkers workers, TrainingStep<TModel> step, TableView view, bool isNoted = true)
     {
         var part = _parts++;
@@ -148,7 +148,7 @@ internal sealed class Learner(
         return workers.ComputeAsync(work, [.. Enumerable.Range(0, source.Parts.Length)], source.Parts.Length, cancellationToken);
     }
 
-    /// <summary>The last step of a part that the previous driver noted, or null.</summary>
+    /// <summary>The last step of a part that the previous driver journaled, or null.</summary>
     public TrainingStep<TModel>? Recall<TModel>(int part)
     {
         if (journal.Find(part) is not { } noted)
@@ -157,7 +157,7 @@ internal sealed class Learner(
         return (TrainingStep<TModel>)noted.Step;
     }
 
-    /// <summary>Some rows of a view, by their places in its order: those to train on, or those to validate with.</summary>
+    /// <summary>Selects a view's training or validation rows by their positions in the view.</summary>
     public TableView Subset(TableView view, int[] places, bool isTest) =>
         view with { Number = ++_views, Selections = [.. view.Selections, new RowPart(0, 0, isTest, false, Places: places)] };
 

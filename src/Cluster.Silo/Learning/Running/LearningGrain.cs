@@ -59,7 +59,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
 
     public Task WriteModelAsync(int length, int offset, byte[] piece, CancellationToken cancellationToken)
     {
-        // Any other piece is a repeated one, or follows pieces that a dead silo received: then the client starts again.
+        // Ignore a duplicate piece, or one that continues an upload to a dead silo. In the second case, the client starts over.
         if (_answer is not null || offset != _uploaded)
             return Task.CompletedTask;
         piece.CopyTo(_upload ??= new byte[length], offset);

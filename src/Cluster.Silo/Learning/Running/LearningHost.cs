@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// Does a silo's share of all trainings. Its state is touched on its own scheduler alone; the work is done by the silo's data workers.
+/// Runs a silo's share of all trainings. Its state is accessed only on its own scheduler. The silo's data workers do the work.
 /// </summary>
 internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, LearningServices services)
     : GrainService(id, silo, loggers), ILearningHost
@@ -157,7 +157,7 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
 
         public Task<WorkAnswer> Answer { get; private set; } = Task.FromResult(new WorkAnswer(WorkState.Unknown));
 
-        /// <summary>Begins an order. The driver sends another one only when it needs no answer to the last.</summary>
+        /// <summary>Starts an order and cancels the previous one, whose result the driver no longer needs.</summary>
         public void Begin(WorkOrder order)
         {
             _stop.Cancel();

@@ -22,7 +22,7 @@ internal sealed partial class LearningServices(
 {
     private int _driven;
 
-    /// <summary>Serializes what the driver of a training exchanges with silos and clients.</summary>
+    /// <summary>Serializes the data that a training's driver exchanges with silos and clients.</summary>
     public static Packer Packer { get; } =
         new(typeof(Work).Assembly, typeof(Work).Namespace!, typeof(FileGuard).Namespace!, typeof(GraphRun).Namespace!);
 
@@ -76,7 +76,7 @@ internal sealed partial class LearningServices(
         return new Drives(this);
     }
 
-    /// <summary>Does units of work on this silo and merges their results.</summary>
+    /// <summary>Runs units of work on this silo and merges their results.</summary>
     public async Task<Partial?> ComputeAsync(
         Work work, IReadOnlyCollection<int> units, TrainingMemory memory, CancellationToken cancellationToken)
     {

@@ -8,7 +8,7 @@ using Parquet.Schema;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A Parquet file of a table. Each row group is a part. Texts and booleans are categories, and dates are numbers.</summary>
+/// <summary>A Parquet file of a table. Each row group is a part. Strings and booleans are categories, and dates are numbers.</summary>
 internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableFile(File, Names)
 {
     /// <summary>Reads the names of a file's columns.</summary>
@@ -39,7 +39,7 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
             return Describe(kind, present.Length, Few(Texts(group, field, numbers).OfType<string>().Distinct()));
         }
 
-        // Lists, records and the like count as texts that are all different: the user is asked to drop the column.
+        // Lists, records and similar types are treated as all-distinct strings, so the user is asked to drop the column.
         return Texts(group, field, settings) is { } texts
             ? Describe(
                 ValueKind.Text, texts.Count(text => text is not null), Few(texts.OfType<string>().Distinct()),

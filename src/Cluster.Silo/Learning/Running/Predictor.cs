@@ -12,7 +12,7 @@ internal abstract record Predictor
     /// <summary>The prediction for each row: a number, or the number of a class.</summary>
     public abstract double[] Predict(FeatureBlock block);
 
-    /// <summary>The predictions, and for each class the probability of each row to belong to it; null where the model gives none.</summary>
+    /// <summary>The predictions, and each row's probability for each class. The scores are null if the model has none.</summary>
     /// <param name="block">The rows.</param>
     /// <param name="classes">How many classes there are.</param>
     public virtual (double[] Values, double[][]? Scores) PredictWithScores(FeatureBlock block, int classes) => (Predict(block), null);
@@ -48,7 +48,7 @@ internal sealed record LinearClassPredictor(LinearClassifier Model) : Predictor
     {
         if (Model.Loss == ClassifierLoss.SquaredHinge)
             return (Predict(block), null);
-        // A class that no training row had has no probability.
+        // A class without training rows has probability zero.
         var scores = Enumerable.Range(0, classes).Select(_ => new double[block.Rows]).ToArray();
         foreach (var (number, probabilities) in Model.Classes.Zip(Model.PredictProbabilities(block)))
             scores[number] = probabilities;

@@ -5,14 +5,14 @@ namespace Cluster.Learning.Running;
 
 /// <summary>Fits the steps of a pipeline that prepare features.</summary>
 /// <param name="source">The table.</param>
-/// <param name="trainer">Gives a trainer over some columns, for a step of this name.</param>
+/// <param name="trainer">Creates a trainer over some columns, for a step of the given name.</param>
 internal sealed class Preparer(TableSource source, Func<string, Preparation, Trainer> trainer)
 {
     private readonly List<int> _empty = [];
 
     /// <summary>Finds the values to fill in, the scales and the categories.</summary>
     /// <param name="steps">The steps of the pipeline.</param>
-    /// <param name="offered">The places of the columns that may be features: all but the target and the dropped ones.</param>
+    /// <param name="offered">The indexes of the candidate features: all columns but the target and the dropped ones.</param>
     /// <exception cref="TableException">The steps do not fit the columns.</exception>
     /// <returns>The preparation, and the columns that it leaves out since they have no value.</returns>
     public async Task<(Preparation Features, string[] Empty)> FitAsync(IReadOnlyList<PipelineStep> steps, int[] offered)

@@ -27,12 +27,12 @@ internal static class Scores
 
         var counts = comparison.Classes!;
         var all = Enumerable.Range(0, counts.Classes).ToArray();
-        // The last class stands for those that were not seen in training, and is shown where rows have one.
+        // The last class represents all classes not seen in training. It is shown only if it has rows.
         var shown = all.Where(truth => truth < classes.Length || all.Any(predicted => counts[truth, predicted] > 0)).ToArray();
         var matrix = shown.Select(truth => shown.Select(predicted => counts[truth, predicted]).ToArray()).ToArray();
         var rows = matrix.Sum(row => row.Sum());
         var curves = classes.Select((name, number) => CurveOf(comparison.Rows, name, number)).ToArray();
-        // Of two classes, scikit-learn takes the second for the positive one.
+        // With two classes, scikit-learn treats the second as positive.
         var averaged = curves.Length == 2 ? curves[1..] : curves;
         return new ModelScore
         {

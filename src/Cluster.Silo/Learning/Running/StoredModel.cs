@@ -13,8 +13,8 @@ namespace Cluster.Learning.Running;
 internal sealed record StoredModel(string Target, string[] Classes, FeatureNames Names, Preparation Features, Predictor Model)
 {
     /// <summary>
-    /// How the features are made from the columns of a table. Its few rows may look like another kind than the training's did:
-    /// rooms 1 and 2 are numbers until 3+ occurs.
+    /// Maps a table's columns to the model's features. A small table may have different inferred types than the training table: a column of
+    /// room counts 1 and 2 is numeric until the value 3+ occurs.
     /// </summary>
     /// <exception cref="TableException">The table lacks a column, or has values in it that the model cannot use.</exception>
     public Preparation FeaturesOf(TableSource source)
@@ -77,7 +77,7 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
                 + "in this table. Split the table, or use Predict in a pipeline, which has no such limit.")
             : Find(source, name);
 
-    // Parquet and SQL can have the category NA, and a text file can have "none" beside "3+". Here these would silently be gaps.
+    // Parquet and SQL can have the category NA, and a text file can have "none" next to "3+". Here they would silently become missing.
     private static void CheckMarkers(SourceColumn column, string[] known, CsvSettings settings)
     {
         if (column.Markers.Intersect(known).FirstOrDefault() is not { } marker)
@@ -105,14 +105,14 @@ internal sealed record StoredModel(string Target, string[] Classes, FeatureNames
         return mismatch is null ? index : throw new TableException(mismatch);
     }
 
-    // The number that each category of a column is; null for a column of another kind.
+    // Parses each category of a column as a number. Returns null if the column is not categorical.
     private static double[]? AsNumbers(SourceColumn column) => column.Kind != SourceColumnKind.Category ? null : Array.ConvertAll(
         column.Categories,
         text => column.Warning is null && FeatureText.TryNumber(text, out var number) ? number : throw new TableException(
             $"Column '{column.Name}' held numbers when the model was trained, and does not in this table. "
             + (column.Warning ?? $"It has '{text}'.")));
 
-    // The number that each known category is, or NaN. A number column has no long ids, and its 7 is 007 only if 7 is not known.
+    // The numeric value of each known category, or NaN. A number column has no long IDs, and its 7 matches 007 only if 7 is unknown.
     private static double[] NumbersOf(string name, string[] known)
     {
         var numbers = Array.ConvertAll(known, text => FeatureText.TryNumber(text, out var x) && Math.Abs(x) < 1L << 53 ? x : double.NaN);
@@ -142,7 +142,7 @@ internal sealed record FeatureNames(string[] Numbers, CategoryNames[] Categories
     /// <summary>The numbers that marked missing values in training, such as -999. Predictions warn of them.</summary>
     public double[]? MissingNumbers { get; init; }
 
-    /// <summary>How a file becomes all <see cref="Numbers"/>; null unless the model takes images or sounds.</summary>
+    /// <summary>The format that decodes a file to all <see cref="Numbers"/>; null unless the model takes images or sounds.</summary>
     public MediaFormat? Media { get; init; }
 
     /// <summary>The text columns; null if there are none.</summary>

@@ -22,7 +22,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 
     public SourceColumn[] Columns { get => Media?.Columns ?? field; init; } = Columns;
 
-    /// <summary>The columns whose values are in the names of folders. They come after those of the files.</summary>
+    /// <summary>The Hive partition columns, whose values come from folder names. They follow the files' columns.</summary>
     public string[] Partitions { get; init; } = [];
 
     /// <summary>Warnings about the files. Each column has its own warning.</summary>
@@ -99,7 +99,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
     public long Size(int columns) => Math.Max(Files.Sum(file => file.File.Length), Rows * columns * sizeof(double));
 
     /// <summary>Returns the table with the columns inferred from the profile of all rows.</summary>
-    /// <exception cref="TableException">A column has no clear meaning.</exception>
+    /// <exception cref="TableException">A column's type is ambiguous.</exception>
     public TableSource With(TableProfile profile) =>
         this with { Columns = SourceColumns.Decide(Names, profile, [.. Files.Select(file => file.Surveyed(Settings))], Settings) };
 
@@ -159,7 +159,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         return [.. file.Places.Select(column => own[column]), .. partitions];
     }
 
-    /// <summary>Loads a column of a part as texts. Only the user's own markers mean a missing value: "None" is a word.</summary>
+    /// <summary>Loads a column of a part as strings. Only the user's own markers mean a missing value: "None" is a word.</summary>
     public string[] LoadTexts(int part, int column)
     {
         var (place, file) = (Parts[part], Files[Parts[part].File]);
@@ -189,7 +189,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             .OrderBy(file => file.Path, StringComparer.Ordinal);
     }
 
-    // A folder that every path spells out, as in /runs/seed=1/train.csv, is the table's place and not a feature.
+    // A folder that every path names explicitly, as in /runs/seed=1/train.csv, is the table's location and not a feature.
     private static string[] PartitionsOf(List<TableFile> files, IReadOnlyList<string> paths)
     {
         var ofFiles = files.ConvertAll(file => HivePartitions.Of(file.File.Path));
@@ -199,7 +199,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
             .Where(name => !files[0].Names.Contains(name) && ofFiles.TrueForAll(file => file.Any(partition => partition.Name == name)))];
     }
 
-    // Where a file has each column of the first file.
+    // Maps each column of the first file to its index in another file.
     private static int[] PlacesOf(TableFile first, TableFile other)
     {
         if (other.Names.Length == first.Names.Length)
@@ -226,10 +226,10 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
 /// <param name="Names">The names of its columns.</param>
 internal abstract record TableFile(InputFile File, string[] Names)
 {
-    /// <summary>For each column of the table, its place in this file.</summary>
+    /// <summary>The index in this file of each table column.</summary>
     public int[] Places { get; init; } = [];
 
-    /// <summary>The value of a column that is in the name of a folder, in UTF-8.</summary>
+    /// <summary>The value of a partition column, in UTF-8.</summary>
     public byte[] Partition(string name) =>
         Encoding.UTF8.GetBytes(HivePartitions.Of(File.Path).First(partition => partition.Name == name).Value ?? "");
 
@@ -245,11 +245,11 @@ internal abstract record TableFile(InputFile File, string[] Names)
     public abstract (ColumnProfile, ColumnSurvey)[] Profile(TablePart part, CsvSettings settings);
 
     /// <summary>
-    /// Loads the columns of a part: numbers as they are, a category as its place in the sorted list, a missing value as NaN.
+    /// Loads the columns of a part: numbers unchanged, a category as its index in the sorted list, a missing value as NaN.
     /// </summary>
     public abstract double[][] Load(TablePart part, CsvSettings settings, SourceColumn[] columns);
 
-    /// <summary>Loads one column of a part as texts.</summary>
+    /// <summary>Loads one column of a part as strings.</summary>
     public virtual string[] LoadTexts(TablePart part, CsvSettings settings, int column) =>
         throw new TableException($"Column '{Names[column]}' of {File.Path} does not hold strings, so it cannot be read as text.");
 
@@ -264,12 +264,12 @@ internal abstract record TableFile(InputFile File, string[] Names)
 internal readonly record struct RowRange(long Position, long Line, int Rows);
 
 /// <summary>Rows of one file.</summary>
-/// <param name="File">The place of the file in the table.</param>
+/// <param name="File">The file's index in the table.</param>
 /// <param name="Range">The rows in the file.</param>
 /// <param name="FirstRow">The number of the first one in the table, from 0.</param>
 internal readonly record struct TablePart(int File, RowRange Range, long FirstRow)
 {
-    /// <summary>The places in this part of some rows of the table, which are ascending; of all rows for null.</summary>
+    /// <summary>The indexes within this part of the selected table rows, which must be ascending. Null selects all rows.</summary>
     public int[] RowsAmong(int[]? selected)
     {
         var first = FirstRow;

@@ -14,7 +14,7 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
 {
     private const string FillThem = "Fill missing values: put a SimpleImputer into the pipeline.";
 
-    /// <summary>The weights of the rows; null where all count alike.</summary>
+    /// <summary>The row weights; null if the rows are unweighted.</summary>
     public RowWeights? Weights { get; init; }
 
     /// <summary>The text columns of one part, for a caller that needs them repeatedly; otherwise null.</summary>
@@ -64,7 +64,7 @@ internal sealed record TableView(int Number, TableSource Source, RowPart[] Selec
     }
 
     /// <summary>An error with the name of the column and the line of the file.</summary>
-    /// <param name="invalid">What a training found.</param>
+    /// <param name="invalid">The invalid cell that training found.</param>
     /// <param name="selected">As for <see cref="Make(int, double[][], int[])"/>.</param>
     public TableException Explain(InvalidCellException invalid, int[]? selected)
     {
@@ -144,9 +144,9 @@ internal sealed record RowPart(uint RandomState, double TestSize, bool IsTest, b
 }
 
 /// <summary>How the target is read.</summary>
-/// <param name="Index">The place of its column.</param>
-/// <param name="Classes">The number that each class is; null for a quantity and for texts.</param>
-/// <param name="Codes">For each category of the column its class or number; null if they are the same.</param>
+/// <param name="Index">The index of its column.</param>
+/// <param name="Classes">The numeric value of each class; null for a regression and for string classes.</param>
+/// <param name="Codes">Maps each category of the column to its class or number; null if no mapping is needed.</param>
 /// <param name="Others">The class for values that were not seen in training.</param>
 internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Codes, double Others)
 {
@@ -159,9 +159,9 @@ internal sealed record TargetColumn(int Index, double[]? Classes, double[]? Code
 }
 
 /// <summary>A column of categories.</summary>
-/// <param name="Index">Its place in the table.</param>
-/// <param name="Codes">For each category the one of the model; null if they are the same.</param>
-/// <param name="Numbers">Where the table has numbers in the column: the number that each category of the model is.</param>
+/// <param name="Index">Its index in the table.</param>
+/// <param name="Codes">Maps each of the table's categories to the model's; null if they are the same.</param>
+/// <param name="Numbers">The numeric value of each of the model's categories, if the table's column is numeric.</param>
 internal sealed record CategoryColumn(int Index, double[]? Codes = null, double[]? Numbers = null)
 {
     public double[] Read(double[] values) => Codes is null && Numbers is null ? values : Array.ConvertAll(
@@ -169,11 +169,11 @@ internal sealed record CategoryColumn(int Index, double[]? Codes = null, double[
 }
 
 /// <summary>How the features of a model are made from columns: numbers first, then categories.</summary>
-/// <param name="Numbers">The places of the number columns.</param>
+/// <param name="Numbers">The indexes of the number columns.</param>
 /// <param name="Categories">The category columns.</param>
 internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
 {
-    /// <summary>For each number column that the table has as categories, the number that each of them is.</summary>
+    /// <summary>For each number column that this table reads as categorical, the numeric value of each category.</summary>
     public double[]?[]? NumberCodes { get; init; }
 
     /// <summary>The parts of dates. They are the last of <see cref="Numbers"/>, which repeats the column for each of them.</summary>
@@ -188,7 +188,7 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>Fills missing categories.</summary>
     public FittedImputer? CategoryFill { get; init; }
 
-    /// <summary>Makes a column for each category, or numbers the categories.</summary>
+    /// <summary>Applies one-hot or ordinal encoding to the categories.</summary>
     public FittedEncoder? Encoder { get; init; }
 
     /// <summary>Makes a feature for each term of the text columns. These features come last.</summary>
@@ -205,10 +205,10 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
     /// <summary>The categories of each column, if each of them is a feature.</summary>
     public double[][]? OneHot => Encoder is { IsOrdinal: false } ? Encoder.Categories : null;
 
-    /// <summary>The places of the columns that features are made from.</summary>
+    /// <summary>The indexes of the columns that features are made from.</summary>
     public IEnumerable<int> UsedColumns() => Numbers.Union(Categories.Select(category => category.Index)).Union(Texts?.Columns ?? []);
 
-    /// <summary>How many categories a feature numbers; null if it is a quantity.</summary>
+    /// <summary>The category count of an ordinal-encoded feature; null for other features.</summary>
     public int? CategoriesOf(int feature) =>
         Encoder is { IsOrdinal: true } ? Encoder.Categories.ElementAtOrDefault(feature - Numbers.Length)?.Length : null;
 
@@ -240,7 +240,7 @@ internal sealed record Preparation(int[] Numbers, CategoryColumn[] Categories)
         return numbers with { Columns = [.. numbers.Columns, .. categories.Columns] };
     }
 
-    /// <summary>The place of the column that a feature was made from.</summary>
+    /// <summary>The index of the column that a feature was made from.</summary>
     public int SourceOf(int feature)
     {
         if (feature < Numbers.Length)

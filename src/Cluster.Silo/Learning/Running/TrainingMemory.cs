@@ -23,7 +23,7 @@ internal sealed class TrainingMemory(Guid training, LearningServices services) :
 
     public NetworkRegistry Networks => services.Networks;
 
-    /// <summary>The objects that orders refer to again and again, by number.</summary>
+    /// <summary>The objects received in earlier orders that later ones may refer to, by number.</summary>
     public Dictionary<int, object> Kept { get; } = [];
 
     /// <summary>Returns this silo's instance of a type that is not serialized.</summary>
@@ -40,7 +40,7 @@ internal sealed class TrainingMemory(Guid training, LearningServices services) :
         block => Bytes(block.Columns) + (block.Sparse?.Bytes ?? 0));
 
     /// <summary>The numbers of a view's rows in ascending order; null for all rows of the table.</summary>
-    /// <remarks>All views of a training have the same selections, or the first ones of them. The last may have two sides.</remarks>
+    /// <remarks>A training's views use prefixes of one list of selections. Only the last may differ, as train or test.</remarks>
     public int[]? Rows(TableView view) => _rows.GetOrAdd((view.Selections.Length, view.Selections is [.., { IsTest: true }]), _ => new(() =>
     {
         if (RowPart.Select(view.Source.Rows, view.Selections) is not { } rows)

@@ -5,8 +5,8 @@ using Cluster.Silo.Compute;
 namespace Cluster.Learning.Running;
 
 /// <summary>
-/// The silos that do the work of one training. Each keeps its units from round to round, since it has their blocks in memory. The units of
-/// a silo that dies go to the others, which do its share of the present round again.
+/// The silos that work on one training. Each keeps its units across rounds, because it has their blocks in memory. If a silo dies, the
+/// others take over its units and redo its share of the current round.
 /// </summary>
 internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposable
 {
@@ -39,7 +39,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     /// <summary>The state of the work that runs directly on the driver's silo.</summary>
     public TrainingMemory Here => _here ??= new TrainingMemory(Guid.NewGuid(), services);
 
-    /// <summary>Does units of some work and merges their results; null if there is nothing in them.</summary>
+    /// <summary>Runs units of work and merges their results. Returns null if they produce none.</summary>
     /// <param name="work">The work.</param>
     /// <param name="numbers">The numbers of the units to do, ascending.</param>
     /// <param name="units">How many units the work has in all.</param>
@@ -72,7 +72,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
     public Task<Partial?> ComputeAsync(Work work, IReadOnlyList<int> numbers, int units, CancellationToken cancellationToken) =>
         ComputeAsync(work, numbers, units, isDirect: false, cancellationToken);
 
-    /// <summary>Does units of some work on the driver's silo, without a message.</summary>
+    /// <summary>Runs units of work on the driver's silo, without sending a message.</summary>
     public Task<Partial?> ComputeHereAsync(Work work, IReadOnlyList<int> numbers, CancellationToken cancellationToken) =>
         services.ComputeAsync(work, numbers, Here, cancellationToken);
 

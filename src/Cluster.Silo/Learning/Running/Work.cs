@@ -8,13 +8,13 @@ namespace Cluster.Learning.Running;
 /// </summary>
 internal abstract record Work
 {
-    /// <summary>Decides how many silos take part: the bytes of a table on which a simple pass takes about as long as all units.</summary>
+    /// <summary>The total cost, as the table size in bytes of an equally long simple pass. It determines how many silos to use.</summary>
     public virtual long Size => long.MaxValue;
 
-    /// <summary>Whether silos relay the work and merge each other's results. That pays unless the result grows with the rows.</summary>
+    /// <summary>Whether silos relay the work and merge each other's results. This helps unless the result grows with the rows.</summary>
     public virtual bool IsRelayed => false;
 
-    /// <summary>Does one unit; null if there is nothing in it.</summary>
+    /// <summary>Runs one unit. Returns null if it has no result.</summary>
     /// <param name="unit">Its number.</param>
     /// <param name="memory">This silo's state for the training.</param>
     /// <param name="cancellationToken">Stops the work.</param>
@@ -89,7 +89,7 @@ internal sealed record PredictWork(TableView View, Predictor Model) : ViewWork(V
     protected override Partial Compute(FeatureBlock block) => new Predictions([new Prediction(block.FirstRow, Model.Predict(block))]);
 }
 
-/// <summary>Computes the probabilities or outputs of all rows, one row after the other.</summary>
+/// <summary>Computes the probabilities or outputs of all rows, in row-major order.</summary>
 internal sealed record PredictScoresWork(TableView View, Predictor Model, int Classes) : ViewWork(View)
 {
     protected override Partial Compute(FeatureBlock block)
@@ -115,7 +115,7 @@ internal sealed record Predictions(List<Prediction> Parts) : Partial
 /// <summary>Compares predictions with the target.</summary>
 /// <param name="View">The rows.</param>
 /// <param name="Model">The model to score.</param>
-/// <param name="Classes">How many classes there are, one for unknown ones included; 0 for numbers.</param>
+/// <param name="Classes">The number of classes, including one for unknown classes; 0 for a regression.</param>
 internal sealed record ScoreWork(TableView View, Predictor Model, int Classes) : ViewWork(View)
 {
     public bool WithLoss { get; init; }

@@ -78,7 +78,7 @@ internal sealed class WorkTree(Func<SiloAddress, WorkOrder, Task<WorkAnswer?>> a
 }
 
 /// <summary>The outcome of an order on a silo and its subtree.</summary>
-/// <param name="Result">The merged result; null if there is nothing in it.</param>
+/// <param name="Result">The merged result; null if no unit produced one.</param>
 /// <param name="Undone">The units that the result lacks.</param>
-/// <param name="Lost">The children that did not answer, or run another version.</param>
+/// <param name="Lost">The children that did not respond, or that run another version.</param>
 internal sealed record GatheredWork(Partial? Result, List<int> Undone, List<SiloAddress> Lost);

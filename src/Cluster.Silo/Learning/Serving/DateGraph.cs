@@ -3,7 +3,7 @@ using Cluster.Learning.Running;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>The calendar as operations of ONNX. They compute with integers in doubles, so a missing value stays NaN.</summary>
+/// <summary>Calendar arithmetic as ONNX operators. Integers are held in doubles, so a missing value stays NaN.</summary>
 internal sealed class DateGraph(OnnxGraph graph)
 {
     // Years are counted from 1 March here, which makes the leap day their last. This is the distance from 0000-03-01 to 1970-01-01.

@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>The list of published models, with the places of their files.</summary>
+/// <summary>The list of published models, with the locations of their files.</summary>
 [GrainType("modelcatalog")]
 internal sealed partial class ModelCatalogGrain(
     [PersistentState("models", "Default")] IPersistentState<StoredDocument> storage, TimeProvider time, ILogger<ModelCatalogGrain> logger)
@@ -39,7 +39,7 @@ internal sealed partial class ModelCatalogGrain(
 
     public async Task<PublishedModel> PublishAsync(string name, ModelUpload upload, CancellationToken cancellationToken)
     {
-        // A repeated call.
+        // A retry of a call that has already succeeded.
         if (_catalog.Find(name) is { } known && known.Versions.Any(version => version.File.Id == upload.Id))
             return known.ToPublished();
 

@@ -40,7 +40,7 @@ internal sealed record ModelDocument
 
     public bool? IsSparse { get; init; }
 
-    /// <summary>The types of the steps that replace the features, in order. Their numbers are in the report.</summary>
+    /// <summary>The types of the steps that replace the features, in order. Their parameters are in the report.</summary>
     public string[]? Reducers { get; init; }
 
     /// <summary>The loss function of a linear classifier.</summary>
@@ -58,7 +58,7 @@ internal sealed record ModelDocument
     /// <summary>How many rows each class of a support vector classifier had.</summary>
     public long[]? Rows { get; init; }
 
-    /// <summary>For each support vector in the file its place in the training.</summary>
+    /// <summary>The training-order index of each support vector in the file.</summary>
     public int[]? Order { get; init; }
 
     public NetworkShape? Network { get; init; }

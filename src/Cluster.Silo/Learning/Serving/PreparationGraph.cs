@@ -3,7 +3,7 @@ using Cluster.Learning.Running;
 
 namespace Cluster.Learning.Serving;
 
-/// <summary>The preprocessing of a model as operations of ONNX.</summary>
+/// <summary>Writes a model's preprocessing as ONNX operators.</summary>
 internal static class PreparationGraph
 {
     /// <summary>Adds one input for each column, by its name, and returns the features.</summary>
@@ -42,7 +42,7 @@ internal static class PreparationGraph
             }
             else if (known.Length == 0)
             {
-                // The operation needs a key.
+                // LabelEncoder needs at least one key.
                 (texts, places) = ([""], [-1]);
             }
             var codes = graph.AddLearned(
@@ -50,7 +50,7 @@ internal static class PreparationGraph
                 OnnxAttribute.Of("values_int64s", places.ToArray()), OnnxAttribute.Of("default_int64", -1));
             if (features.Encoder.IsOrdinal)
             {
-                // The place -1 is the last one. BoostingGraph tests negated codes.
+                // Index -1 selects the last value, NaN. BoostingGraph tests negated codes.
                 double[] values = [.. Enumerable.Range(0, known.Length).Select(place => -place), double.NaN];
                 parts.Add(graph.Add("Gather", [graph.AddConstant(values, values.Length), codes]));
                 continue;

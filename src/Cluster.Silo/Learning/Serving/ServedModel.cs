@@ -11,7 +11,7 @@ internal abstract class ServedModel
     /// <summary>Opens a model's file.</summary>
     /// <param name="file">The file.</param>
     /// <param name="options">Details that the file does not contain.</param>
-    /// <param name="runtime">Runs the models of other programs, where the silo can.</param>
+    /// <param name="runtime">Runs models from other tools; null if this silo cannot.</param>
     /// <param name="networks">The networks of this silo.</param>
     /// <param name="media">Its decoders.</param>
     /// <exception cref="LearningFailedException">The file is damaged, or this silo cannot run it.</exception>
@@ -25,7 +25,7 @@ internal abstract class ServedModel
                 if (!networks.Has(network.Shape.Name) && report.LayerWithoutOnnx is null && runtime is not null)
                     return Serve(model, report, runtime.Load(file, new OnnxOptions()));
 
-                // A network that is missing or has changed is refused now, and not at each call.
+                // Reject a missing or changed network now, rather than on each call.
                 network.Network.Predict(network.State, new float[network.Shape.Features]);
             }
 
@@ -55,7 +55,7 @@ internal abstract class ServedModel
     public virtual IEnumerable<ModelPrediction> Predict(float[][] rows, MediaFormat format) =>
         throw new LearningFailedException($"The model was trained on a table of columns, and takes no {format.Column}s.");
 
-    /// <summary>Predicts some rows, or throws what <paramref name="blame"/> makes of the first one that fails by itself.</summary>
+    /// <summary>Predicts rows. On failure, throws the result of <paramref name="blame"/> for the first row that fails alone.</summary>
     public ModelPrediction[] PredictOrBlame(JsonElement[] rows, Func<int, LearningFailedException, Exception> blame)
     {
         try
@@ -71,9 +71,9 @@ internal abstract class ServedModel
     }
 }
 
-/// <summary>Runs ONNX models of other programs.</summary>
+/// <summary>Runs ONNX models from other tools.</summary>
 internal interface IOnnxRuntime
 {
-    /// <exception cref="LearningFailedException">The file is damaged, or needs something that is not there.</exception>
+    /// <exception cref="LearningFailedException">The file is corrupt, or needs something that this silo lacks.</exception>
     ServedModel Load(byte[] file, OnnxOptions options);
 }

@@ -16,7 +16,7 @@ internal sealed class ServedTrainedModel : ServedModel
     private readonly CategoryMatch[] _categories;
 
     /// <param name="model">The model.</param>
-    /// <param name="report">What its training found.</param>
+    /// <param name="report">Its training report.</param>
     /// <param name="onnx">Runs the model's file, on a silo that lacks its network.</param>
     public ServedTrainedModel(StoredModel model, ModelReport report, ServedModel? onnx = null)
     {
@@ -26,7 +26,7 @@ internal sealed class ServedTrainedModel : ServedModel
         string[] names = [.. numbers, .. categories.Select(category => category.Name), .. model.Names.Texts ?? []];
         foreach (var (index, name) in names.Index())
             _columns[name] = index;
-        // As in tables, upper and lower case count only where names differ in nothing else.
+        // As in tables, case is ignored unless two names differ only in case.
         foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase)
             .Where(group => group.Count() == 1))
             _columns.TryAdd(group.Key.ToUpperInvariant(), group.First().Index);
@@ -126,7 +126,7 @@ internal sealed class ServedTrainedModel : ServedModel
         });
     }
 
-    // A row as the file takes it, with the categories spelled as in training. NUL stands for an unknown one.
+    // Converts a row to the ONNX file's inputs, with categories spelled as in training. NUL represents an unknown category.
     private JsonElement Spell(double[][] columns, string[][] texts, int row)
     {
         var fields = new Dictionary<string, string?>();

@@ -1,8 +1,8 @@
 namespace Cluster.Learning;
 
 /// <summary>
-/// Describes how an image becomes numbers. The result is that of torchvision's <c>Resize</c>, <c>ToTensor</c> and <c>Normalize</c>, with
-/// the shape (channels, height, width).
+/// Describes how an image is converted to a tensor of shape (channels, height, width). The result matches torchvision's <c>Resize</c>,
+/// <c>ToTensor</c> and <c>Normalize</c>.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ImageOptions")]
 public sealed record ImageOptions
@@ -29,11 +29,11 @@ public sealed record ImageOptions
     [Id(3)]
     public int? ShorterSide { get; init; }
 
-    /// <summary>Gets what is subtracted from the values, which range from 0 to 1: one number, or one per channel.</summary>
+    /// <summary>Gets the mean to subtract from the values, which range from 0 to 1: one number, or one per channel.</summary>
     [Id(4)]
     public IReadOnlyList<double> Mean { get; init; } = [0];
 
-    /// <summary>Gets what the values are then divided by: one number, or one per channel.</summary>
+    /// <summary>Gets the standard deviation by which the values are then divided: one number, or one per channel.</summary>
     [Id(5)]
     public IReadOnlyList<double> Std { get; init; } = [1];
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Learning;
 
-/// <summary>Describes how a sound becomes numbers. Its channels are averaged.</summary>
+/// <summary>Describes how a sound is converted to a tensor. Its channels are averaged.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.SoundOptions")]
 public sealed record SoundOptions
 {

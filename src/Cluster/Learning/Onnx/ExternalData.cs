@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Cluster.Learning.Onnx;
 
-/// <summary>Tensors whose numbers lie in other files than their ONNX model, as PyTorch exports them by default.</summary>
+/// <summary>Handles tensors that are stored outside their ONNX file, as PyTorch exports them by default.</summary>
 internal static class ExternalData
 {
-    /// <summary>Protocol Buffers end at 2 GiB.</summary>
+    /// <summary>Protocol Buffers messages are limited to 2 GiB.</summary>
     private const int MaxBytes = 2000 << 20;
 
     private const int MaxDepth = 100;
@@ -117,7 +117,7 @@ internal static class ExternalData
         _ => null,
     };
 
-    // A model from elsewhere must not make its publisher upload other files of this machine.
+    // An untrusted model must not be able to make its publisher upload other local files.
     private static string Find(FileInfo model, string location)
     {
         var steps = location.Split('/', '\\');

@@ -3,23 +3,22 @@ using Orleans.Concurrency;
 namespace Cluster.Learning.Protocol;
 
 /// <summary>
-/// Drives one piece of work over a table; the key is made for it. What it does depends on the task alone, so another silo can begin anew
-/// when its silo has died, and comes to the same result.
+/// Drives one task, under a key created for it. The work depends only on the task, so if its silo dies, another silo can rerun it with the
+/// same result.
 /// </summary>
 [Alias("Cluster.Learning.ILearningGrain")]
 internal interface ILearningGrain : IGrainWithGuidKey
 {
     /// <summary>
-    /// Begins the task unless it runs, and tells how it stands: at once when it has gone on since <paramref name="seen"/>, and after
-    /// <paramref name="wait"/> in any case. Work that nobody asks for any more is stopped.
+    /// Starts the task unless it is running, and returns its status as soon as the version differs from <paramref name="seen"/>, or after
+    /// <paramref name="wait"/>. The task is canceled if the caller stops polling.
     /// </summary>
-    /// <param name="task">What to do; null when it was told before. The answer says when it must be told again.</param>
+    /// <param name="task">The task; null if it was already sent. The response indicates when it must be resent.</param>
     /// <param name="seen">
-    /// The last version that the caller has seen; -1 for none. A driver that is told a task of which there was one goes on where that one's
-    /// driver ended.
+    /// The last version that the caller has seen, or -1 for none. If there is one, a new driver resumes from the previous driver's journal.
     /// </param>
-    /// <param name="wait">How long to wait for news.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <param name="wait">How long to wait for a change.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
     [Alias("Run"), Idempotent, AlwaysInterleave]
     Task<LearningAnswer> RunAsync(LearningTask? task, long seen, TimeSpan wait, CancellationToken cancellationToken);
 
@@ -31,12 +30,12 @@ internal interface ILearningGrain : IGrainWithGuidKey
     [Alias("ReadModel"), Idempotent, AlwaysInterleave]
     Task<byte[]?> ReadModelAsync(int offset, CancellationToken cancellationToken);
 
-    /// <summary>Stops the work, if it runs.</summary>
+    /// <summary>Cancels the task if it is running.</summary>
     [Alias("Cancel"), Idempotent, AlwaysInterleave]
     Task CancelAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>Knows the trainings of all silos.</summary>
+/// <summary>Lists the trainings of all silos.</summary>
 [Alias("Cluster.Learning.ITrainingListGrain")]
 internal interface ITrainingListGrain : IGrainWithIntegerKey
 {
@@ -45,7 +44,7 @@ internal interface ITrainingListGrain : IGrainWithIntegerKey
     Task<IReadOnlyList<TrainingStatus>> ListAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>What to do.</summary>
+/// <summary>A request that a learning grain runs.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LearningTask")]
 internal abstract record LearningTask;
 
@@ -57,7 +56,7 @@ internal interface IModelTask
     LearningTask With(byte[] model);
 }
 
-/// <summary>A task that writes a file, for which its caller needs the right.</summary>
+/// <summary>A task that writes a file, for which its caller needs permission.</summary>
 internal interface IOutputTask
 {
     string? Output { get; }
@@ -67,7 +66,7 @@ internal interface IOutputTask
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LargeModelTask")]
 internal sealed record LargeModelTask([property: Id(0)] LearningTask Task) : LearningTask;
 
-/// <summary>Find out what the files of a table hold.</summary>
+/// <summary>Reads a table's schema and row count.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadTask")]
 internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [property: Id(1)] TableOptions Options) : LearningTask
 {
@@ -80,26 +79,26 @@ internal sealed record ReadTask([property: Id(0)] IReadOnlyList<string> Paths, [
     public SoundOptions? Sounds { get; init; }
 }
 
-/// <summary>Train a model.</summary>
+/// <summary>Trains a model.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.FitTask")]
 internal sealed record FitTask([property: Id(0)] TableRows Train, [property: Id(1)] string Target, [property: Id(2)] Estimator Estimator)
     : LearningTask;
 
-/// <summary>Find out what a saved model is.</summary>
+/// <summary>Loads a saved model and its report.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.OpenTask")]
 internal sealed record OpenTask([property: Id(0)] byte[] Model) : LearningTask, IModelTask
 {
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
-/// <summary>Write the weights of a network as PyTorch does.</summary>
+/// <summary>Exports a network's weights in PyTorch's format.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.StateDictTask")]
 internal sealed record StateDictTask([property: Id(0)] byte[] Model) : LearningTask, IModelTask
 {
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
-/// <summary>Compare what a model predicts with what a table holds.</summary>
+/// <summary>Scores a model's predictions on a table.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreTask")]
 internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
 {
@@ -110,11 +109,11 @@ internal sealed record ScoreTask([property: Id(0)] TableRows Rows, [property: Id
     public LearningTask With(byte[] model) => this with { Model = model };
 }
 
-/// <summary>Predict the target of all rows.</summary>
+/// <summary>Predicts the target of all rows.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictTask")]
 internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: Id(1)] byte[] Model) : LearningTask, IModelTask
 {
-    /// <summary>Whether the result holds all probabilities or outputs of each row, one row after the other.</summary>
+    /// <summary>Whether the result holds all probabilities or outputs of each row, in row-major order.</summary>
     [Id(2)]
     public bool WantsScores { get; init; }
 
@@ -122,10 +121,10 @@ internal sealed record PredictTask([property: Id(0)] TableRows Rows, [property: 
 }
 
 /// <summary>Some rows of a table.</summary>
-/// <param name="Source">The table, in the silos' own form.</param>
-/// <param name="Selections">The selections that lead to the rows, one after the other.</param>
+/// <param name="Source">The table, as serialized by the silos.</param>
+/// <param name="Selections">The row selections, applied in order.</param>
 /// <param name="Dropped">The names of columns that are left out.</param>
-/// <param name="Name">The paths of the files, for people.</param>
+/// <param name="Name">The paths of the files, for display.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.TableRows")]
 internal sealed record TableRows(
     [property: Id(0)] byte[] Source,
@@ -133,17 +132,17 @@ internal sealed record TableRows(
     [property: Id(2)] IReadOnlyList<string> Dropped,
     [property: Id(3)] string Name)
 {
-    // A silo that forwards a call drops the fields that it does not know. This name of no column travels in one that all silos know.
+    // A silo that forwards a call drops unknown fields. This sentinel column name travels in Dropped, which all silos know.
     private const string NeedsRevision = "\0revision";
 
     /// <summary>The <see cref="ReadResult.Revision"/> of the silo that read the table.</summary>
     [Id(4)]
     public int Revision { get; init; }
 
-    /// <summary>Whether the task had a new setting, and an earlier silo removed it on the way.</summary>
+    /// <summary>Whether the task had a new setting that an older silo dropped in transit.</summary>
     public bool HasLostSettings => Revision == 0 && Dropped.Contains(NeedsRevision);
 
-    /// <summary>Refuses a feature that the table's silos would ignore, and returns the rows for a task that uses it. Null passes.</summary>
+    /// <summary>Marks the rows as needing a feature, or throws if the table's silos would ignore it. Does nothing for null.</summary>
     public TableRows Require(string? feature)
     {
         if (feature is not null && Revision < ReadResult.Newest)
@@ -153,14 +152,14 @@ internal sealed record TableRows(
     }
 }
 
-/// <summary>One part of a division of rows, or the rows that have a value in a column.</summary>
-/// <param name="RandomState">Scikit-learn's <c>random_state</c>, for a division at random.</param>
-/// <param name="TestSize">Below 1 the share of rows to test with, else their number.</param>
-/// <param name="IsTest">Whether this is the part to test with.</param>
-/// <param name="Column">The column that must have a value, or of a division the one with the classes.</param>
-/// <param name="Folds">Into how many folds the rows are divided; 0 for other selections.</param>
-/// <param name="Fold">The fold to test with.</param>
-/// <param name="IsInOrder">Whether the last rows are tested with, in place of some at random.</param>
+/// <summary>One side of a split or fold, or the rows that have a value in a column.</summary>
+/// <param name="RandomState">Scikit-learn's <c>random_state</c>, for a random split.</param>
+/// <param name="TestSize">The fraction of test rows if below 1, otherwise their count.</param>
+/// <param name="IsTest">Whether this is the test set.</param>
+/// <param name="Column">The column that must have a value or, for a split or fold, the column to stratify by.</param>
+/// <param name="Folds">The number of folds; 0 for other selections.</param>
+/// <param name="Fold">The test fold.</param>
+/// <param name="IsInOrder">Whether the test set is the last rows instead of a random sample.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.RowSelection")]
 internal sealed record RowSelection(
     [property: Id(0)] uint RandomState,
@@ -171,12 +170,12 @@ internal sealed record RowSelection(
     [property: Id(5)] int Fold = 0,
     [property: Id(6)] bool IsInOrder = false);
 
-/// <summary>How a task stands.</summary>
-/// <param name="Version">Grows whenever the task goes on.</param>
-/// <param name="Progress">The present step.</param>
-/// <param name="Result">The result, once it is there.</param>
-/// <param name="Error">Why there will be none.</param>
-/// <param name="IsUnknown">The silo does not know the task: it must be told.</param>
+/// <summary>The status of a task.</summary>
+/// <param name="Version">Increases whenever the driver updates the status.</param>
+/// <param name="Progress">The current step.</param>
+/// <param name="Result">The result, if the task has succeeded.</param>
+/// <param name="Error">The error message, if the task has failed.</param>
+/// <param name="IsUnknown">Whether the silo does not have the task, so the caller must resend it.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LearningAnswer")]
 internal sealed record LearningAnswer(
     [property: Id(0)] long Version,
@@ -185,13 +184,13 @@ internal sealed record LearningAnswer(
     [property: Id(3)] string? Error = null,
     [property: Id(4)] bool IsUnknown = false);
 
-/// <summary>What a task gives.</summary>
+/// <summary>The result of a task.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.LearningResult")]
 internal abstract record LearningResult;
 
 /// <summary>The result of a <see cref="ReadTask"/>.</summary>
 /// <remarks>
-/// Only the build that wrote <c>Source</c> can open it, so <c>Revision</c> tells which settings a task on this table may have.
+/// Only the build that wrote <c>Source</c> can open it, so <c>Revision</c> determines which settings a task on this table may have.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ReadResult")]
 internal sealed record ReadResult(
@@ -204,7 +203,7 @@ internal sealed record ReadResult(
 
 /// <summary>The result of a <see cref="FitTask"/> or <see cref="OpenTask"/>.</summary>
 /// <param name="Model">The model as an ONNX file.</param>
-/// <param name="Report">What the training found.</param>
+/// <param name="Report">The training report.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.FitResult")]
 internal sealed record FitResult([property: Id(0)] byte[] Model, [property: Id(1)] ModelReport Report) : LearningResult;
 
@@ -220,8 +219,6 @@ internal sealed record StateDictResult([property: Id(0)] byte[] File) : Learning
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ScoreResult")]
 internal sealed record ScoreResult([property: Id(0)] ModelScore Score) : LearningResult;
 
-/// <summary>
-/// The result of a <see cref="PredictTask"/>: a number for each row in order, which is a place among the classes for a classifier.
-/// </summary>
+/// <summary>The result of a <see cref="PredictTask"/>, in row order. A classifier's predictions are class indexes.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.PredictResult")]
 internal sealed record PredictResult([property: Id(0)] double[] Values, [property: Id(1)] int Width = 1) : LearningResult;

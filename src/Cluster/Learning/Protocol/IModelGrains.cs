@@ -2,22 +2,22 @@ using Orleans.Concurrency;
 
 namespace Cluster.Learning.Protocol;
 
-/// <summary>Knows all published models; there is one.</summary>
+/// <summary>The singleton catalog of published models.</summary>
 [Alias("Cluster.Learning.IModelCatalogGrain")]
 internal interface IModelCatalogGrain : IGrainWithIntegerKey
 {
-    /// <summary>Notes that the pieces of a file will be stored. They are deleted if it is never published.</summary>
+    /// <summary>Records the start of an upload. Its pieces are deleted if it is never published.</summary>
     [Alias("Begin"), Idempotent]
     Task BeginAsync(ModelUpload upload, CancellationToken cancellationToken);
 
-    /// <summary>Makes a file, whose pieces are stored, the next version of a model.</summary>
+    /// <summary>Publishes a completed upload as the next version of a model.</summary>
     [Alias("Publish"), Idempotent, ResponseTimeout("00:03:00")]
     Task<PublishedModel> PublishAsync(string name, ModelUpload upload, CancellationToken cancellationToken);
 
     [Alias("List"), Idempotent, AlwaysInterleave]
     Task<IReadOnlyList<PublishedModel>> ListAsync(CancellationToken cancellationToken);
 
-    /// <summary>The file that answers for a model.</summary>
+    /// <summary>Returns the version that currently serves a model's predictions.</summary>
     /// <exception cref="ModelNotFoundException">There is no such model.</exception>
     [Alias("Find"), Idempotent, AlwaysInterleave]
     Task<ServedVersion> FindAsync(string name, CancellationToken cancellationToken);
@@ -29,7 +29,7 @@ internal interface IModelCatalogGrain : IGrainWithIntegerKey
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 }
 
-/// <summary>Keeps a piece of a model's file.</summary>
+/// <summary>Stores a piece of a model's file.</summary>
 [Alias("Cluster.Learning.IModelPieceGrain")]
 internal interface IModelPieceGrain : IGrainWithStringKey
 {
@@ -44,7 +44,7 @@ internal interface IModelPieceGrain : IGrainWithStringKey
     Task DeleteAsync(CancellationToken cancellationToken);
 }
 
-/// <summary>Answers for a model; each silo has one, which clients of this silo reach.</summary>
+/// <summary>Serves a model's predictions. Each silo has one activation, which its own clients reach.</summary>
 [Alias("Cluster.Learning.IModelServerGrain")]
 internal interface IModelServerGrain : IGrainWithStringKey
 {
@@ -55,17 +55,17 @@ internal interface IModelServerGrain : IGrainWithStringKey
     [Alias("Describe"), Idempotent, ResponseTimeout("00:02:00")]
     Task<ModelDescription> DescribeAsync(CancellationToken cancellationToken);
 
-    /// <summary>Opens a file that is to be published.</summary>
+    /// <summary>Validates an upload before it is published, by loading it.</summary>
     /// <exception cref="LearningFailedException">This silo cannot run it.</exception>
     [Alias("Check"), Idempotent, ResponseTimeout("00:02:00")]
     Task<ModelDescription> CheckAsync(ModelUpload upload, CancellationToken cancellationToken);
 }
 
 /// <summary>A model's file in pieces.</summary>
-/// <param name="Id">Tells it apart from others.</param>
+/// <param name="Id">The upload's unique ID.</param>
 /// <param name="Pieces">How many pieces it has.</param>
 /// <param name="Bytes">Its size.</param>
-/// <param name="Options">What the file does not say.</param>
+/// <param name="Options">Column and class names that the file does not contain.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ModelUpload")]
 internal sealed record ModelUpload(
     [property: Id(0)] Guid Id, [property: Id(1)] int Pieces, [property: Id(2)] long Bytes, [property: Id(3)] OnnxOptions Options)
@@ -74,11 +74,11 @@ internal sealed record ModelUpload(
     public string KeyOf(int piece) => $"{Id:N}/{piece}";
 }
 
-/// <summary>The version of a model that answers.</summary>
+/// <summary>The version of a model that serves predictions.</summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Learning.ServedVersion")]
 internal sealed record ServedVersion([property: Id(0)] int Number, [property: Id(1)] ModelUpload File);
 
-/// <summary>The names that models can have.</summary>
+/// <summary>Validates model names.</summary>
 internal static class ModelNames
 {
     private const int MaxLetters = 100;

@@ -1,13 +1,13 @@
 namespace Cluster.Learning.Protocol;
 
-/// <summary>Cuts and joins bytes that are too many for one message.</summary>
+/// <summary>Splits and reassembles payloads that are too large for one message.</summary>
 internal static class Pieces
 {
     /// <summary>The piece that starts at an offset.</summary>
     public static byte[] At(ReadOnlySpan<byte> all, int offset, int size) =>
         all.Slice(offset, Math.Min(size, all.Length - offset)).ToArray();
 
-    /// <summary>Reads piece after piece, by offset; null if the other side no longer has one.</summary>
+    /// <summary>Reads all pieces in order. Returns null if the sender no longer has one of them.</summary>
     public static async Task<byte[]?> ReadAsync(int length, Func<int, Task<byte[]?>> read)
     {
         var all = new byte[length];

@@ -1,7 +1,7 @@
 namespace Cluster.Learning.Protocol;
 
-/// <summary>Predict all rows, and write them to a file.</summary>
-/// <param name="Id">Tells the temporary files of this task from others.</param>
+/// <summary>Predicts all rows and writes them to a file.</summary>
+/// <param name="Id">Identifies this task's temporary files.</param>
 /// <param name="Rows">The rows.</param>
 /// <param name="Output">The file.</param>
 /// <param name="Keep">The exact names of the columns to copy; null for all.</param>

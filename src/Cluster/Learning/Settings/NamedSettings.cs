@@ -38,7 +38,7 @@ internal static class NamedSettings
         }
     }
 
-    /// <summary>Whether a user's spelling, such as scikit-learn's <c>max_depth</c>, means a name.</summary>
+    /// <summary>Whether a user's spelling, such as scikit-learn's <c>max_depth</c>, matches a name.</summary>
     public static bool AreSame(string name, string spelled) =>
         name.Equals(spelled.Replace("_", "", StringComparison.Ordinal).Trim(), StringComparison.OrdinalIgnoreCase);
 

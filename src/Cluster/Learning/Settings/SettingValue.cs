@@ -6,7 +6,7 @@ namespace Cluster.Learning;
 /// <summary>Converts a value or its text to the type of a setting.</summary>
 internal static class SettingValue
 {
-    /// <summary>Refuses what it would have to round or guess.</summary>
+    /// <summary>Converts a value. Throws if that would require rounding or guessing.</summary>
     public static object? Convert(PropertyInfo property, object? value)
     {
         var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
@@ -45,7 +45,7 @@ internal static class SettingValue
         }
     }
 
-    // What scikit-learn calls the default.
+    // Scikit-learn's name for the default.
     private static string? WordForNull(PropertyInfo property) => property.Name switch
     {
         nameof(SVC.Gamma) => "SCALE",
@@ -85,7 +85,7 @@ internal static class SettingValue
         return weights;
     }
 
-    // Without separators of thousands: 0,5 would be 5.
+    // Thousands separators are not allowed, because 0,5 would parse as 5.
     private static double Number(string text) =>
         double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture) is not double.NaN and var number
             ? number

@@ -67,7 +67,7 @@ public sealed record KMeansReport
     public double? Silhouette { get; init; }
 
     /// <summary>
-    /// Gets up to 500 training rows for a picture. The axes are the features if there are at most two, and otherwise the sample's first two
+    /// Gets up to 500 training rows for a plot. The axes are the features if there are at most two, and otherwise the sample's first two
     /// principal components. Empty if <see cref="KMeans"/> is not the last step.
     /// </summary>
     [Id(6)]
@@ -78,7 +78,7 @@ public sealed record KMeansReport
     public required IReadOnlyList<ClusterPoint> CenterPoints { get; init; }
 }
 
-/// <summary>A point in a picture of clusters.</summary>
+/// <summary>A point in a plot of clusters.</summary>
 /// <param name="X">The position on the first axis.</param>
 /// <param name="Y">The position on the second axis, or 0 if there is only one feature.</param>
 /// <param name="Label">The number of the point's cluster.</param>

@@ -88,7 +88,7 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
             (ColumnPieces)await ComputeAsync(new PassWork<ColumnPieces>(_view, pass), source.Parts.Length));
     }
 
-    // A binned value takes a byte. The larger the histograms, the more values a silo needs to pay for sending them.
+    // A binned value takes one byte. Larger histograms need more values per silo to justify sending them.
     private static long SizeOf(BoostingPlan plan) =>
         (long)(2 * RoundBytes / (RoundBytes + plan.HistogramBytes) * (plan.Rows + plan.Validation.Length) * plan.Features.Length);
 

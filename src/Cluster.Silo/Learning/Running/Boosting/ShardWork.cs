@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A table that is cut into shards of equally many rows.</summary>
+/// <summary>A table divided into shards with equal row counts.</summary>
 internal sealed record ShardedTable(TableView View, BoostingPlan Plan, int Shards, long Size) : IKept
 {
     public BoostingShard Load(int shard, TrainingMemory memory, CancellationToken cancellationToken)
@@ -24,7 +24,7 @@ internal sealed record ShardedTable(TableView View, BoostingPlan Plan, int Shard
     }
 }
 
-/// <summary>One order of gradient boosting. Its units are shards.</summary>
+/// <summary>One gradient boosting request. Its units are shards.</summary>
 internal sealed record ShardWork(ShardedTable Table, ShardOrder Order) : Work
 {
     public override long Size => Table.Size;

@@ -12,7 +12,7 @@ internal sealed record DateFeature(string Column, DateParts Part)
     /// <summary>The calendar repeats after 400 years, which have this many days.</summary>
     public const int DaysPerEra = 146_097;
 
-    /// <summary>A fraction of a day can be rounded to just before its minute. This part of a minute makes up for that.</summary>
+    /// <summary>A tolerance in minutes, because a fractional day can round to just below its minute.</summary>
     public const double Rounding = 1e-6;
 
     // The start of the year 1, and the end of the year 9999.
@@ -44,7 +44,7 @@ internal sealed record DateFeature(string Column, DateParts Part)
         var day = (int)Math.Floor(days);
         var minute = Math.Min((int)((days - day) * MinutesPerDay + Rounding), MinutesPerDay - 1);
 
-        // By eras, since the last microseconds of 9999 are rounded to a day that DateOnly lacks.
+        // Work within a 400-year era, because the last microseconds of 9999 round to a day beyond DateOnly's range.
         var date = DateOnly.FromDayNumber((day - First) % DaysPerEra);
         return Part switch
         {

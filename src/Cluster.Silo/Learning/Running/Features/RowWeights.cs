@@ -3,8 +3,8 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Gives each training row its weight: that of a column times that of its class.</summary>
-/// <param name="Column">The place of the column of weights, if any.</param>
+/// <summary>Computes each training row's weight: its sample weight times its class weight.</summary>
+/// <param name="Column">The index of the weight column, if any.</param>
 /// <param name="Classes">The weight of each class, if any.</param>
 internal sealed record RowWeights(int? Column, double[]? Classes)
 {
@@ -12,7 +12,7 @@ internal sealed record RowWeights(int? Column, double[]? Classes)
     private const double Largest = 1e50;
     private const string Range = "A weight is a number from 0 to 1e50.";
 
-    /// <summary>The place of the column that an estimator names as its <c>SampleWeight</c>, or null.</summary>
+    /// <summary>The index of the column that an estimator names as its <c>SampleWeight</c>, or null.</summary>
     public static int? FindColumn(Estimator estimator, TableSource source, string target)
     {
         if (estimator is not IWeighted { SampleWeight: { } name })
@@ -28,11 +28,11 @@ internal sealed record RowWeights(int? Column, double[]? Classes)
         bool IsSuitable(SourceColumn column) => column is { Kind: SourceColumnKind.Number, IsDate: false } && column.Name != target;
     }
 
-    /// <summary>Checks the weights of the training rows and finds those of the classes. Null if the estimator has no weights.</summary>
+    /// <summary>Validates the sample weights and computes the class weights. Returns null if the estimator has no weights.</summary>
     /// <param name="estimator">The last step of the pipeline.</param>
     /// <param name="column">The result of <see cref="FindColumn"/>.</param>
     /// <param name="classes">The names of the classes; none for a regression.</param>
-    /// <param name="trainer">Gives a trainer over some columns and the target.</param>
+    /// <param name="trainer">Creates a trainer over some columns and the target.</param>
     public static async Task<RowWeights?> FitAsync(Estimator estimator, int? column, string[] classes, Func<Preparation, Trainer> trainer)
     {
         var wanted = (estimator as IWeighted)?.ClassWeight;

@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>The decoders of this silo. The optional package overrides this class, which has none.</summary>
+/// <summary>This silo's media decoders. The base class has none; the optional package provides a subclass.</summary>
 internal abstract class MediaDecoders : IProcessLocal
 {
     public static MediaDecoders None { get; } = new NoDecoders();
@@ -14,7 +14,7 @@ internal abstract class MediaDecoders : IProcessLocal
     /// <summary>Decodes a file to numbers. Thread-safe.</summary>
     /// <param name="file">The content of the file.</param>
     /// <param name="format">The target format.</param>
-    /// <param name="warnings">Receives what was left out or changed, as sentences without their subject.</param>
+    /// <param name="warnings">Receives warnings about dropped or changed content, as sentences without their subject.</param>
     /// <exception cref="InvalidDataException">The file cannot be decoded. The message is such a sentence.</exception>
     public virtual float[] Decode(byte[] file, MediaFormat format, List<string> warnings) => throw Missing();
 

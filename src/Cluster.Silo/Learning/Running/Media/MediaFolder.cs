@@ -5,10 +5,10 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>A folder as a table with a row for each file. Trainers see a column for each number of a file; users see them as one.</summary>
-/// <param name="Root">The folder, with a slash at its end.</param>
-/// <param name="Files">The file of each row. The classes are mixed.</param>
-/// <param name="Format">How a file becomes numbers.</param>
+/// <summary>A folder as a table with one row per file. Trainers see a column per decoded value; users see one tensor column.</summary>
+/// <param name="Root">The folder, with a trailing slash.</param>
+/// <param name="Files">The file of each row, shuffled across classes.</param>
+/// <param name="Format">How files are decoded.</param>
 /// <param name="Decoders">The decoders of this silo.</param>
 internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat Format, MediaDecoders Decoders) : IKept
 {
@@ -17,20 +17,20 @@ internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat F
     private const string Label = "label";
     private const int MaxFileBytes = 256 << 20;
 
-    // Each silo makes them, since they can take megabytes.
+    // Each silo builds the columns itself, because they can take megabytes.
     private static readonly ConditionalWeakTable<MediaFolder, SourceColumn[]> MadeColumns = [];
 
     /// <summary>The sorted names of the subfolders; none if the table has no label.</summary>
     public string[] Classes { get; init; } = [];
 
-    /// <summary>The place of the first number among the columns.</summary>
+    /// <summary>The index of the first column of decoded values.</summary>
     public int FirstValue => Classes.Length == 0 ? 1 : 2;
 
     public SourceColumn[] Columns => MadeColumns.GetValue(this, static folder => [.. folder.MakeColumns()]);
 
     public static string WithSlashes(string path) => path.Replace(Path.DirectorySeparatorChar, '/');
 
-    /// <summary>The numbers of some files by column.</summary>
+    /// <summary>Transposes decoded files into columns.</summary>
     public static double[][] ToColumns(float[][] rows)
     {
         var columns = new double[rows[0].Length][];
@@ -59,7 +59,7 @@ internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat F
         new TableColumn(Format.Column, ColumnKind.Tensor, 0, [], null),
     ]);
 
-    /// <summary>The table whose features are all numbers of a file and nothing else, as a model's one input has them.</summary>
+    /// <summary>Returns the table with the decoded values as its only features, matching the model's single input.</summary>
     public OpenTable ForTraining(OpenTable table, IReadOnlyList<PipelineStep> steps, string target)
     {
         if (Format.Values > MaxFeatures)

@@ -3,21 +3,21 @@ using Cluster.Formats;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>How a file becomes numbers. Models store it, so the meaning of a format must never change.</summary>
+/// <summary>How a file is decoded to a tensor. Models store the format, so its meaning must never change.</summary>
 /// <param name="Column">The name of the table's column and of the model's input.</param>
-/// <param name="Shape">The sizes of the numbers of one file.</param>
+/// <param name="Shape">The tensor shape of one file.</param>
 [JsonDerivedType(typeof(ImageFormat), "image"), JsonDerivedType(typeof(SoundFormat), "sound")]
 internal abstract record MediaFormat(string Column, int[] Shape)
 {
     private const int MaxValues = 3 * 512 * 512;
 
-    /// <summary>How many numbers a file becomes.</summary>
+    /// <summary>The number of values per file.</summary>
     public int Values => Shape.Aggregate((product, size) => product * size);
 
     /// <summary>The call that reads a folder in this format, with all options.</summary>
     public abstract string Describe();
 
-    /// <summary>Refuses a table in another format than the model's. Null stands for ordinary columns.</summary>
+    /// <summary>Throws if the table's format differs from the model's. Null means ordinary columns.</summary>
     public static void CheckSame(MediaFormat? model, MediaFormat? table)
     {
         const string Columns = "a table of columns";
@@ -36,7 +36,7 @@ internal abstract record MediaFormat(string Column, int[] Shape)
         values <= MaxValues, $"Each file would become {values:N0} numbers, and the limit is {MaxValues:N0}. Lower {options}.");
 }
 
-/// <summary>Checked <see cref="ImageOptions"/>, with a mean and a deviation for each channel.</summary>
+/// <summary>Validated <see cref="ImageOptions"/>, with a mean and a standard deviation for each channel.</summary>
 internal sealed record ImageFormat(int Width, int Height, int? ShorterSide, double[] Mean, double[] Std)
     : MediaFormat("image", [Mean.Length, Height, Width])
 {
@@ -62,7 +62,7 @@ internal sealed record ImageFormat(int Width, int Height, int? ShorterSide, doub
         + $"Mean = [{string.Join(", ", Mean.Select(Scores.Text))}], Std = [{string.Join(", ", Std.Select(Scores.Text))}]";
 }
 
-/// <summary>Checked <see cref="SoundOptions"/>.</summary>
+/// <summary>Validated <see cref="SoundOptions"/>.</summary>
 internal sealed record SoundFormat(int SampleRate, int Samples, int MelBands)
     : MediaFormat("sound", MelBands == 0 ? [Samples] : [MelBands, 1 + (Samples - Frame) / Hop])
 {

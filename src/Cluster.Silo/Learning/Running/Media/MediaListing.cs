@@ -61,7 +61,7 @@ internal static class MediaListing
             throw new TableException(
                 $"{folder.Root} has {classes.Length:N0} subfolders. Each is a class, and the limit is {ColumnProfile.MaxCategories:N0}.");
 
-        // A network's shard is a range of rows. In the order of names it would hold one class, and BatchNorm would subtract that class.
+        // A network's shard is a range of rows. In name order it would hold one class, whose mean BatchNorm would subtract.
         var mixed = folder.Files.OrderBy(file => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(folder.NameOf(file))));
         return folder with { Classes = classes, Files = [.. mixed] };
     }

@@ -3,7 +3,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Decodes every file of a folder, so that the user learns of all problems at once.</summary>
+/// <summary>Decodes every file in a folder, so that all problems are reported together.</summary>
 internal sealed record MediaSurvey(TableSource Source) : Work
 {
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
@@ -30,7 +30,7 @@ internal sealed record MediaSurvey(TableSource Source) : Work
     }
 }
 
-/// <summary>What is wrong with the files of a folder.</summary>
+/// <summary>The errors and warnings for a folder's files.</summary>
 internal sealed record MediaFindings(List<MediaFindings.Finding> All) : Partial
 {
     private const int MaxNamed = 20;

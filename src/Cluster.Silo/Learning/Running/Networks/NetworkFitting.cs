@@ -49,7 +49,7 @@ internal sealed class NetworkFitting(Trainer trainer, NeuralNet options)
         if (options is not { ValidationFraction: > 0 and < 1, NIterNoChange: >= 1, Tol: >= 0 })
             throw new TableException(
                 "EarlyStopping needs a ValidationFraction between 0 and 1, an NIterNoChange of 1 or more, and a Tol of 0 or more.");
-        // Too large for the notes of every step, so a new driver gathers them again. That must not set the reported round back.
+        // The targets are too large to journal at every step, so a new driver gathers them again. That must not reset the reported round.
         int[] parts = [.. Enumerable.Range(0, trainer.View.Source.Parts.Length)];
         var targets = (Predictions)(await trainer.Workers.ComputeAsync(new TargetsWork(trainer.View), parts, parts.Length, _cancellation))!;
         return await Task.Run(

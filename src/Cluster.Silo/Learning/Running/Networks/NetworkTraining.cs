@@ -28,7 +28,7 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
     /// <summary>The score of the validation rows after each epoch.</summary>
     public double[] Scores { get; private init; } = [];
 
-    /// <summary>The weights that had the highest score first; null without early stopping.</summary>
+    /// <summary>The earliest weights that reached the highest score; null without early stopping.</summary>
     public NetworkState? Best { get; private init; }
 
     private double EpochLoss { get; init; }

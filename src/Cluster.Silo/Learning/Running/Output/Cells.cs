@@ -6,7 +6,7 @@ using Parquet.Schema;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>The values of a column in some rows, as a file has them.</summary>
+/// <summary>A column's values for some rows, in the file's own type.</summary>
 /// <param name="described">The name and type, as Parquet describes them.</param>
 internal abstract class Cells(DataField described)
 {
@@ -53,7 +53,7 @@ internal abstract class Cells(DataField described)
         return cells;
     }
 
-    /// <summary>A value as CSV has it; null if it is missing.</summary>
+    /// <summary>Formats a value for CSV; null if it is missing.</summary>
     public abstract string? Text(int row);
 
     public abstract Cells Take(int[] rows);
@@ -61,7 +61,7 @@ internal abstract class Cells(DataField described)
     /// <summary>Appends the values of a column of the same type.</summary>
     public abstract void Add(Cells other);
 
-    /// <summary>Writes the values and forgets them. <see cref="Field"/> must be in the file's schema.</summary>
+    /// <summary>Writes the values and clears them. <see cref="Field"/> must be in the file's schema.</summary>
     public abstract void MoveTo(ParquetRowGroupWriter group);
 
     protected abstract void Load(ParquetRowGroupReader group, DataField stored);

@@ -51,7 +51,7 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
     {
         if (source.Files.Select(file => RealName(file.File.Path)).Contains(RealName(path)))
             throw new TableException($"The output {path} is among the inputs. Give it another name or another folder.");
-        // A driver before this one may have left its file.
+        // A previous driver may have left a temporary file.
         if (!StorePaths.IsStorePath(path))
             LocalResultFile.DeleteTemporaries(path, $"{task.Id:N}");
         return ResultFile.Create(path, $"{task.Id:N}", Random.Shared.NextInt64(), _services.Stores.Stores, cancellationToken);

@@ -90,7 +90,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
         else if (first.Scores.Count == 0)
             throw new TableException("The model gives several labels for a row, which the output cannot hold.");
 
-        // A model of another program does not say whether it gives probabilities.
+        // A model from another tool does not declare whether its scores are probabilities.
         var prefix = model.Report is null ? "score" : "probability";
         foreach (var place in Enumerable.Range(0, first.Scores.Count))
         {

@@ -5,7 +5,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>What all rounds of a prediction to a file have in common.</summary>
+/// <summary>The settings shared by all rounds of a prediction to a file.</summary>
 /// <param name="View">The rows, and the features of a trained model.</param>
 /// <param name="Kept">The columns to copy.</param>
 /// <param name="Format">How the output is written.</param>

@@ -4,8 +4,8 @@ using Cluster.Silo.Files.Records;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Rows that a silo can hold at once.</summary>
-/// <param name="Part">Their place in the table.</param>
+/// <summary>A range of rows that fits in a silo's memory.</summary>
+/// <param name="Part">Their position in the table.</param>
 /// <param name="Text">Their lines, if the file can only be read from its beginning. The driver reads such a file for all silos.</param>
 internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
 {
@@ -114,5 +114,5 @@ internal sealed record TableSlice(TablePart Part, byte[]? Text = null)
     }
 }
 
-/// <summary>The place of a column in a table, and its name in an output or a model.</summary>
+/// <summary>A column's index in a table, and its name in an output or a model.</summary>
 internal sealed record NamedColumn(int Index, string Name);

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Running;
 /// <summary>Counts the rows in which a column has a value that the model accepts, but has not learned from.</summary>
 /// <param name="Column">The column.</param>
 /// <param name="Rows">How many rows have such a value.</param>
-/// <param name="Problem">What the first of them has, and what the model makes of it.</param>
+/// <param name="Problem">Describes the first such value and how the model treats it.</param>
 internal sealed record UnknownValues(string Column, long Rows, string Problem)
 {
     public static string EmptyColumn(SourceColumn column) => $"The model uses column '{column.Name}', which has no value in any row.";

@@ -9,7 +9,7 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
 {
     private const int MaxPredictions = 5_000_000;
 
-    /// <summary>The most probabilities that the driver gathers and sorts for curves.</summary>
+    /// <summary>The limit on the probabilities that the driver gathers and sorts for curves.</summary>
     private const int MaxRanked = 20_000_000;
 
     public FitResult Open(OpenTask task)
@@ -20,7 +20,7 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
         return new(hasTwoClasses ? ModelFile.Write(model, report) : task.Model, report);
     }
 
-    // A large model takes seconds, in which the grain must answer its client.
+    // Opening a large model takes seconds, during which the grain must keep responding to its client.
     private Task<StoredModel> OpenAsync(byte[] model) =>
         Task.Run(() => ModelFile.Open(model, learner.Services.Networks).Model, cancellationToken);
 

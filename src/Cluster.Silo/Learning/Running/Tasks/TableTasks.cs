@@ -4,7 +4,7 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Learning.Running;
 
-/// <summary>Reads a table, and finds the rows of it that a task names.</summary>
+/// <summary>Reads a table, and resolves a task's row selections.</summary>
 internal sealed class TableTasks(Learner learner, TrainingWorkers workers, CancellationToken cancellationToken)
 {
     public async Task<ReadResult> ReadAsync(ReadTask task)
@@ -57,7 +57,7 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
     private async Task<int[]> FindMissingAsync(OpenTable table, string name) =>
         [.. (await learner.TrainAsync(workers, new MissingPass(), learner.View(table, Only(table, name), null))).Rows.Order()];
 
-    // The places of the rows of a fold or a stratified split, among those that are selected so far.
+    // The indexes of the rows of a fold or a stratified split, among the rows selected so far.
     private async Task<int[]> DivideAsync(OpenTable table, RowSelection selection)
     {
         var column = selection.Column is { } name
@@ -135,5 +135,5 @@ internal sealed class TableTasks(Learner learner, TrainingWorkers workers, Cance
     }
 }
 
-/// <summary>A table as a task names it.</summary>
+/// <summary>A table with a task's row selections and dropped columns.</summary>
 internal sealed record OpenTable(TableSource Source, RowPart[] Rows, IReadOnlyList<string> Dropped);

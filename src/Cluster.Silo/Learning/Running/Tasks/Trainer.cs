@@ -8,7 +8,7 @@ internal sealed record Trainer(Learner Learner, TrainingWorkers Workers, TableVi
     public Task<TModel> RunAsync<TModel>(TrainingStep<TModel> start) => Learner.TrainAsync(Workers, start, View);
 
     /// <summary>Ranks the table for tree training. Rows are in scikit-learn's order, on which a forest's sampling depends.</summary>
-    /// <param name="groups">The most groups of values of a feature; null for no limit.</param>
+    /// <param name="groups">The maximum number of bins per feature; null for no limit.</param>
     public async Task<RankedTable> RankAsync(int? groups)
     {
         var table = await Learner.TrainAsync(Workers, RankedTable.Start(), View, isNoted: false);

@@ -4,8 +4,8 @@ using Cluster.Learning.Training;
 namespace Cluster.Learning.Running;
 
 /// <summary>How features are made of text columns.</summary>
-/// <param name="Columns">The places of the columns.</param>
-/// <param name="Vocabularies">The terms of each column; none while those of a single column are being found.</param>
+/// <param name="Columns">The column indexes.</param>
+/// <param name="Vocabularies">The terms of each column; empty while a single column's vocabulary is being fitted.</param>
 /// <param name="IsSparse">Whether the estimator reads <see cref="FeatureBlock.Sparse"/>. All others get dense columns.</param>
 internal sealed record TextFeatures(int[] Columns, Vocabulary[] Vocabularies, bool IsSparse)
 {

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Running;
 /// <summary>Fits the <see cref="TfidfVectorizer"/> steps of a pipeline.</summary>
 /// <param name="source">The table.</param>
 /// <param name="pipeline">All steps of the pipeline.</param>
-/// <param name="trainer">Gives a trainer over some columns, for a step of this name.</param>
+/// <param name="trainer">Creates a trainer over some columns, for a step of the given name.</param>
 internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineStep> pipeline, Func<string, Preparation, Trainer> trainer)
 {
     private const int MaxWords = 8;

@@ -17,7 +17,7 @@ internal sealed record ClusterPredictor(Centroids Model) : Predictor
     public override ModelReport Describe(ModelReport report) => report;
 }
 
-/// <summary>Gives several numbers for each row, and no prediction.</summary>
+/// <summary>Outputs several values per row instead of a prediction.</summary>
 internal sealed record TransformPredictor(Reducer Model) : Predictor
 {
     public override string[] Outputs => Model.Names;

@@ -5,7 +5,7 @@ namespace Cluster.Learning.Running;
 
 /// <summary>Fits the <see cref="PCA"/> and <see cref="KMeans"/> of a pipeline, and collects their reports.</summary>
 /// <param name="names">The columns of the model.</param>
-/// <param name="trainerOf">Gives a trainer over some features.</param>
+/// <param name="trainerOf">Creates a trainer over some features.</param>
 internal sealed class ReducerFitting(FeatureNames names, Func<Preparation, Trainer> trainerOf)
 {
     private readonly List<string> _warnings = [];
