@@ -22,7 +22,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
 
     private static readonly DiagnosticDescriptor Rule = new(
         Id,
-        "A function of a pipeline uses what cannot be sent to the silos",
+        "A pipeline function captures a value that cannot be sent to the silos",
         "{0} cannot be sent to the silos, where this function runs: {1}. "
             + "Copy the value that you need into a local variable first, and use that.",
         "Usage",
@@ -71,7 +71,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
                     Method.MethodKind: not MethodKind.LocalFunction,
                     Instance: IInstanceReferenceOperation self,
                 }:
-                    Report(context, self, "'this'", "the method belongs to an object");
+                    Report(context, self, "'this'", "it is an instance method");
                     break;
                 default:
                     break;

@@ -41,7 +41,7 @@ internal static class Sending
 
         if (type.SpecialType is SpecialType.System_Object)
         {
-            return "an object says nothing of what is in it";
+            return "the type object does not describe its contents";
         }
 
         if (type.SpecialType is (>= SpecialType.System_Boolean and <= SpecialType.System_String) or SpecialType.System_DateTime)
@@ -51,7 +51,7 @@ internal static class Sending
 
         if (type is not INamedTypeSymbol named)
         {
-            return $"{type.ToDisplayString()} is no value";
+            return $"{type.ToDisplayString()} is not a data type";
         }
 
         var name = $"{named.ContainingNamespace?.ToDisplayString()}.{named.Name}";
@@ -68,8 +68,8 @@ internal static class Sending
         if (named.TypeKind is TypeKind.Delegate or TypeKind.Interface or TypeKind.Pointer
             || name.StartsWith("System.", System.StringComparison.Ordinal))
         {
-            return $"{named.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)} is no value that can be made "
-                + $"again from its properties";
+            return $"{named.ToDisplayString(SymbolDisplayFormat.MinimallyQualifiedFormat)} cannot be "
+                + $"reconstructed from its properties";
         }
 
         return named.IsAnonymousType ? ObstacleOfProperties(named, seen) : ObstacleOfState(named, seen);
@@ -89,7 +89,7 @@ internal static class Sending
             {
                 if (field.AssociatedSymbol is not IPropertySymbol && field.DeclaredAccessibility != Accessibility.Public)
                 {
-                    return $"{type.Name} has a field '{field.Name}' of its own, so it is more than its properties";
+                    return $"{type.Name} has a non-public field '{field.Name}', whose value would be lost";
                 }
 
                 if (Obstacle(field.Type, seen) is { } obstacle)

@@ -128,7 +128,7 @@ internal sealed class ShownResource
         _wasHealthy = false;
         if (_deaths >= Supervisor.GiveUpAfter && !_hasEverBeenHealthy)
         {
-            Set(ResourceState.FailedToStart, string.Create(CultureInfo.InvariantCulture, $"{reason} (given up after {_deaths} starts)"));
+            Set(ResourceState.FailedToStart, string.Create(CultureInfo.InvariantCulture, $"{reason} (gave up after {_deaths} starts)"));
             return null;
         }
 

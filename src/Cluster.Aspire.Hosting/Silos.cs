@@ -66,7 +66,7 @@ internal static class SiloExtensions
         var (builder, silos) = (cluster.ApplicationBuilder, cluster.Resource.Silos);
         if (silos.Count > 0)
         {
-            throw new DistributedApplicationException($"The cluster '{cluster.Resource.Name}' has its silos already. Call WithSilos once.");
+            throw new DistributedApplicationException($"The cluster '{cluster.Resource.Name}' already has silos. Call WithSilos once.");
         }
 
         var run = LocalRun.Of(builder);

@@ -13,7 +13,7 @@ internal sealed class SilosHealthCheck(LocalApplication application) : IHealthCh
             .ToList();
         var problems = silos.Where(silo => silo.State != ResourceState.Running)
             .Select(silo => $"{silo.Name}: {silo.Reason ?? $"{silo.State}"}");
-        var problem = silos.Count == 0 ? "No silo runs." : string.Join("; ", problems);
+        var problem = silos.Count == 0 ? "No silo is running." : string.Join("; ", problems);
         return Task.FromResult(problem.Length == 0 ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(problem));
     }
 }

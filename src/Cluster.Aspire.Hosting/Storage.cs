@@ -123,6 +123,6 @@ internal static class StorageExtensions
         }
 
         throw new CannotStartException(
-            $"--storage containers needs a container engine that runs; {reason}. Start one, or leave the option out to use SQLite.");
+            $"--storage containers needs a running container engine; {reason}. Start one, or omit the option to use SQLite.");
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
     private static (int ExitCode, string Message) Describe(Exception exception) => exception switch
     {
         CommandFailedException e => (e.ExitCode, e.Message),
-        OperationCanceledException => (ExitCode.Cancelled, "Cancelled."),
+        OperationCanceledException => (ExitCode.Cancelled, "Canceled."),
         ControlException { Status: null } e => (ExitCode.NoCluster, e.Message),
         ControlException e => (ExitCode.Failed, e.Message),
         // The connection's own error is an internal detail, and is in the stack trace.

@@ -45,6 +45,6 @@ internal static class ExitCode
           124  lock run: timed out waiting for the lock; nothing was started
           126  lock run: the command cannot be executed
           127  lock run: the command does not exist
-          130  cancelled (Ctrl+C)
+          130  canceled (Ctrl+C)
         """;
 }

@@ -132,7 +132,7 @@ internal sealed class KafkaReader<T> : IStreamReader<T>
         catch (ConsumeException e) when (e.Error.Code is ErrorCode.Local_AutoOffsetReset or ErrorCode.OffsetOutOfRange)
         {
             throw new ClusterException($"Kafka no longer has offset {_next} of {Title}. "
-                + $"To go on without the deleted messages, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
+                + $"To continue without the deleted messages, set Cluster:Kafka:{_brokers}:auto_offset_reset to earliest.", e);
         }
         catch (ConsumeException e)
         {

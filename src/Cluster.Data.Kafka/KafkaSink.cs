@@ -142,7 +142,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     private void ThrowIfRefused(List<Outgoing> messages, Func<Outgoing, string?> reasonOf)
     {
         var refused = messages.Select(reasonOf).Index().Where(one => one.Item is not null)
-            .ToDictionary(one => one.Index, one => $"The topic {topic.Topic} does not take the message: {one.Item}.");
+            .ToDictionary(one => one.Index, one => $"The topic {topic.Topic} rejects the message: {one.Item}.");
         if (refused.Count > 0)
         {
             throw new BadResultsException(refused);

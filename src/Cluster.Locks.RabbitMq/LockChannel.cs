@@ -157,7 +157,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         catch (FormatException e)
         {
             _deliveries.Writer.TryComplete(
-                new ClusterException($"In the queue {_queue} there is a message that is not of a lock. Remove it.", e));
+                new ClusterException($"The queue {_queue} contains a message that does not belong to a lock. Remove it.", e));
         }
 
         return Task.CompletedTask;

@@ -129,9 +129,9 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
 
     private ClusterUnreachableException Unreachable(Exception? why)
     {
-        var reason = locks.Broker.Publisher.BlockedBecause is { } blocked ? $"It takes no messages at the moment: {blocked}."
+        var reason = locks.Broker.Publisher.BlockedBecause is { } blocked ? $"It is not accepting messages: {blocked}."
             : why is null ? $"It hangs, or the nodes of the queue {Queue} are down."
-            : why is PublishException { IsReturn: false } ? $"The queue {Queue} takes no messages. A majority of its nodes must be up. "
+            : why is PublishException { IsReturn: false } ? $"The queue {Queue} rejects messages. A majority of its nodes must be up. "
                 + $"If they are, the broker lost the queue in a crash: delete it, and the lock starts again with token 1."
             : why.GetBaseException().Message;
         return new(

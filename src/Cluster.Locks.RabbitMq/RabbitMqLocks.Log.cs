@@ -15,7 +15,7 @@ internal static partial class RabbitMqLocksLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The queue {Queue} was made at RabbitMQ 3, and RabbitMQ 4 removes a fencing token from it that 20 clients in a row could "
+        Message = "The queue {Queue} dates from RabbitMQ 3, and RabbitMQ 4 removes a fencing token from it that 20 clients in a row could "
             + "not replace. Lift the limit with a policy: "
             + "rabbitmqctl set_policy cluster-locks '^{Queue}$' '{{\"delivery-limit\": -1}}' --apply-to quorum_queues")]
     public static partial void HasDeliveryLimit(this ILogger logger, string queue);

@@ -18,12 +18,12 @@ internal static class NodeConfiguration
         }
 
         return """
-            This is a silo of Cluster. It needs to know which cluster to join, and was told of none.
+            This is a silo of Cluster. No cluster is configured for it to join.
 
-            To have a whole cluster on this machine, silos, storage and dashboard, start the AppHost instead:
+            To run a whole cluster on this machine, with silos, storage and the dashboard, start the AppHost instead:
                 dotnet run --project AppHost
 
-            To start one silo by hand, over a file that further silos of this machine may share:
+            To start one silo manually, with a SQLite file that other silos on this machine can share:
                 export Orleans__ClusterId=mine Orleans__ServiceId=mine
                 export Orleans__Clustering__ProviderType=Sqlite Orleans__Clustering__ServiceKey=cluster
                 export Orleans__Reminders__ProviderType=Sqlite Orleans__Reminders__ServiceKey=cluster

@@ -36,7 +36,7 @@ try
 catch (Exception e)
     when (e is OperationCanceledException or OrleansLifecycleCanceledException && app.Lifetime.ApplicationStopping.IsCancellationRequested)
 {
-    await Console.Out.WriteLineAsync("Asked to stop before this silo had joined the cluster; it ends without having joined.");
+    await Console.Out.WriteLineAsync("This silo was stopped before it had joined the cluster.");
     await LeaveAsync();
     return 0;
 }

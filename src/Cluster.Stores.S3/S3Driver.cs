@@ -76,7 +76,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
             }
 
             response.Dispose();
-            return isCurrent ? throw Unsupported("the server returned another range than was requested") : null;
+            return isCurrent ? throw Unsupported("the server returned a different range than was requested") : null;
         }
         catch (AmazonS3Exception e)
             when (e.StatusCode is HttpStatusCode.PreconditionFailed or HttpStatusCode.RequestedRangeNotSatisfiable || IsMissing(e))

@@ -94,7 +94,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <exception cref="ArgumentException">No silo with this name is running.</exception>
     public Task KillSiloAsync(string name) => _silos.GetValueOrDefault(name) is { } silo && _silos.TryUpdate(name, null, silo)
         ? silo.KillAsync()
-        : throw new ArgumentException($"No silo named '{name}' is running. These are: {string.Join(", ", Silos)}.", nameof(name));
+        : throw new ArgumentException($"No silo named '{name}' is running. Running silos: {string.Join(", ", Silos)}.", nameof(name));
 
     /// <summary>
     /// Restarts a killed silo with its data, or adds a silo if the name is new. If no other silo is down, the task completes when registers
@@ -105,7 +105,7 @@ public sealed class LocalCluster : IAsyncDisposable
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         if (_silos.GetValueOrDefault(name) is not null)
-            throw new ArgumentException($"The silo '{name}' runs. Kill it first, or give the new silo another name.", nameof(name));
+            throw new ArgumentException($"The silo '{name}' is already running. Kill it first, or use another name.", nameof(name));
         await AddSiloAsync(name, cancellationToken).ConfigureAwait(false);
         await SettleAsync(cancellationToken).ConfigureAwait(false);
     }

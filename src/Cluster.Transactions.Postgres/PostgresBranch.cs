@@ -24,7 +24,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
 
     public NpgsqlConnection Connection => _state == State.Active
         ? connection
-        : throw new InvalidOperationException($"Transaction {name.Transaction} is being committed, or is over: its connection is closed.");
+        : throw new InvalidOperationException($"Transaction {name.Transaction} is committing or has finished: its connection is closed.");
 
     public NpgsqlDataSource Source => source;
 

@@ -33,6 +33,6 @@ internal sealed record PreparedName(Guid Cluster, RegisterPromise Transaction, i
         var text = string.Create(CultureInfo.InvariantCulture, $"{Prefix(Cluster)}{Transaction}/{Number}");
         return text.Length <= MaxLength
             ? text
-            : throw new InvalidOperationException($"The name of a prepared transaction has at most {MaxLength} characters: {text}.");
+            : throw new InvalidOperationException($"The name of a prepared transaction may have at most {MaxLength} characters: {text}.");
     }
 }

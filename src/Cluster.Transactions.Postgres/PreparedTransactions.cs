@@ -15,7 +15,7 @@ internal static class PreparedTransactions
             throw new ClusterException(
                 $"The PostgreSQL server at {connection.Host}:{connection.Port} can't take part in transactions: "
                 + $"its max_prepared_transactions is 0. Set it in postgresql.conf to at least"
-                + " the number of transactions that may commit there at once (such as max_connections), and restart the server.");
+                + " the number of transactions that may commit there concurrently (such as max_connections), and restart the server.");
         }
     }
 

@@ -235,7 +235,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs/no-such-job");
 
-        await Expect(tab.Page.GetByText("The cluster knows no job no-such-job"))
+        await Expect(tab.Page.GetByText("The cluster has no job no-such-job"))
             .ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
     }
 

@@ -54,7 +54,7 @@ internal sealed class RecoverCommand : CliCommand
         }
         else if (recovery is not null)
         {
-            context.WriteLine(isDone ? "Recovered. Versions and fencing tokens are above all earlier ones." : "The recovery is ordered.");
+            context.WriteLine(isDone ? "Recovered. Versions and fencing tokens are above all earlier ones." : "Recovery requested.");
         }
 
         return ExitCode.Ok;
@@ -66,24 +66,24 @@ internal sealed class RecoverCommand : CliCommand
         yield return $"The cluster continues from the disks of: {string.Join(", ", plan.Survivors)}.";
         if (plan.GivenUp.Count > 0)
         {
-            yield return $"These disks are given up for good, also if they turn up later: {string.Join(", ", plan.GivenUp)}.";
+            yield return $"These disks are permanently abandoned, even if they return later: {string.Join(", ", plan.GivenUp)}.";
         }
 
         if (plan.WholeShards > 0)
         {
-            yield return $"{plan.WholeShards} of {all} shards of registers have a majority. "
+            yield return $"{plan.WholeShards} of {all} register shards have a majority. "
                 + "They lose nothing, unless the disks are old copies.";
         }
 
         if (plan.MinorityShards > 0)
         {
-            yield return $"{plan.MinorityShards} of {all} shards of registers have no majority. "
+            yield return $"{plan.MinorityShards} of {all} register shards have no majority. "
                 + "Acknowledged writes that their remaining replicas had missed are lost.";
         }
 
         if (plan.LostShards > 0)
         {
-            yield return $"{plan.LostShards} of {all} shards of registers have no replica left. All their registers are lost.";
+            yield return $"{plan.LostShards} of {all} register shards have no replica left. All their registers are lost.";
         }
 
         if (plan.WholeShards < all)
@@ -110,7 +110,7 @@ internal sealed class RecoverCommand : CliCommand
         context.Terminal.Error.Write("Recover? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
         {
-            throw new CommandFailedException(ExitCode.Cancelled, "Recovery cancelled; nothing was changed.");
+            throw new CommandFailedException(ExitCode.Cancelled, "Recovery canceled; nothing was changed.");
         }
     }
 }

@@ -44,7 +44,7 @@ internal sealed class RestoreCommand : CliCommand
         }
         else
         {
-            context.WriteLine(isDone ? "Restored. Versions and fencing tokens are above all earlier ones." : "The restore is ordered.");
+            context.WriteLine(isDone ? "Restored. Versions and fencing tokens are above all earlier ones." : "Restore requested.");
         }
 
         return ExitCode.Ok;

@@ -47,7 +47,7 @@ internal sealed class JobRun
         {
             throw new CommandFailedException(
                 cancellationToken.IsCancellationRequested ? ExitCode.Cancelled : ExitCode.Failed,
-                $"Job {last.Id} was cancelled; no result file was written.");
+                $"Job {last.Id} was canceled; no result file was written.");
         }
 
         if (last.State == JobState.Failed)
@@ -57,7 +57,7 @@ internal sealed class JobRun
 
         if (cancellationToken.IsCancellationRequested)
         {
-            context.WriteNote("The job finished before it could be cancelled.");
+            context.WriteNote("The job finished before it could be canceled.");
         }
 
         Show(context, last, started: false);

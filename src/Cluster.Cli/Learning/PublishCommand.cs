@@ -56,7 +56,7 @@ internal sealed class PublishCommand : CliCommand
         else
         {
             context.WriteLine(
-                $"{published.Name} answers with version {published.Version}, "
+                $"{published.Name} serves version {published.Version}, "
                 + $"{published.Versions.First(version => version.Number == published.Version).Kind}.");
         }
     }

@@ -58,14 +58,14 @@ internal sealed class LockBreakCommand : CliCommand
         {
             context.WriteLine(
                 $"Broke {LockNameArgument.Display(name)}, held by {string.Join(", ", broken.Holders)}: "
-                + $"tokens up to {broken.Through} hold it no longer.");
+                + $"tokens up to {broken.Through} are revoked.");
         }
 
         return ExitCode.Ok;
     }
 
     private static CommandFailedException NotHeld(string name) =>
-        new(ExitCode.Failed, $"Nobody holds {LockNameArgument.Display(name)}; nothing was broken.");
+        new(ExitCode.Failed, $"No client holds {LockNameArgument.Display(name)}; nothing was broken.");
 
     private static void Confirm(CommandContext context, LockStatus held)
     {
@@ -80,7 +80,7 @@ internal sealed class LockBreakCommand : CliCommand
             "Work these holders do without checking their fencing tokens may conflict with the next holder. Break it? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
         {
-            throw new CommandFailedException(ExitCode.Cancelled, "Cancelled; the lock was not broken.");
+            throw new CommandFailedException(ExitCode.Cancelled, "Canceled; the lock was not broken.");
         }
     }
 }

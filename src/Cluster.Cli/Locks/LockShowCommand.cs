@@ -45,7 +45,7 @@ internal sealed class LockShowCommand : CliCommand
         var name = LockNameArgument.Display(status.Name);
         if (status.Holders.Count == 0)
         {
-            context.WriteLine($"Nobody holds {name}{(status.Waiters.Count == 0 ? " or waits for it" : "")}.");
+            context.WriteLine($"No client holds {name}{(status.Waiters.Count == 0 ? " or waits for it" : "")}.");
         }
         else
         {

@@ -114,7 +114,7 @@ internal sealed class StatusCommand : CliCommand
             rows.Add(new Text(""));
         }
 
-        rows.Add(status.Silos is { } silos ? SiloTable.Create(silos, now) : new Text($"The silos could not be asked: {status.SilosError}"));
+        rows.Add(status.Silos is { } silos ? SiloTable.Create(silos, now) : new Text($"Cannot query the silos: {status.SilosError}"));
         if (status.Silos?.FirstOrDefault(silo => (silo.StorageProblem ?? silo.QuorumProblem) is not null) is { } stalled)
         {
             rows.Add(new Text(""));

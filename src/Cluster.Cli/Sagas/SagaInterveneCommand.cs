@@ -31,7 +31,7 @@ internal sealed class SagaInterveneCommand : CliCommand
     public override IReadOnlyList<string> Examples => Name switch
     {
         "retry" => ["cluster saga retry trip-42 --reason 'the hotel answers again'"],
-        "skip" => ["cluster saga skip trip-42 hotel --reason 'cancelled by phone, case 881'"],
+        "skip" => ["cluster saga skip trip-42 hotel --reason 'canceled by phone, case 881'"],
         "terminate" => ["cluster saga terminate trip-42 --reason 'its code is gone; refunded by hand, case 882'"],
         _ => ["cluster saga cancel trip-42 --reason 'the customer called'"],
     };

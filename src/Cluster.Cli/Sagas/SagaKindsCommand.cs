@@ -23,7 +23,7 @@ internal sealed class SagaKindsCommand : CliCommand
         if (kinds.Count == 0)
         {
             context.WriteLine(
-                "The silos know no saga. Register one with siloBuilder.AddSaga<...>(), or name its assembly in Cluster:Sagas:Assemblies.");
+                "No sagas are registered. Register one with siloBuilder.AddSaga<...>(), or name its assembly in Cluster:Sagas:Assemblies.");
             return ExitCode.Ok;
         }
 

@@ -34,7 +34,7 @@ internal sealed class SagaShowCommand : CliCommand
         var place = saga.Silo is { } silo ? $", on {silo}" : "";
         context.WriteLine($"{saga.Id}: {saga.Kind} {saga.Version}, {saga.State.ToString().ToLowerInvariant()} {age}{place}");
         if (saga.Failure is { } failure)
-            context.WriteLine(saga.State == SagaState.Terminated ? failure : $"Turned back: {failure}");
+            context.WriteLine(saga.State == SagaState.Terminated ? failure : $"Rollback cause: {failure}");
         if (saga.Problem is { } problem)
             context.WriteLine($"Problem: {problem}");
         if (saga.Data is { } data)

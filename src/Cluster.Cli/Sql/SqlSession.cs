@@ -57,7 +57,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
             }
             catch (OperationCanceledException) when (entered.CancellationToken.IsCancellationRequested)
             {
-                terminal.Error.WriteLine("Cancelled.");
+                terminal.Error.WriteLine("Canceled.");
             }
             catch (Exception e) when (e is ClusterException or CommandFailedException)
             {

@@ -79,8 +79,8 @@ internal sealed class TransactionListCommand : CliCommand
         else if (found.Transactions.Count == 0)
         {
             context.WriteLine(
-                $"The silos remember no {(filter == new TransactionFilter() ? "" : "such ")}transaction. "
-                + $"Each remembers its last 1,000 until it ends.");
+                $"The silos have recorded no {(filter == new TransactionFilter() ? "" : "such ")}transaction. "
+                + $"Each keeps its last 1,000 until it exits.");
         }
         else
         {

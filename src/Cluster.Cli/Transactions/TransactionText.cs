@@ -24,10 +24,10 @@ internal static class TransactionText
         TransactionEventKind.Waits =>
             $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
         TransactionEventKind.Granted => $"got the lock of {seen.Item}",
-        TransactionEventKind.Validated => "its reads hold",
-        TransactionEventKind.Asked => "asked for the commit",
-        TransactionEventKind.Prepared => "promised to commit",
-        TransactionEventKind.InDoubt => "in doubt: asks the others",
+        TransactionEventKind.Validated => "validated its reads",
+        TransactionEventKind.Asked => "requested the commit",
+        TransactionEventKind.Prepared => "voted to commit",
+        TransactionEventKind.InDoubt => "in doubt: querying the other participants",
         TransactionEventKind.Aborted when seen.Cause is { } cause => $"aborted: {Cause(cause)}",
         _ => Word(seen.Kind.ToString()),
     };

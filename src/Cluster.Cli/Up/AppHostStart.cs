@@ -115,8 +115,8 @@ internal sealed class AppHostStart(
         context.WriteLine();
         var command = CommandText.WithData(_command, document.AppHost.DataFolder, context.Terminal.WorkingDirectory);
         context.WriteLine($"Up after {document.ElapsedSeconds:0.0} s (process {document.AppHost.ProcessId}).");
-        context.WriteLine($"See it: {command} status");
-        context.WriteLine($"End it: {command} down");
+        context.WriteLine($"To check it: {command} status");
+        context.WriteLine($"To stop it: {command} down");
     }
 
     /// <summary>With <c>--json</c>, stdout is reserved for JSON, so the AppHost's output goes to stderr.</summary>

@@ -42,11 +42,11 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
         }
         catch (HttpRequestException e)
         {
-            return HealthReport.Unhealthy($"/health cannot be asked: {e.Message}");
+            return HealthReport.Unhealthy($"/health cannot be reached: {e.Message}");
         }
         catch (TaskCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return HealthReport.Unhealthy($"/health gave no answer within {http.Timeout.TotalSeconds} s");
+            return HealthReport.Unhealthy($"/health did not respond within {http.Timeout.TotalSeconds} s");
         }
     }
 

@@ -167,7 +167,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
                 + $"Specify it again with --{kept.GivenBy} VALUE, or start over in another folder with --data DIR.");
         }
 
-        return kept is null ? (StoreKind.Sqlite, "as --storage names no other") : (kept.Kind, "it has the data of this folder");
+        return kept is null ? (StoreKind.Sqlite, "the default for --storage") : (kept.Kind, "it has the data of this folder");
     }
 
     /// <exception cref="CannotStartException">The data is not in the requested store.</exception>

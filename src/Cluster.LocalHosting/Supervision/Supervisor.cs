@@ -106,7 +106,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
                 deaths = _wasHealthy && context.Time.GetElapsedTime(began) >= StableAfter ? 1 : deaths + 1;
                 if (driver.RunsToCompletion || (deaths >= GiveUpAfter && !_wasEverHealthy))
                 {
-                    throw new CannotStartException(driver.RunsToCompletion ? reason : $"{reason} (given up after {deaths} starts)");
+                    throw new CannotStartException(driver.RunsToCompletion ? reason : $"{reason} (gave up after {deaths} starts)");
                 }
 
                 reason += $"; starts again after {PauseAfter(deaths).TotalSeconds:0.#} s";
@@ -230,7 +230,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
     /// <summary>Signals a process to stop, and kills it after the timeout.</summary>
     private async Task EndAsync(ChildProcess process)
     {
-        Log($"is asked to stop (process {process.Id})");
+        Log($"is stopping (process {process.Id})");
         Set(_status with { State = ResourceState.Stopping, Reason = null });
         process.Signal(driver.StopSignal);
         try

@@ -91,7 +91,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     public void Dispose() => _ending.Dispose();
 
     private static ClusterException Interrupted() => new(
-        $"The transfer was interrupted: its silo has ended, or received nothing for {IdleTimeout.TotalSeconds:0} s. Try again.");
+        $"The transfer was interrupted: its silo has stopped, or received nothing for {IdleTimeout.TotalSeconds:0} s. Try again.");
 
     /// <summary>The pipe applies back-pressure from the client, and propagates the writer's failure.</summary>
     private Stream BeginBackup()

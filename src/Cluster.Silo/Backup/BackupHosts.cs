@@ -46,8 +46,8 @@ internal sealed class BackupHosts(
     {
         var (silos, silent) = await AskAsync();
         return silent.Count == 0 ? silos : throw new ClusterException(
-            $"These silos are starting, stopping or out of reach: {Join(silent)}. Nothing was changed. Try again when they run or are "
-            + "declared dead. Where a machine is gone for good, start a silo of its name with an empty folder.");
+            $"These silos are starting, stopping or unreachable: {Join(silent)}. Nothing was changed. Try again when they run or are "
+            + "declared dead. If a machine is permanently lost, start a silo with its name and an empty folder.");
     }
 
     public static string Join(IEnumerable<string> names) => string.Join(", ", names);

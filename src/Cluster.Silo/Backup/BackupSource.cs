@@ -42,7 +42,7 @@ internal sealed class BackupSource(
 
         throw new ClusterException(
             $"For {RetryTimeout.TotalSeconds:0} s there was no moment at which grain storage and a majority of each register's replicas "
-            + "answered. No backup was written. See 'cluster status'; where disks are lost for good, run 'cluster recover'.");
+            + "answered. No backup was written. See 'cluster status'; if disks are permanently lost, run 'cluster recover'.");
     }
 
     /// <summary>Writes the registers of a cut, and the rows of grain storage where they are given.</summary>

@@ -53,7 +53,7 @@ internal sealed record CutPlan(RegisterMap Map, IReadOnlyList<string[]> Holders,
         {
             throw new ClusterException(
                 $"These silos hold registers of different clusters: {string.Join("; ", maps.Select(BackupHosts.Join))}. "
-                + "Name a silo whose registers count (--from); the others' are given up.");
+                + "Name a silo whose registers to keep (--from); the others' are discarded.");
         }
 
         var map = Newest(silos, maps[0].Key)!;

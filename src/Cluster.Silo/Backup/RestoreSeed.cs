@@ -39,8 +39,8 @@ internal sealed class RestoreSeed(
         var silos = await hosts.AskAllAsync();
         RefuseUnawaitable([.. silos.Select(silo => silo.Status.Name)]);
         return mayReplace || !await HasDataAsync(silos) ? silos : throw new ClusterException(
-            "The cluster holds data, or may on a silo that does not run, and a restore replaces all of it. Nothing was changed. "
-            + "Give --replace to do so.");
+            "The cluster holds data, or may on a silo that is not running, and a restore replaces all of it. Nothing was changed. "
+            + "Pass --replace to do so.");
     }
 
     /// <summary>Restores the backup that was written to the stage.</summary>
@@ -99,7 +99,7 @@ internal sealed class RestoreSeed(
         var (silos, silent) = await hosts.AskAsync();
         var away = order.Silos.Except(silos.Select(silo => silo.Status.Name)).Union(silent).Except(GivenUp).ToList();
         if (away.Count > 0)
-            return new(RestoreStage.Replicating, $"These silos do not run yet: {BackupHosts.Join(away)}.");
+            return new(RestoreStage.Replicating, $"These silos are not running yet: {BackupHosts.Join(away)}.");
         var reasons = await Task.WhenAll(silos.Select(silo => silo.Host.AwaitsAsync(order.Convergent)));
         var awaited = reasons.FirstOrDefault(reason => reason is not null);
         return new(awaited is null ? RestoreStage.Done : RestoreStage.Replicating, awaited);
@@ -108,7 +108,7 @@ internal sealed class RestoreSeed(
     private static void RefuseSecond(RestoreOrder? order)
     {
         if (order is { IsPending: true })
-            throw new ClusterException("Another restore or recovery was ordered, and the silos are about to restart. Wait for its end.");
+            throw new ClusterException("Another restore or recovery was ordered, and the silos are about to restart. Wait until it ends.");
     }
 
     /// <summary>An order waits for silos by name. It would skip a given-up silo, and wait forever for a randomly named one.</summary>
@@ -117,7 +117,7 @@ internal sealed class RestoreSeed(
         if (names.Intersect(GivenUp).ToList() is { Count: > 0 } givenUp)
         {
             throw new ClusterException(
-                $"Cluster:Registers:GivenUp names silos that run: {BackupHosts.Join(givenUp)}. Nothing was changed. "
+                $"Cluster:Registers:GivenUp names running silos: {BackupHosts.Join(givenUp)}. Nothing was changed. "
                 + "Remove them from that setting and restart the silos first.");
         }
 
@@ -189,7 +189,7 @@ internal sealed class RestoreSeed(
         }
         catch (InconsistentStateException)
         {
-            throw new ClusterException("Another restore or recovery was ordered at the same moment. Wait for its end.");
+            throw new ClusterException("Another restore or recovery was ordered at the same moment. Wait for it to finish.");
         }
         catch (Exception failure)
         {

@@ -12,10 +12,10 @@ internal sealed class MembershipStoreHealthCheck(MembershipStoreWatch watch, Tim
         Task.FromResult(
             watch.IsForgotten ? new HealthCheckResult(
                 context.Registration.FailureStatus,
-                "The membership store has no row of this silo: it has lost its data. "
-                    + "The silo ends, to join again when it is started again.")
+                "The membership store has no row for this silo: it has lost its data. "
+                    + "The silo exits, and rejoins when it is restarted.")
             : watch.Current is { } outage ? HealthCheckResult.Degraded(
                 $"The membership store has not answered for {time.GetElapsedTime(outage.Since).TotalSeconds:0} s; "
-                + $"the silo serves on with the membership it knows. {outage.Reason}")
+                + $"the silo keeps serving with its last known membership. {outage.Reason}")
             : HealthCheckResult.Healthy("The membership store answers."));
 }

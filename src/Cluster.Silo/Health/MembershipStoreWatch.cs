@@ -97,7 +97,7 @@ internal sealed partial class MembershipStoreWatch(
             }
 
             var reason = failure is TimeoutException
-                ? $"The last question had no answer within {ReadTimeout.TotalSeconds:0} s."
+                ? $"The last read got no response within {ReadTimeout.TotalSeconds:0} s."
                 : failure.Message;
             _outage = new Outage(_outage?.Since ?? time.GetTimestamp(), reason);
         }
@@ -128,8 +128,8 @@ internal sealed partial class MembershipStoreWatch(
         {
             fatal.OnFatalException(
                 this,
-                $"The membership store has no row of this silo ({local.SiloAddress}): it has lost its data. "
-                    + $"The silo ends, to join again when it is started again",
+                $"The membership store has no row for this silo ({local.SiloAddress}): it has lost its data. "
+                    + $"The silo exits, and rejoins when it is restarted",
                 null);
         }
     }

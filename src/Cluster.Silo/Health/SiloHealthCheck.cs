@@ -13,7 +13,7 @@ internal sealed class SiloHealthCheck(IClusterMembershipService membership, ILoc
         var peers = snapshot.Members.Values.Count(
             member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(local.SiloAddress));
         return Task.FromResult(status == SiloStatus.Active
-            ? HealthCheckResult.Healthy($"{local.Name} ({local.SiloAddress}) is active beside {peers} other silos.")
+            ? HealthCheckResult.Healthy($"{local.Name} ({local.SiloAddress}) is active with {peers} other silos.")
             : new HealthCheckResult(context.Registration.FailureStatus,
                 $"{local.Name} ({local.SiloAddress}) is {status}, not yet or no longer active in membership."));
     }

@@ -29,6 +29,6 @@ internal sealed class StorageHealthCheck(IEnumerable<GrainDatabase> databases, T
         }
 
         return HealthCheckResult.Healthy(
-            reached.Count == 0 ? "Grain storage is the host's own." : $"{string.Join(", ", reached)} answers.");
+            reached.Count == 0 ? "Grain storage is provided by the host." : $"{string.Join(", ", reached)} answers.");
     }
 }

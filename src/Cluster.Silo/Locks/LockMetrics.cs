@@ -12,13 +12,13 @@ internal sealed class LockMetrics : IDisposable
     {
         _meter = meters.Create("Cluster.Locks");
         _meter.CreateObservableUpDownCounter(
-            "cluster.locks.shards", () => host.Shards, "{shard}", "Shards of names that are active on this silo.");
-        UpDown("cluster.locks.held", "{claim}", "Claims that hold.", s => s.Held);
-        UpDown("cluster.locks.waiters", "{claim}", "Claims that wait.", s => s.Waiting);
-        Counter("cluster.locks.grants", "{claim}", "Claims granted, at once or after waiting.", s => s.Grants);
-        Counter("cluster.locks.handoffs", "{claim}", "Claims granted after waiting for another to let go.", s => s.HandOffs);
-        Counter("cluster.locks.expired", "{claim}", "Claims that held when their client's lease ended.", s => s.Expired);
-        Counter("cluster.locks.broken", "{claim}", "Claims put out by force.", s => s.Broken);
+            "cluster.locks.shards", () => host.Shards, "{shard}", "Lock shards that are active on this silo.");
+        UpDown("cluster.locks.held", "{claim}", "Claims that hold a lock.", s => s.Held);
+        UpDown("cluster.locks.waiters", "{claim}", "Claims that are waiting for a lock.", s => s.Waiting);
+        Counter("cluster.locks.grants", "{claim}", "Claims granted, immediately or after waiting.", s => s.Grants);
+        Counter("cluster.locks.handoffs", "{claim}", "Claims granted after waiting for a holder to release the lock.", s => s.HandOffs);
+        Counter("cluster.locks.expired", "{claim}", "Held claims whose client's lease expired.", s => s.Expired);
+        Counter("cluster.locks.broken", "{claim}", "Claims that were forcibly released.", s => s.Broken);
 
         void UpDown(string name, string unit, string description, Func<LockStatistics, long> value) =>
             _meter.CreateObservableUpDownCounter(name, () => value(host.Count()), unit, description);

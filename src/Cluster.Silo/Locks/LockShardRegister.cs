@@ -65,7 +65,7 @@ internal sealed class LockShardRegister(RegisterDispatcher dispatcher, RegisterC
         var reply = await Task.Run(() => dispatcher.ExecuteHereAsync(op));
         if (reply.Kind is RegisterReplyKind.Done or RegisterReplyKind.Mismatch)
             return reply;
-        var reason = configurations.Problem?.Reason ?? "No majority of its replicas answered in time: start the silos that are away, "
+        var reason = configurations.Problem?.Reason ?? "No majority of its replicas answered in time: start the silos that are down, "
             + "with their register folders. Locks need a majority of the silos unless Cluster:Locks:KeepInRegisters was false before.";
         throw new QuorumUnreachableException($"The register of lock shard {shard} is not available. {reason}", !op.IsRead);
     }

@@ -88,8 +88,8 @@ internal sealed partial class EvictionGuard(
             LogMinority(logger, names);
     }
 
-    [LoggerMessage(1, LogLevel.Warning, "This silo is in a minority and does not declare {Silos} dead: they may be alive behind a cut "
-        + "network. Repair the network or, if their machines are gone, start them elsewhere")]
+    [LoggerMessage(1, LogLevel.Warning, "This silo is in a minority and does not declare {Silos} dead: they may be alive behind a "
+        + "network partition. Repair the network or, if their machines are gone, start them elsewhere")]
     private static partial void LogMinority(ILogger logger, string silos);
 
     [LoggerMessage(3, LogLevel.Warning, "Silo {Silo} is joining and does not answer. It has {Timeout} to join before it is declared dead")]

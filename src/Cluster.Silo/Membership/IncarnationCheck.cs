@@ -34,7 +34,7 @@ internal sealed class IncarnationCheck(Serializer serializer)
     private async Task CheckAsync(ConnectionContext connection, SiloAddress wanted)
     {
         if (await PeekAsync(connection).ConfigureAwait(false) is { } found && found.Generation != wanted.Generation)
-            throw new ConnectionAbortedException($"Silo {wanted} has ended: {found} has its port.");
+            throw new ConnectionAbortedException($"Silo {wanted} has exited: {found} has its port.");
     }
 
     /// <summary>Reads the other silo's address, and leaves the bytes for Orleans. A silo sends it without waiting for ours.</summary>
@@ -48,7 +48,7 @@ internal sealed class IncarnationCheck(Serializer serializer)
             try
             {
                 if (read.IsCanceled || read.IsCompleted)
-                    throw new ConnectionAbortedException("The connection was closed before the other silo named itself.");
+                    throw new ConnectionAbortedException("The connection was closed before the other silo identified itself.");
                 var reader = new SequenceReader<byte>(read.Buffer);
                 if (!reader.TryReadLittleEndian(out int length))
                     continue;

@@ -345,7 +345,7 @@ internal sealed partial class PeerWatch(
     [LoggerMessage(1, LogLevel.Debug, "A ping of {Silo} failed: {Reason}")]
     private static partial void LogPingFailed(ILogger logger, SiloAddress silo, string reason);
 
-    [LoggerMessage(2, LogLevel.Warning, "Silo {Name} cannot be reached at {Endpoint}: the network is cut, or its machine is down")]
+    [LoggerMessage(2, LogLevel.Warning, "Silo {Name} cannot be reached at {Endpoint}: the network is partitioned, or its machine is down")]
     private static partial void LogUnreachable(ILogger logger, string name, IPEndPoint endpoint);
 
     [LoggerMessage(3, LogLevel.Information, "Silo {Name} can be reached again at {Endpoint}")]

@@ -64,7 +64,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         if (_active < Wanted && at - _changedAt < SettleTime)
         {
             _calmSince = at;
-            return Advise(Text($"Silos that are not there yet: {Wanted - _active} of {Wanted}."));
+            return Advise(Text($"Silos that have not joined yet: {Wanted - _active} of {Wanted}."));
         }
 
         // Silos that are still missing were stopped on purpose, or there is no capacity for them.
@@ -99,8 +99,8 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         {
             return Advise(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{_active - 1} silos would do since {(at - _calmSince).TotalMinutes:0} min; "
-                + $"after {SettleTime.TotalMinutes:0} min one may go."));
+                $"{_active - 1} silos would have been enough for {(at - _calmSince).TotalMinutes:0} min; "
+                + $"after {SettleTime.TotalMinutes:0} min one may be removed."));
         }
 
         Wanted--;

@@ -170,7 +170,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         if (ticket is null or Ticket.OnRequest)
         {
             throw new TicketMissingException(
-                $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not say who it is: "
+                $"The silos have rules for programs ({AccessRules.SectionName}), and this program did not identify itself: "
                 + $"it uses an earlier version of Cluster, or has no {TlsSettings.SectionName}.");
         }
 

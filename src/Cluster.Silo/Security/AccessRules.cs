@@ -38,7 +38,7 @@ internal sealed class AccessRules
         var area = call.ReadAreas is { } areas ? string.Join(" or ", areas) : call.Area;
         var rule = area is null ? "" : $" or the rule {area}{(name is null ? "" : $":{name}")}";
         return $"The program '{program}' may not {subject}. "
-            + $"This takes the role {string.Join(" or ", call.Roles)}{rule}, and {SectionName}:{program} of the silos "
+            + $"This requires the role {string.Join(" or ", call.Roles)}{rule}, and {SectionName}:{program} of the silos "
             + (grants.Length == 0 ? "is not set." : $"has only {string.Join(", ", grants.Select(grant => grant.Text))}.");
     }
 

@@ -83,7 +83,7 @@ internal sealed partial class FailoverFilter(
 
         return failure is null
             ? new OutcomeUnknownException(
-                $"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may yet.")
+                $"{call} got no answer within its deadline of {call.Deadline}. It may have taken effect, or may still do so.")
             : new OutcomeUnknownException($"{call} lost its silo or its connection. It may have taken effect. {failure.Message}", failure);
     }
 

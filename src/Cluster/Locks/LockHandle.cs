@@ -107,7 +107,7 @@ public class LockHandle : IFencedLockHandle
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _isReleased) != 0, this);
         if (!IsHeld)
             throw new LeaseLostException(
-                $"The lock {Name} with token {FencingToken} is no longer held. {Volatile.Read(ref _whyLost) ?? "Its lease has ended."}");
+                $"The lock {Name} with token {FencingToken} is no longer held. {Volatile.Read(ref _whyLost) ?? "Its lease has expired."}");
     }
 
     /// <summary>
@@ -149,7 +149,7 @@ public class LockHandle : IFencedLockHandle
     {
         Shard.Session.Logger.Lost(Name, reason.ToString(), detail);
         LockTelemetry.Lost(reason);
-        Volatile.Write(ref _whyLost, reason == LockReason.Broken ? $"It was forced open: {detail}" : "Its lease has ended.");
+        Volatile.Write(ref _whyLost, reason == LockReason.Broken ? $"It was forced open: {detail}" : "Its lease has expired.");
 
         // Telemetry listeners and user callbacks must not run inside the session.
         if (Interlocked.Exchange(ref _hold, null) is { } hold)

@@ -243,7 +243,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
 
         connection.Close();
         foreach (var question in unanswered)
-            question.SetException(new IOException("The link has ended."));
+            question.SetException(new IOException("The link is closed."));
     }
 
     private bool TryWriteFrame(byte kind, int number, ReadOnlySpan<byte> body)
@@ -318,7 +318,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
             if (TryTake(number) is not { } question)
                 return;
             if (kind == FailureKind)
-                question.SetException(new IOException("The other end of the link failed to handle the question. Its log says why."));
+                question.SetException(new IOException("The other end of the link failed to handle the request. Its log says why."));
             else
                 question.SetResult(kind == AnswerKind ? body.ToArray() : null);
         }

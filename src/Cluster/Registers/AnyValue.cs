@@ -20,5 +20,5 @@ public sealed record AnyValue(string Type, string? Text, bool IsNull, int Bytes)
     public override string ToString() => Text
         ?? (IsNull
             ? "null"
-            : string.Create(CultureInfo.InvariantCulture, $"({(Type.Length > 0 ? Type : "a type that was not noted")}, {Bytes} bytes)"));
+            : string.Create(CultureInfo.InvariantCulture, $"({(Type.Length > 0 ? Type : "unrecorded type")}, {Bytes} bytes)"));
 }

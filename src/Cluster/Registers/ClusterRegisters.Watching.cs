@@ -77,7 +77,7 @@ public sealed partial class ClusterRegisters
     {
         ArgumentNullException.ThrowIfNull(cutOff);
         if (cutFor < TimeSpan.FromSeconds(1) || cutFor > LongestCut)
-            throw new ArgumentOutOfRangeException(nameof(cutFor), cutFor, $"A cut lasts from 1 s to {LongestCut.TotalSeconds:0} s.");
+            throw new ArgumentOutOfRangeException(nameof(cutFor), cutFor, $"A partition must last 1 to {LongestCut.TotalSeconds:0} s.");
         if (await Drill.StartAsync([.. cutOff], cutFor).WaitAsync(cancellationToken).ConfigureAwait(false) is { } refusal)
             throw new DrillRefusedException(refusal);
     }

@@ -83,8 +83,8 @@ public sealed partial class ClusterRegisters
         if (needsMajority && needs.GoesOnWithoutMajority)
         {
             throw new ArgumentException(
-                "No level sees what others wrote, or bounds how old it is, and works without a majority: give up one of the two. "
-                    + "A counter, set or map whose replicas merge may do instead.",
+                "No level guarantees fresh reads or bounded staleness without a majority: drop one of the two requirements. "
+                    + "A counter, set or map whose replicas merge may work instead.",
                 nameof(needs));
         }
 
@@ -92,14 +92,14 @@ public sealed partial class ClusterRegisters
         {
             { ReadsBeforeItWrites: true } => new(
                 ConsistencyKind.Strong, ConsistencyKind.Strong, null,
-                    "What is written depends on what was read: use CompareAndSetAsync or UpdateAsync, which are strong."),
+                    "Writes depend on earlier reads: use CompareAndSetAsync or UpdateAsync, which are strong."),
             { SeesLatestWrite: true } => new(ConsistencyKind.Strong, ConsistencyKind.Strong, null,
                 "Only a linearizable read sees every write that was acknowledged before it began."),
             { MaxAge: { } age } when age == TimeSpan.Zero =>
-                new(ConsistencyKind.Strong, ConsistencyKind.Strong, null, "An age of zero is what a linearizable read gives."),
+                new(ConsistencyKind.Strong, ConsistencyKind.Strong, null, "Zero staleness requires a linearizable read."),
             { MaxAge: { } age, ReadsItsOwnWrites: true } => new(
                 ConsistencyKind.Strong, ConsistencyKind.Strong, null,
-                    $"A read bounded to {age} may miss the user's own last write; only a strong one keeps both promises."),
+                    $"A read bounded to {age} may miss the user's own last write; only a strong one gives both guarantees."),
             { MaxAge: { } age } => new(
                 ConsistencyKind.BoundedStaleness, ConsistencyKind.Strong, age,
                     $"The age is bounded for strong writes, and most reads within {age} of each other cost no round trip between silos."),
@@ -108,7 +108,7 @@ public sealed partial class ClusterRegisters
             { MustNotLoseWrites: true } => new(
                 ConsistencyKind.Eventual, ConsistencyKind.Eventual, null,
                     "One replica is enough; a write is on its disk before it is acknowledged. Replicas(read, write) puts it on more."),
-            _ => new(ConsistencyKind.Weak, ConsistencyKind.Weak, null, "Nothing is needed that the memory of one replica does not give."),
+            _ => new(ConsistencyKind.Weak, ConsistencyKind.Weak, null, "The memory of one replica meets all requirements."),
         };
     }
 
@@ -174,7 +174,8 @@ public sealed partial class ClusterRegisters
         ArgumentException.ThrowIfNullOrEmpty(name);
         return name.Length <= MaxNameLength
             ? name
-            : throw new ArgumentException($"The {what} has at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
+            : throw new ArgumentException(
+                $"The {what} may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
     }
 
     private async Task<IReadOnlyDictionary<string, RegisterValue<T>>> ReadEachAsync<T>(
@@ -188,19 +189,19 @@ public sealed partial class ClusterRegisters
 
     private static RegisterDurability Checked(RegisterDurability durability) => Enum.IsDefined(durability)
         ? durability
-        : throw new ArgumentOutOfRangeException(nameof(durability), durability, "A register is Durable or Replicated.");
+        : throw new ArgumentOutOfRangeException(nameof(durability), durability, "A register must be Durable or Replicated.");
 
     /// <summary>Serializes a value to its stored form.</summary>
     internal byte[] Bytes<T>(T value)
     {
         if (typeof(T) == typeof(AnyValue))
-            throw new ArgumentException($"{nameof(AnyValue)} is for reading; write the value as the type that it is.", nameof(value));
+            throw new ArgumentException($"{nameof(AnyValue)} is for reading; write the value as its actual type.", nameof(value));
         var bytes = TypedValue.Write(_serializer.Value, value);
         var length = TypedValue.LengthOf(bytes);
         return length <= MaxValueBytes
             ? bytes
             : throw new ArgumentException(
-                $"The value of a register has at most {MaxValueBytes:N0} bytes when it is serialized; this one has {length:N0}.",
+                $"The value of a register may have at most {MaxValueBytes:N0} bytes when it is serialized; this one has {length:N0}.",
                 nameof(value));
     }
 
@@ -258,7 +259,7 @@ public sealed partial class ClusterRegisters
                 TimeToLive = timeToLive,
                 Replicas = level?.Write ?? 0,
             }
-            : throw new ArgumentException($"A time to live is positive; this one is {timeToLive}.", nameof(timeToLive));
+            : throw new ArgumentException($"A time to live must be positive; this one is {timeToLive}.", nameof(timeToLive));
 
     /// <summary>A compare-and-set; without a value it deletes.</summary>
     internal RegisterOp CompareOp(string name, RegisterDurability durability, RegisterVersion expected, byte[]? value, TimeSpan? lasts) =>
@@ -322,7 +323,7 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.TooStale => throw new StaleReplicasException(
                 $"No replica of register '{name}' that could be reached has what the session has seen. The operation had no effect."),
             RegisterReplyKind.ClockAhead => throw new ClusterException(
-                $"The session has seen a time that lies more than a minute ahead of the silo's clock: a clock of the cluster is wrong. "
+                $"The session has seen a time more than a minute ahead of the silo's clock: a clock of the cluster is wrong. "
                 + $"Nothing was written to register '{name}'."),
             RegisterReplyKind.NoQuorum when reply.IsDenied => throw new AccessDeniedException(reply.Reason!),
             RegisterReplyKind.NoQuorum when reply.IsOverQuota => throw new RegisterQuotaException(
@@ -330,18 +331,18 @@ public sealed partial class ClusterRegisters
             RegisterReplyKind.NoQuorum when reply.Reason is { } reason => throw new QuorumUnreachableException(
                 $"Register '{name}' is not served. {reason} The operation had no effect.", mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum when op.IsWeak => throw new QuorumUnreachableException(
-                $"Not as many replicas of register '{name}' as were asked for answered in time. The operation had no effect.",
+                $"Fewer replicas of register '{name}' than requested answered in time. The operation had no effect.",
                 mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorum => throw new QuorumUnreachableException(
                 $"No majority of the replicas of register '{name}' answered in time. The operation had no effect.",
                 mayHaveTakenEffect: false),
             RegisterReplyKind.NoQuorumUnknown => throw new QuorumUnreachableException(
                 $"No majority of the replicas of register '{name}' answered in time. "
-                    + $"The write may have happened, may yet, or never will: read before you repeat it. {reply.Reason}".TrimEnd(),
+                    + $"The write may have happened, or may still happen: read before you repeat it. {reply.Reason}".TrimEnd(),
                 mayHaveTakenEffect: true),
             _ => throw new OutcomeUnknownException(
                 $"The outcome of the write to register '{name}' is unknown: "
-                + $"the silo that carried it out was lost, or another writer came between. Read before you repeat it."),
+                + $"the silo that ran it was lost, or another writer intervened. Read before you repeat it."),
         };
     }
 }

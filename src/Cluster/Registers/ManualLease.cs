@@ -23,7 +23,7 @@ public sealed class ManualLease
     internal ManualLease(ClusterRegisters registers, TimeSpan duration)
     {
         if (duration < Shortest || duration > Longest)
-            throw new ArgumentException($"A lease lasts from 1 s to 1 hour; this one would last {duration}.", nameof(duration));
+            throw new ArgumentException($"A lease must last from 1 s to 1 hour; this one would last {duration}.", nameof(duration));
         var milliseconds = (int)duration.TotalMilliseconds;
         var random = RandomNumberGenerator.GetHexString(LeaseMark.IdLength - DurationDigits, lowercase: true);
         (_registers, Duration) = (registers, TimeSpan.FromMilliseconds(milliseconds));

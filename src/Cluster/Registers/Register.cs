@@ -184,7 +184,7 @@ public sealed class Register<T>
         if (!expectedVersion.IsStrong)
         {
             throw new ArgumentException(
-                "A compare-and-set is strong and expects the version of a strong read or write; this one is of a weaker write.",
+                "A compare-and-set is strong and expects the version of a strong read or write; this one is from a weaker write.",
                 nameof(expectedVersion));
         }
 

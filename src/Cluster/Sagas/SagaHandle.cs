@@ -163,7 +163,7 @@ public sealed class SagaHandle
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(payload);
         if (!SagaNames.IsStep(name))
-            throw new ArgumentException("The name of a signal has 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+            throw new ArgumentException("The name of a signal must have 1 to 64 letters, digits, '-' or '_'.", nameof(name));
         var signal = new SagaSignal(name, SagaPayload.Compact(payload), Who(by), default) { BaseTypes = baseTypes };
         return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
     }
@@ -194,7 +194,7 @@ public sealed class SagaHandle
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         if (reason.Length > 500)
-            throw new ArgumentException($"A reason has at most 500 characters; this one has {reason.Length}.", nameof(reason));
+            throw new ArgumentException($"A reason may have at most 500 characters; this one has {reason.Length}.", nameof(reason));
         return new SagaOrder(action, step, Who(by), reason);
     }
 
@@ -203,5 +203,5 @@ public sealed class SagaHandle
             ?? throw Unknown();
 
     private SagaNotFoundException Unknown() =>
-        new($"The cluster knows no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
+        new($"The cluster has no saga {Id}. It remembers ended ones for a while only (Cluster:Sagas:KeepFor).");
 }

@@ -48,7 +48,7 @@ internal static class Ticket
         var end = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
         if (end <= now)
         {
-            return (null, default, $"It ended at {end:u}: compare the clocks of both machines.");
+            return (null, default, $"It expired at {end:u}: compare the clocks of both machines.");
         }
 
         if (!IsSigned(chain[0], Signed(clusterId, seconds), signature))

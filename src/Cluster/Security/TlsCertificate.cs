@@ -168,7 +168,7 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
             throw Unusable(
                 settings,
                 $"a silo needs a certificate for the DNS name '{settings.SiloName}' "
-                    + $"({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)}), and this is another's ({Describe(own)}).");
+                    + $"({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)}), and this one has a different name ({Describe(own)}).");
         }
     }
 

@@ -278,7 +278,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         {
             if (context.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is null)
             {
-                TurnedAway("it showed no certificate");
+                TurnedAway("it presented no certificate");
                 return Task.CompletedTask;
             }
 
@@ -293,7 +293,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         return (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != SslPolicyErrors.None
             ? chain is { ChainStatus.Length: > 0 } ? TlsCertificate.Explain(chain.ChainStatus) : errors.ToString()
             : isNamed ? null
-            : $"it is no silo's, since it is not for the DNS name '{credentials.Settings.SiloName}' "
+            : $"it is not a silo certificate, since it is not for the DNS name '{credentials.Settings.SiloName}' "
                 + $"({TlsSettings.SectionName}:{nameof(TlsSettings.SiloName)})";
     }
 
@@ -340,7 +340,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Refusal}")]
     private static partial void LogRefused(ILogger logger, string refusal);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Turned a connection from {Caller} away: {Reason}.")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Rejected a connection from {Caller}: {Reason}.")]
     private static partial void LogTurnedAway(ILogger logger, EndPoint? caller, string reason);
 
     /// <summary>A connection that this process is opening.</summary>

@@ -98,15 +98,15 @@ public static class PipelineTest
             if (!Write(first).AsSpan().SequenceEqual(Write(results)))
             {
                 throw new InvalidOperationException(
-                    $"The pipeline has given {first.Count} results at first and {results.Count} in course {seed}, or others than at first. "
-                    + "A function depends on more than its arguments, such as the clock, chance, or a static variable: "
+                    $"The pipeline produced {first.Count} results at first and {results.Count} in run {seed}, or their values differ. "
+                    + "A function depends on more than its arguments, such as the clock, random numbers, or a static variable: "
                     + "events are read again after a silo has died.");
             }
 
             if (simulation.Record.Events != all.Length || counts != firstCounts)
             {
                 throw new InvalidOperationException(
-                    $"Course {seed} has read {simulation.Record.Events} of {all.Length} events, with {counts}; "
+                    $"Run {seed} has read {simulation.Record.Events} of {all.Length} events, with {counts}; "
                     + $"the first had {firstCounts}. A function depends on more than its arguments.");
             }
         }

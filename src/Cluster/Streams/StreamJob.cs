@@ -83,7 +83,7 @@ public sealed class StreamJob
     {
         await GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return await Grain.SkipAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new InvalidOperationException($"No event holds the stream {Name} up, so there is nothing to skip.");
+            ?? throw new InvalidOperationException($"No event blocks the stream {Name}, so there is nothing to skip.");
     }
 
     /// <summary>

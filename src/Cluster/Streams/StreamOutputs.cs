@@ -51,7 +51,7 @@ public sealed class StreamOutputs
         Owner.PlanUpgradeAsync(name, _outputs, cancellationToken);
 
     private ClusterStreams Owner => _outputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null)
-        ?? throw new InvalidOperationException("These events are those of a test. Begin with cluster.Streams.From(...).");
+        ?? throw new InvalidOperationException("These events belong to a test. Begin with cluster.Streams.From(...).");
 
     private static ClusterStreams? OwnerOf(Node node) =>
         node is IEventNode source ? source.Owner : node.Parts.Inputs.Select(OwnerOf).FirstOrDefault(owner => owner is not null);

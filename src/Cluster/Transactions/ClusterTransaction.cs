@@ -88,7 +88,7 @@ public sealed class ClusterTransaction
     {
         ArgumentNullException.ThrowIfNull(register);
         if (timeToLive <= TimeSpan.Zero)
-            throw new ArgumentException($"A time to live is positive; this one is {timeToLive}.", nameof(timeToLive));
+            throw new ArgumentException($"A time to live must be positive; this one is {timeToLive}.", nameof(timeToLive));
         Write(work => work.Write(NameOf(register), register.Bytes(value), timeToLive));
     }
 

@@ -56,7 +56,7 @@ public sealed partial class ClusterTransactions
         var states = transaction.States.Count();
         if (states is 0 or > MaxDeclaredStates)
             throw new ArgumentException(
-                $"A declared transaction names 1 to {MaxDeclaredStates} states; {transaction.GetType()} names {states}.",
+                $"A declared transaction must name 1 to {MaxDeclaredStates} states; {transaction.GetType()} names {states}.",
                 nameof(transaction));
         cancellationToken.ThrowIfCancellationRequested();
         var code = Encode(transaction);
@@ -93,7 +93,7 @@ public sealed partial class ClusterTransactions
                 isUnsent ? TransactionOutcome.Aborted : TransactionOutcome.Unknown, AbortCause.Deadline, _runner.Now - began);
             throw isUnsent
                 ? new TransactionAbortedException(
-                    $"No silo could be asked to carry out the declared transaction within {timeout}. Nothing took effect.",
+                    $"No silo could be reached to run the declared transaction within {timeout}. Nothing took effect.",
                     TransactionAbortCause.Deadline)
                 : InDoubt(wait, $"has no answer after {timeout}");
         }
@@ -118,12 +118,12 @@ public sealed partial class ClusterTransactions
             case DeclaredResultKind.Impossible:
                 throw new InvalidOperationException(Encoding.UTF8.GetString(answer.Value!));
             default:
-                throw InDoubt(wait, "was asked about when its results were kept no longer");
+                throw InDoubt(wait, "was queried after its result had expired");
         }
     }
 
     private static TransactionInDoubtException InDoubt(DeclaredWait wait, string what) => new(
-        $"Declared transaction {wait.Session}.{wait.Number} {what}. It was carried out, or will be within seconds, or never; "
-            + $"never in part.",
+        $"Declared transaction {wait.Session}.{wait.Number} {what}. It has committed, will commit within seconds, or never "
+            + $"will; it cannot commit partially.",
         $"{wait.Session}.{wait.Number}");
 }

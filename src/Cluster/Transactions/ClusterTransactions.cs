@@ -160,8 +160,8 @@ public sealed partial class ClusterTransactions
                     break;
                 case TransactionOutcome.Unknown when ended.Failure is null:
                     throw new TransactionInDoubtException(
-                        $"Transaction {id.Name} was being decided when its time of {options.Timeout} was over. "
-                            + $"It may have committed, may yet, or may be aborted; its participants decide it among themselves.",
+                        $"Transaction {id.Name} was being decided when its timeout of {options.Timeout} expired. "
+                            + $"It may have committed, or may still commit or abort; its participants decide it among themselves.",
                         id.Name);
                 case TransactionOutcome.Aborted when ended.Cause == AbortCause.Requested:
                     ExceptionDispatchInfo.Throw(ended.Failure!);
@@ -172,7 +172,7 @@ public sealed partial class ClusterTransactions
             if (_runner.Now + pause >= deadline)
             {
                 throw new TransactionAbortedException(
-                    $"Transaction {id.Name} was aborted: its time of {options.Timeout} was over after {id.Attempt} attempt(s), the last of "
+                    $"Transaction {id.Name} was aborted: its {options.Timeout} timeout expired after {id.Attempt} attempt(s), the last of "
                         + $"which {Tell(ended.Cause)}. Nothing took effect.",
                     Public(ended.Cause),
                     ended.Failure);
@@ -196,12 +196,12 @@ public sealed partial class ClusterTransactions
 
     internal static string Tell(AbortCause? cause) => cause switch
     {
-        AbortCause.Wounded => "gave way to an older transaction that needed what it had locked",
-        AbortCause.SessionLost => "lost a participant, or an answer of one",
+        AbortCause.Wounded => "was preempted by an older transaction that needed one of its locks",
+        AbortCause.SessionLost => "lost a participant or its response",
         AbortCause.Refused => "was refused by a participant",
-        AbortCause.Overtaken => "was overtaken by a commit that changed what it had read",
-        AbortCause.Requested => "was given up",
+        AbortCause.Overtaken => "conflicted with a commit that changed what it had read",
+        AbortCause.Requested => "was abandoned",
         AbortCause.CallFailed => "had a call that threw after it had written",
-        _ => "did not end in time",
+        _ => "timed out",
     };
 }

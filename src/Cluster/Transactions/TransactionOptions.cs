@@ -18,9 +18,9 @@ public sealed record TransactionOptions
     internal TransactionOptions Checked()
     {
         if (Timeout < TimeSpan.FromMilliseconds(1) || Timeout > TimeSpan.FromHours(1))
-            throw new ArgumentException($"The timeout of a transaction is between 1 ms and 1 hour; this one is {Timeout}.");
+            throw new ArgumentException($"The timeout of a transaction must be between 1 ms and 1 hour; this one is {Timeout}.");
         if (LockAfterAttempts < 0)
-            throw new ArgumentException($"LockAfterAttempts is a number of attempts, 0 or more; this one is {LockAfterAttempts}.");
+            throw new ArgumentException($"LockAfterAttempts must be a number of attempts, 0 or more; this one is {LockAfterAttempts}.");
         return this;
     }
 }

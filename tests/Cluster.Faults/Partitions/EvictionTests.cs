@@ -107,7 +107,7 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
         var watch = Stopwatch.StartNew();
         await Eventually.TrueAsync(
             async () => (await Task.WhenAll(silos.Select(silo => _cluster.Node(silo).GetAsync("/health"))))
-                .All(health => health.Body.Contains($"is active beside {silos.Length - 1} other", StringComparison.Ordinal)),
+                .All(health => health.Body.Contains($"is active with {silos.Length - 1} other", StringComparison.Ordinal)),
             () => $"{string.Join(", ", silos)} are the active silos; the first said:\n{_cluster.Node(silos[0]).Log}");
         output.WriteLine($"only {string.Join(", ", silos)} active after {watch.Elapsed.TotalSeconds:0.0} s");
     }

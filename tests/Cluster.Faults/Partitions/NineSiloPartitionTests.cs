@@ -21,7 +21,7 @@ public sealed class NineSiloPartitionTests(ITestOutputHelper output)
             await load.WorksAsync(RegisterLoad.Now(), Everything);
             await Eventually.GivesAsync(
                 () => survivor.GetAsync("/settled"),
-                settled => settled.Status == 200 && !settled.Body.Contains("are away", StringComparison.Ordinal));
+                settled => settled.Status == 200 && !settled.Body.Contains("are down", StringComparison.Ordinal));
             await load.WorksAsync(RegisterLoad.Now(), Everything);
         });
 

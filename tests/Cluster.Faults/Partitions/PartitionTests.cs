@@ -125,7 +125,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         await cut.Load.WorksAsync(RegisterLoad.Now(), Everything);
         await Eventually.GivesAsync(
             () => cut.Cluster.Node("silo-2").GetAsync("/settled"),
-            settled => settled.Status == 200 && settled.Body.Contains($"The replicas on {silo} are away", StringComparison.Ordinal));
+            settled => settled.Status == 200 && settled.Body.Contains($"The replicas on {silo} are down", StringComparison.Ordinal));
     }
 
     /// <summary>Waits until the silo's health gives a reason. It must not be settled then, and Kubernetes must leave it alone.</summary>

@@ -47,7 +47,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         foreach (var silo in _cluster.Nodes)
         {
             await Eventually.GivesAsync(silo.ReadHealthAsync, health => health?.Reasons.Contains(
-                "quorum: No quorum for 64 of 128 shards of registers: silo-2 does not vote, silo-3 does not vote. The registers on",
+                "quorum: No quorum for 64 of 128 register shards: silo-2 does not vote, silo-3 does not vote. The registers on",
                 StringComparison.Ordinal) == true);
             await Eventually.GivesAsync(
                 () => silo.GetAsync("/metrics"),

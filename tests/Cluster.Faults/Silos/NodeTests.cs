@@ -58,7 +58,7 @@ public sealed class NodeTests
         await joining.StopAsync();
 
         Assert.Equal(0, joining.ExitCode);
-        Assert.Contains("Asked to stop before this silo had joined the cluster", joining.Log, StringComparison.Ordinal);
+        Assert.Contains("This silo was stopped before it had joined the cluster", joining.Log, StringComparison.Ordinal);
         Assert.DoesNotContain("Unhandled exception", joining.Log, StringComparison.Ordinal);
     }
 

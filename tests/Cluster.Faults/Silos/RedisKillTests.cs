@@ -57,7 +57,7 @@ public sealed class RedisKillTests
         {
             await Eventually.TrueAsync(() => node.HasExited, $"{node.Name}, which is no member any more, ends");
             Assert.NotEqual(0, node.ExitCode);
-            node.Exit.Allow("The membership store has no row of this silo");
+            node.Exit.Allow("The membership store has no row for this silo");
         }
 
         // As whoever supervises them does.

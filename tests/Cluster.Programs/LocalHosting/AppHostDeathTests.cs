@@ -119,7 +119,7 @@ public sealed class AppHostDeathTests : IDisposable
         var log = (await File.ReadAllLinesAsync(Path.Combine(_folder.FolderPath, "logs", "apphost.log"), Cancelled)).ToList();
         var silosEnded = log.FindLastIndex(
             l => l.Contains("silo-", StringComparison.Ordinal) && l.Contains("ended with exit code 0", StringComparison.Ordinal));
-        var serversAsked = log.FindIndex(l => l.Contains("redis is asked to stop", StringComparison.Ordinal));
+        var serversAsked = log.FindIndex(l => l.Contains("redis is stopping", StringComparison.Ordinal));
         Assert.True(silosEnded >= 0, "the silos ended with exit code 0");
         Assert.True(serversAsked < 0 || serversAsked > silosEnded, "servers are stopped after those that use them");
     }

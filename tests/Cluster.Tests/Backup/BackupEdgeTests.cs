@@ -90,7 +90,7 @@ public sealed class BackupEdgeTests : IDisposable
     }
 
     [LongTheory]
-    [InlineData("silo-1", "GivenUp names silos that run: silo-1")]
+    [InlineData("silo-1", "GivenUp names running silos: silo-1")]
     [InlineData("Silo_0a1b2", "restart under other names: Silo_0a1b2")]
     public async Task Restore_WithASiloThatItCannotWaitFor_IsRefused(string name, string message)
     {

@@ -51,7 +51,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
         await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
         await AssertRefusedAsync(ExitCode.Failed, "There is no folder", "backup", "nowhere/monday");
         await AssertRefusedAsync(ExitCode.Failed, "damaged or cut short", "restore", "monday.cut", "--replace");
-        await AssertRefusedAsync(ExitCode.Failed, "Give --replace", "restore", "monday");
+        await AssertRefusedAsync(ExitCode.Failed, "Pass --replace", "restore", "monday");
         await AssertRefusedAsync(ExitCode.Failed, "tokens end", "restore", "monday", "--replace", "--tokens-above", $"{long.MaxValue}");
         await AssertRefusedAsync(ExitCode.Usage, "Pass --yes", "recover");
         var plan = (await RunAsync(() => cluster.Client, "recover", "--dry-run", "--json")).Document;
@@ -89,7 +89,7 @@ public sealed class BackupCommandTests : IAsyncLifetime
 
         Assert.Equal(ExitCode.Ok, (await RunAsync(() => ada, "backup", "monday")).ExitCode);
         foreach (var args in (string[][])[["backup", "tuesday"], ["restore", "monday", "--replace"], ["recover", "--yes"]])
-            Assert.Contains("This takes the role operator", (await RunAsync(() => billing, args)).Error);
+            Assert.Contains("This requires the role operator", (await RunAsync(() => billing, args)).Error);
         Assert.Empty(await ada.Tables.ListAsync(Token));
         var plan = await ada.Backups.PlanRecoveryAsync(cancellationToken: Token);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RecoverAsync(plan, cancellationToken: Token));

@@ -160,7 +160,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Equal(ExitCode.Ok, run.ExitCode);
         Assert.Contains("cluster wordcount <PATH>...", run.Output);
         Assert.Contains("--stop-words en", run.Output);
-        Assert.Contains("130  cancelled", run.Output);
+        Assert.Contains("130  canceled", run.Output);
     }
 
     [Fact]

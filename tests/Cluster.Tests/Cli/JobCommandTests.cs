@@ -156,7 +156,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
             cancellationToken: cancel.Token);
 
         Assert.Equal(ExitCode.Cancelled, run.ExitCode);
-        Assert.Contains("was cancelled", run.ErrorDetail.GetProperty("message").GetString());
+        Assert.Contains("was canceled", run.ErrorDetail.GetProperty("message").GetString());
         Assert.All(await cluster.Data.ListAsync(cancellationToken: TestContext.Current.CancellationToken), job => Assert.True(job.IsFinal));
     }
 

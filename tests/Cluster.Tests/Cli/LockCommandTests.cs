@@ -207,7 +207,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         var json = await RunAsync("lock", "show", "unheard-of", "--semaphore", "--json");
 
         Assert.Equal(ExitCode.Ok, plain.ExitCode);
-        Assert.Contains("Nobody holds unheard-of", plain.Output);
+        Assert.Contains("No client holds unheard-of", plain.Output);
         Assert.True(json.Document.GetProperty("isSemaphore").GetBoolean());
         Assert.Equal(0, json.Document.GetProperty("holders").GetArrayLength());
     }
@@ -279,7 +279,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         var run = await RunAsync("lock", "break", "free", "--reason", "a test", "--yes", "--json");
 
         Assert.Equal(ExitCode.Failed, run.ExitCode);
-        Assert.Contains("Nobody holds free", run.ErrorDetail.GetProperty("message").GetString());
+        Assert.Contains("No client holds free", run.ErrorDetail.GetProperty("message").GetString());
     }
 
     private static void SkipWithoutShell() => Assert.SkipWhen(OperatingSystem.IsWindows(), "Runs commands of a POSIX shell.");

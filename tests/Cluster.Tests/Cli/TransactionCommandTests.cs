@@ -47,7 +47,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         Assert.True(list.ExitCode == ExitCode.Ok, list.Error);
         Assert.Contains(name, list.Output, StringComparison.Ordinal);
         Assert.Equal("Committed", listed.GetProperty("state").GetString());
-        Assert.Contains("promised to commit", show.Output, StringComparison.Ordinal);
+        Assert.Contains("voted to commit", show.Output, StringComparison.Ordinal);
         Assert.Contains("coordinator", show.Output, StringComparison.Ordinal);
         Assert.Equal(2, shown.GetProperty("participants").GetArrayLength());
         Assert.Equal(JsonValueKind.Null, shown.GetProperty("cause").ValueKind);
@@ -74,7 +74,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         var none = await RunAsync("tx", "list", "--search", "cli/[to", "--kind", "lock");
 
         Assert.Contains("register cli/[from], register cli/[to]", found.Output, StringComparison.Ordinal);
-        Assert.Contains("remember no such transaction", none.Output, StringComparison.Ordinal);
+        Assert.Contains("have recorded no such transaction", none.Output, StringComparison.Ordinal);
     }
 
     [LongFact]

@@ -153,7 +153,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         var warnings = (await CountAsync(new WordCountOptions { Paths = [_folder] })).Warnings;
 
         Assert.Equal(21, warnings.Count);
-        Assert.Equal("There are warnings of 5 more files.", warnings[^1]);
+        Assert.Equal("There are warnings for 5 more files.", warnings[^1]);
     }
 
     [Fact]

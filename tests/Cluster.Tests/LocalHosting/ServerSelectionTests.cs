@@ -72,7 +72,7 @@ public sealed class ServerSelectionTests : IDisposable
     {
         var (redis, server) = await BeginAsync(new());
 
-        Assert.All([redis, server], driver => Assert.Equal("embedded SQLite (as --storage names no other)", driver.Source));
+        Assert.All([redis, server], driver => Assert.Equal("embedded SQLite (the default for --storage)", driver.Source));
     }
 
     [Fact]

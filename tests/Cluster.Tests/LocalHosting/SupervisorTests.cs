@@ -116,7 +116,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         var supervisor = Supervise(new ScriptDriver("echo no such database >&2; exit 3") { Health = HealthReport.Unhealthy("not up") });
 
         await supervisor.StartAsync();
-        await StateAsync(supervisor, ResourceState.FailedToStart, "ended with exit code 3: no such database (given up after 6 starts)");
+        await StateAsync(supervisor, ResourceState.FailedToStart, "ended with exit code 3: no such database (gave up after 6 starts)");
 
         Assert.Equal(5, supervisor.Status.Restarts);
         Assert.Equal(3, supervisor.Status.ExitCode);

@@ -41,7 +41,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
 
         // Registers have three replicas.
         var advice = await client.Silos.AdviseScalingAsync(TestContext.Current.CancellationToken);
-        Assert.Equal((3, 2, "Silos that are not there yet: 1 of 3."), (advice.WantedSilos, advice.ActiveSilos, advice.Reason));
+        Assert.Equal((3, 2, "Silos that have not joined yet: 1 of 3."), (advice.WantedSilos, advice.ActiveSilos, advice.Reason));
     }
 
     [LongFact]

@@ -83,12 +83,12 @@ public sealed class SiloHealthTests : IAsyncLifetime
         await table.InitializeMembershipTableAsync(true, TestContext.Current.CancellationToken);
 
         Assert.StartsWith(
-            "The membership store has no row of this silo",
+            "The membership store has no row for this silo",
             await ended.Reason.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken),
             StringComparison.Ordinal);
         var report = await CheckAsync(silo);
         Assert.Equal(HealthStatus.Unhealthy, report.Entries["membership-store"].Status);
-        Assert.Contains("has no row of this silo", report.Entries["membership-store"].Description, StringComparison.Ordinal);
+        Assert.Contains("has no row for this silo", report.Entries["membership-store"].Description, StringComparison.Ordinal);
     }
 
     [LongFact]

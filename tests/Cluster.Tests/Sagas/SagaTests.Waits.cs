@@ -65,7 +65,7 @@ public sealed partial class SagaTests
         foreach (var (saga, failure) in new[]
         {
             (late, "verdict: Timed out"), (refused, "verdict: Too dear."),
-            (cancelled, "Cancelled by ada"), (overdue, "verdict: Timed out"),
+            (cancelled, "Canceled by ada"), (overdue, "verdict: Timed out"),
         })
         {
             var end = await saga.WaitAsync(Token);
@@ -137,7 +137,7 @@ public sealed partial class SagaTests
         }
 
         Assert.All((await saga.GetStatusAsync(Token)).Steps, step => Assert.Null(step.Signal));
-        await Refuses<SagaNotFoundException>("knows no saga", Sagas.Get("nobody").SignalAsync("go", cancellationToken: Token));
+        await Refuses<SagaNotFoundException>("has no saga", Sagas.Get("nobody").SignalAsync("go", cancellationToken: Token));
         await saga.SignalAsync("verdict", Yes with { Note = new string('x', 8100) }, "ada", Token);
         await Refuses<SagaInterventionException>("8,192 bytes together", saga.SignalAsync("go", null, new string('x', 100), Token));
     }

@@ -185,7 +185,7 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
         await Eventually.TrueAsync(() => script.Count("two") > 0, "the second stage runs");
         await saga.CancelAsync("no longer wanted", "ada", Token);
         var end = await saga.WaitAsync(Token);
-        Assert.Equal((SagaState.Compensated, "Cancelled by ada: no longer wanted"), (end.State, end.Failure));
+        Assert.Equal((SagaState.Compensated, "Canceled by ada: no longer wanted"), (end.State, end.Failure));
         Assert.Equal((1, 1, 0), (script.Count("undo two"), script.Count("undo one"), script.Count("pivot")));
 
         var (late, lateScript) = New();

@@ -25,11 +25,11 @@ public sealed class AccessRulesTests
     public void Refusal_NamesTheMissingRule_AndWhatTheProgramHas()
     {
         Assert.Equal(
-            "The program 'billing' may not change the register 'orders/total'. This takes the role developer or the rule "
+            "The program 'billing' may not change the register 'orders/total'. This requires the role developer or the rule "
                 + "registers:orders/total, and Cluster:Access:billing of the silos has only viewer, jobs.",
             Rules("viewer, jobs").Refuse("billing", ChangeRegister, "orders/total"));
         Assert.Equal(
-            "The program 'shop' may not start a drill. This takes the role operator, and Cluster:Access:shop of the silos is not set.",
+            "The program 'shop' may not start a drill. This requires the role operator, and Cluster:Access:shop of the silos is not set.",
             Rules("viewer").Refuse("shop", StartDrill, null));
     }
 

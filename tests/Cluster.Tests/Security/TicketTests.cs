@@ -52,7 +52,7 @@ public sealed class TicketTests : IAsyncDisposable
         AssertRefused("its issuer is not in Cluster:Tls:TrustedIssuers", Ticket.Sign(Open(_others.Issue("billing")), "production", End));
         AssertRefused("It cannot be read.", "billing");
         Assert.Contains(
-            "did not say who it is", Assert.Throws<TicketMissingException>(() => silo.Identify(null)).Message, StringComparison.Ordinal);
+            "did not identify itself", Assert.Throws<TicketMissingException>(() => silo.Identify(null)).Message, StringComparison.Ordinal);
 
         void AssertRefused(string reason, string ticket) =>
             Assert.Contains(reason, Assert.Throws<AccessDeniedException>(() => silo.Identify(ticket)).Message, StringComparison.Ordinal);
@@ -72,7 +72,7 @@ public sealed class TicketTests : IAsyncDisposable
         await billing.Registers.Get<int>("billing/total").WriteAsync(1, cancellationToken: Cancelled);
         var write = await Assert.ThrowsAsync<AccessDeniedException>(
             () => billing.Registers.Get<int>("orders/total").WriteAsync(1, cancellationToken: Cancelled).AsTask());
-        Assert.Contains("This takes the role developer or the rule registers:orders/total", write.Message, StringComparison.Ordinal);
+        Assert.Contains("This requires the role developer or the rule registers:orders/total", write.Message, StringComparison.Ordinal);
         Assert.False((await ada.Registers.Get<int>("orders/total").ReadAsync(cancellationToken: Cancelled)).Exists);
 
         var (own, other, attempts) = (billing.Registers.Get<int>("billing/total"), billing.Registers.Get<int>("orders/total"), 0);
@@ -94,7 +94,7 @@ public sealed class TicketTests : IAsyncDisposable
         await using var held = await billing.Locks.AcquireAsync("billing/1", Cancelled);
         var refused = await Assert.ThrowsAsync<AccessDeniedException>(
             () => billing.Locks.BreakAsync("billing/1", "mine", cancellationToken: Cancelled));
-        Assert.Contains("This takes the role operator or the rule locks:billing/1", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("This requires the role operator or the rule locks:billing/1", refused.Message, StringComparison.Ordinal);
         Assert.Equal(
             "ada, for grace", (await ada.Locks.BreakAsync("billing/1", "it hangs", by: "grace", cancellationToken: Cancelled))?.By);
     }

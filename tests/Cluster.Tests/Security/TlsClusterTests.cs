@@ -60,10 +60,10 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     [LongTheory]
-    [InlineData("no certificate", "it showed no certificate")]
+    [InlineData("no certificate", "it presented no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
-    [InlineData("a client's", "it is no silo's")]
+    [InlineData("a client's", "it is not a silo certificate")]
     public async Task SiloPort_ShownAnotherCertificateThanASilos_TurnsTheConnectionAway(string shown, string reason)
     {
         var silo = await StartSiloAsync();
@@ -72,12 +72,12 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.False(await IsAcceptedAsync(silo.SiloPort, certificate));
         await Eventually.TrueAsync(
             () => _log.Lines.Any(line =>
-                line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
+                line.StartsWith("Rejected a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
             reason);
     }
 
     [LongTheory]
-    [InlineData("no certificate", "it showed no certificate")]
+    [InlineData("no certificate", "it presented no certificate")]
     [InlineData("another issuer's", "its issuer is not in Cluster:Tls:TrustedIssuers")]
     [InlineData("expired", "has expired")]
     public async Task GatewayPort_ShownNoGoodCertificate_TurnsTheConnectionAway(string shown, string reason)
@@ -88,7 +88,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         Assert.False(await IsAcceptedAsync(silo.GatewayPort, certificate));
         await Eventually.TrueAsync(
             () => _log.Lines.Any(line =>
-                line.StartsWith("Turned a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
+                line.StartsWith("Rejected a connection", StringComparison.Ordinal) && line.Contains(reason, StringComparison.Ordinal)),
             reason);
     }
 

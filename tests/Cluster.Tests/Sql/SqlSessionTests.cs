@@ -56,7 +56,7 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         console.Type(Endless);
         await SqlCluster.UntilAsync(() => cluster.Running > 0, Token);
         console.Interrupt();
-        await error.WaitForAsync("Cancelled.");
+        await error.WaitForAsync("Canceled.");
         await SqlCluster.UntilAsync(() => cluster.Running == 0, Token);
 
         // What is typed when Ctrl+C comes is dropped.

@@ -62,7 +62,7 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
                 + "\"\"name\" ORDER BY 1"));
 
         var error = await Assert.ThrowsAsync<BadResultsException>(() => next.PublishAsync(3, [new("Hamburg", 2, 1, at, DayOfWeek.Friday)]));
-        Assert.Equal("The table odd \"name does not take the row: value too long for type character varying(5).", error.Message);
+        Assert.Equal("The table odd \"name rejects the row: value too long for type character varying(5).", error.Message);
         Assert.Equal(2, await next.LastPublishedAsync());
     }
 

@@ -113,7 +113,7 @@ internal sealed class SegmentSet : IDisposable
     }
 
     private static int OrThrow(int read) =>
-        read > 0 ? read : throw new EndOfStreamException("A file of the work folder was cut short by someone else.");
+        read > 0 ? read : throw new EndOfStreamException("A file in the work folder was truncated by another process.");
 
     private readonly record struct Block(byte[]? Memory, long Offset, int Length);
 }

@@ -23,12 +23,12 @@ internal sealed class DataTelemetry : IDisposable
         _meter = meters.Create(Name);
         _mapped = _meter.CreateCounter<long>("cluster.data.map.bytes", "By", "Input bytes read by finished map tasks.");
         _shuffled = _meter.CreateCounter<long>("cluster.data.shuffle.bytes", "By", "Bytes that reduce tasks of this silo fetched.");
-        _spilled = _meter.CreateCounter<long>("cluster.data.spill.bytes", "By", "Bytes of outputs that went to the work folder.");
-        _attempts = _meter.CreateCounter<long>("cluster.data.attempts", "{attempt}", "Attempts at tasks that ended, by stage and outcome.");
+        _spilled = _meter.CreateCounter<long>("cluster.data.spill.bytes", "By", "Output bytes spilled to the work folder.");
+        _attempts = _meter.CreateCounter<long>("cluster.data.attempts", "{attempt}", "Finished task attempts, by stage and outcome.");
         _jobs = _meter.CreateCounter<long>("cluster.data.jobs", "{job}", "Jobs that ended, by outcome.");
-        _taskDuration = _meter.CreateHistogram<double>("cluster.data.task.duration", "s", "How long attempts took, by stage and outcome.");
-        _jobDuration = _meter.CreateHistogram<double>("cluster.data.job.duration", "s", "How long jobs took, from acceptance to the end.");
-        _meter.CreateObservableGauge("cluster.data.block.memory", () => memory.Used, "By", "Memory that outputs take.");
+        _taskDuration = _meter.CreateHistogram<double>("cluster.data.task.duration", "s", "Task attempt duration, by stage and outcome.");
+        _jobDuration = _meter.CreateHistogram<double>("cluster.data.job.duration", "s", "Duration of jobs, from acceptance to completion.");
+        _meter.CreateObservableGauge("cluster.data.block.memory", () => memory.Used, "By", "Memory used by task outputs.");
     }
 
     public ActivitySource Activities { get; } = new(Name);

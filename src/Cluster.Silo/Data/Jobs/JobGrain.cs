@@ -166,7 +166,7 @@ internal sealed partial class JobGrain(
         if (!IsFinal)
         {
             throw new ClusterException(
-                $"The job {Id} could not be cancelled now: its silo is about to stop, or its record cannot be written. Try again.");
+                $"The job {Id} could not be canceled now: its silo is about to stop, or its record cannot be written. Try again.");
         }
     }
 

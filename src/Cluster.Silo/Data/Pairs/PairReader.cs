@@ -70,5 +70,5 @@ internal ref struct PairReader(ReadOnlySpan<byte> block)
         throw Damaged();
     }
 
-    private static InvalidDataException Damaged() => new("A block of pairs is cut short or damaged.");
+    private static InvalidDataException Damaged() => new("A block of pairs is truncated or damaged.");
 }

@@ -69,7 +69,7 @@ internal static class PipelineAssemblies
                 {
                     throw new JobCodeException(
                         nameof(JobSpec.Assembly),
-                        $"The silo itself uses another build of {plan.Assemblies[i].Name} than the program. "
+                        $"The silo itself uses a different build of {plan.Assemblies[i].Name} than the program. "
                             + $"Build both against the same one.");
                 }
             }
@@ -100,7 +100,7 @@ internal static class PipelineAssemblies
         if (found != build)
         {
             throw new JobCodeException(
-                nameof(JobSpec.Assembly), $"The assembly {path} is another build than the program that runs the pipeline. {Remedy}");
+                nameof(JobSpec.Assembly), $"The assembly {path} is a different build than the program that runs the pipeline. {Remedy}");
         }
     }
 }

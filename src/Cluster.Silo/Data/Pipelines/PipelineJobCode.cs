@@ -35,7 +35,7 @@ internal sealed class PipelineJobCode(
         {
             context?.Unload();
             throw e as JobCodeException
-                ?? new JobCodeException(nameof(JobSpec.Settings), $"The pipeline cannot be made on this silo: {e.Message}", e);
+                ?? new JobCodeException(nameof(JobSpec.Settings), $"The pipeline cannot be built on this silo: {e.Message}", e);
         }
     }
 

@@ -128,7 +128,7 @@ internal sealed class RowsResult : PipelineResult
         if (_compressed.Length > MaxBytes)
         {
             throw new ResultException(
-                $"The pipeline yields more than {MaxBytes >> 20} MiB, compressed, to the program that runs it. "
+                $"The pipeline returns more than {MaxBytes >> 20} MiB, compressed, to the program that runs it. "
                 + "Read it with ToAsyncEnumerable, ask for fewer items with Take or TopAsync, or write them to a file: "
                 + "WriteParquetAsync, WriteCsvAsync, WriteJsonAsync.");
         }

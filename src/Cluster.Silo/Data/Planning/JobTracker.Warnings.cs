@@ -22,7 +22,7 @@ internal sealed partial class JobTracker
         var more = warnings.Length - MaxWarnings;
         return more <= 0
             ? warnings
-            : warnings.Take(MaxWarnings).Append($"There are warnings of {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
+            : warnings.Take(MaxWarnings).Append($"There are warnings for {more:N0} more {(more == 1 ? "file" : "files")}.").ToArray();
     }
 
     private static string? WarningOf(InputFile file, long garbledBytes)

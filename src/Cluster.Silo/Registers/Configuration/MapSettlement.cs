@@ -72,7 +72,7 @@ internal sealed class MapSettlement(
             {
                 return MapVerdict.Wait(
                     $"The cluster has no record of which silos hold which registers, and {Join(strangers)} may hold some. Start them; "
-                        + $"if they hold none, or are gone for good, set Cluster:Registers:GivenUp to {Join(strangers)}.",
+                        + $"if they hold none, or are permanently gone, set Cluster:Registers:GivenUp to {Join(strangers)}.",
                     isLasting: false);
             }
 
@@ -95,14 +95,14 @@ internal sealed class MapSettlement(
         {
             return MapVerdict.Wait(
                 $"{Join(rivals)} hold registers of a map whose record was lost, and {Join(users)} may hold registers of the one that took "
-                    + $"its place. Start {Join(users)}; if they are gone for good, set Cluster:Registers:GivenUp to {Join(users)}.",
+                    + $"its place. Start {Join(users)}; if they are permanently gone, set Cluster:Registers:GivenUp to {Join(users)}.",
                 isLasting: false);
         }
 
         if (users.Count > 0)
             return Conflict([users, rivals]);
         if (!IsSealed(disputed))
-            return MapVerdict.Wait("It is being settled which map of registers holds.", isLasting: false);
+            return MapVerdict.Wait("The silos are determining which register map is valid.", isLasting: false);
 
         var others = Held.FindAll(map => map.Identity != disputed.Identity);
         return others.Count switch
@@ -141,7 +141,7 @@ internal sealed class MapSettlement(
         var away = map.MemberNames.Except(present.Select(silo => silo.Name), StringComparer.Ordinal).ToList();
         return MapVerdict.Wait(
             $"The record of which silos hold which registers was lost. "
-                + $"It is restored from the silos' copies when a majority of the replicas of each register is there: start {Join(away)}.",
+                + $"It is restored from the silos' copies when a majority of each register's replicas is available: start {Join(away)}.",
             isLasting: false);
     }
 
@@ -167,12 +167,12 @@ internal sealed class MapSettlement(
     private static MapVerdict NoCopy(IEnumerable<string> holders) => MapVerdict.Wait(
         $"{Join(holders)} have registers on their disks, but the record of which silos hold which is gone, and they have no copy of it. "
             + $"Restore the database of the grain storage named Default; "
-            + $"or, to give the registers up, stop the silos, delete their register folders and start them again.",
+            + $"or, to discard the registers, stop the silos, delete their register folders and start them again.",
         isLasting: true);
 
     private static MapVerdict Conflict(IEnumerable<IEnumerable<string>> holders) => MapVerdict.Wait(
         $"These silos hold registers of different maps, since the record of one was lost: {string.Join("; ", holders.Select(Join))}. "
-            + $"Decide whose registers to give up, stop these silos, delete their register folders and start them again.",
+            + $"Decide whose registers to discard, stop these silos, delete their register folders and start them again.",
         isLasting: true);
 
     private static string Join(IEnumerable<string> names) => string.Join(", ", names);

@@ -62,8 +62,8 @@ internal sealed class RegisterConfigurations(
             {
                 Stop();
                 Note(new RegisterProblem(
-                    $"{string.Join(", ", map.Rivals)} came with registers of another map. "
-                        + $"Registers are served again when it is settled which map holds.",
+                    $"{string.Join(", ", map.Rivals)} joined with registers of another map. "
+                        + $"Registers are served again when the conflict is resolved.",
                     IsLasting: false));
             }
 
@@ -149,8 +149,8 @@ internal sealed class RegisterConfigurations(
         if (!map.IsFor(IsVacant(), kept?.Identity, replicas.Replicas.Epochs))
         {
             return new RegisterProblem(
-                $"This silo holds registers of another map than the cluster's, which was founded without them. "
-                    + $"{MapSettlement.StartOthers(kept)}, or give its registers up: stop it, delete {replicas.Folder} and start it again.",
+                $"This silo holds registers of another map than the cluster's, which was created without them. "
+                    + $"{MapSettlement.StartOthers(kept)}, or discard its registers: stop it, delete {replicas.Folder} and start it again.",
                 IsLasting: !map.IsDisputed);
         }
 

@@ -53,7 +53,7 @@ internal sealed class PartitionDrillGrain(
         if (!cuts.AreDrillsAllowed)
             return "This cluster does not allow drills; Cluster:Registers:AllowDrills set to true on its silos allows them.";
         if (_run is { IsOver: false })
-            return "A partition drill is under way; wait for its end.";
+            return "A partition drill is in progress; wait for it to finish.";
         if (cutOff.Except(silos).FirstOrDefault() is { } unknown)
             return $"There is no silo {unknown} now; there are {string.Join(", ", silos)}.";
         return cutOff.Count == 0 || cutOff.Count == silos.Count

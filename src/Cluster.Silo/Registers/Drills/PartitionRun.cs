@@ -176,7 +176,7 @@ internal sealed class PartitionRun(
         {
             if (Now - _healedAt > AgreeWithin)
                 throw new TimeoutException(
-                    $"The silos did not converge within {AgreeWithin.TotalSeconds:0} s of the healing.");
+                    $"The silos did not converge within {AgreeWithin.TotalSeconds:0} s after the partition healed.");
             await Task.Delay(OperationInterval / 5, time, stopping);
         }
     }

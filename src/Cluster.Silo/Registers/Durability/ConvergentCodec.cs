@@ -245,7 +245,7 @@ internal static class ConvergentCodec
         }
         catch (EndOfStreamException exception)
         {
-            throw new FormatException("A convergent state is cut short.", exception);
+            throw new FormatException("A convergent state is truncated.", exception);
         }
     }
 }

@@ -148,7 +148,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
             if (first.Durable.IsCompletedSuccessfully)
                 _durable = _appends.Dequeue().Through;
             else
-                _failure = first.Durable.Exception?.InnerException ?? new OperationCanceledException("An append was cancelled.");
+                _failure = first.Durable.Exception?.InnerException ?? new OperationCanceledException("An append was canceled.");
         }
 
         return _failure is null
@@ -225,6 +225,6 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         }
 
         throw new InvalidOperationException(
-            $"The replica of shard {shard} speaks of change {through}, and only {_appended} were appended.");
+            $"The replica of shard {shard} refers to change {through}, but only {_appended} were appended.");
     }
 }

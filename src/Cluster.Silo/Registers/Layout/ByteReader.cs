@@ -65,5 +65,5 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return taken;
     }
 
-    private static FormatException CutShort(int count, int left) => new($"It is cut short: {count} bytes were to follow, and {left} do.");
+    private static FormatException CutShort(int count, int left) => new($"Truncated data: expected {count} bytes, but found {left}.");
 }

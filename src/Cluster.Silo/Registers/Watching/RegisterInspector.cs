@@ -47,7 +47,7 @@ internal sealed class RegisterInspector(
         return found.Length > 0 || isCertain
             ? found
             : throw new QuorumUnreachableException(
-                $"Too few replicas answered to tell whether there is a register '{name}'.", mayHaveTakenEffect: false);
+                $"Too few replicas answered to determine whether there is a register '{name}'.", mayHaveTakenEffect: false);
     }
 
     public async Task<RegisterStatistics> StatisticsAsync() =>

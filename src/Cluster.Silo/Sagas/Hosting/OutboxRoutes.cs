@@ -31,7 +31,7 @@ internal sealed class OutboxRoutes
         return _routes.TryGetValue(message.GetType(), out var route)
             ? route.HandleAsync(_services, message, key, cancellationToken)
             : throw new ClusterException(
-                $"No handler takes messages of type {message.GetType().FullName} at this silo: "
+                $"No handler accepts messages of type {message.GetType().FullName} at this silo: "
                 + $"register a handler with siloBuilder.AddOutboxHandler<{message.GetType().Name}, ...>().");
     }
 }

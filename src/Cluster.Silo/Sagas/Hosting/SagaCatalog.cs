@@ -61,11 +61,11 @@ internal sealed class SagaCatalog
     {
         if (!_sagas.TryGetValue(record.Kind, out var versions))
             return (null,
-                $"No saga '{record.Kind}' is registered at the silo that is to drive it. Register it with siloBuilder.AddSaga<...>().");
+                $"No saga '{record.Kind}' is registered at the silo that drives it. Register it with siloBuilder.AddSaga<...>().");
         if (!versions.TryGetValue(record.Version, out var definition))
         {
             return (null,
-                $"The saga runs under version {record.Version} of '{record.Kind}', and the silo that is to drive it knows version "
+                $"The saga runs under version {record.Version} of '{record.Kind}', and the silo that drives it knows version "
                 + $"{string.Join(", ", versions.Keys)} only. "
                     + "Register the class of that version as well, until its last saga has ended.");
         }
@@ -142,7 +142,7 @@ internal sealed class SagaCatalog
     {
         if (ancestors.Contains(saga))
         {
-            throw new ClusterException($"The saga '{saga.Name}' is its own descendant, so it would start child sagas without end.");
+            throw new ClusterException($"The saga '{saga.Name}' is its own descendant, so it would start child sagas endlessly.");
         }
 
         foreach (var child in saga.Steps.Select(step => step.Child).OfType<DefinedChild>())

@@ -148,7 +148,7 @@ internal sealed partial class SagaGrain
         List<byte[]> pending = [.. driver.Wanted.Outbox.Concat(messages).Select(message => message.Content)];
         var bytes = TypedValue.LengthOf(data) + pending.Sum(content => TypedValue.LengthOf(content));
         if (bytes > MaxBytes)
-            return $"The saga's state and messages have at most {MaxBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
+            return $"The saga's state and messages may have at most {MaxBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
         if (pending.Sum(content => content.Length - TypedValue.LengthOf(content)) > MaxDescriptionBytes)
         {
             // Hundreds of small messages are within the limit, but would not fit into the register with their descriptions.
@@ -246,7 +246,7 @@ internal sealed partial class SagaGrain
             services.Telemetry.Delivered(taken: false);
             Post(() =>
             {
-                _messageErrors[message.Key] = Short($"A message waits to be taken: {e.Message}");
+                _messageErrors[message.Key] = Short($"A message is awaiting delivery: {e.Message}");
                 Changed();
             });
             await deadline.CancelAsync();

@@ -65,7 +65,7 @@ internal sealed partial class SagaGrain
             if ((_driver?.Wanted ?? Known) is not { } record)
             {
                 DeactivateIfUnknown();
-                throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
+                throw new SagaNotFoundException($"The cluster has no saga {Id}.");
             }
 
             var refusal = decide(record);

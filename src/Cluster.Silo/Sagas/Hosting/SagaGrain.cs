@@ -137,7 +137,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     {
         await LoadAsync(cancellationToken);
         if (Known is null && _driver is null)
-            throw new SagaNotFoundException($"The cluster knows no saga {Id}.");
+            throw new SagaNotFoundException($"The cluster has no saga {Id}.");
         if (_driver is not { IsPaused: false })
             throw new SagaInterventionException(_problem is null
                 ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}."
@@ -146,7 +146,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             await DurableAsync(cancellationToken);
         var driver = _driver
             ?? throw new SagaInterventionException(
-                $"The saga {Id} is just being taken over by another silo. Nothing was changed; try again.");
+                $"The saga {Id} is being taken over by another silo. Nothing was changed; try again.");
         var error = order.Action switch
         {
             SagaAction.Retry => driver.Retry(order.Step, order.By, order.Reason, Now),

@@ -48,7 +48,7 @@ internal sealed class SagaIndex
         var page = Array.FindIndex(_pages, 0, Pages, page => page.Count < PageEntries);
         if (page < 0)
             throw new ClusterException(
-                $"{Pages * PageEntries:N0} sagas of this shard (1 of {SagaShards.Count}) are under way, as many as it can list. "
+                $"{Pages * PageEntries:N0} sagas of this shard (1 of {SagaShards.Count}) are in progress, which is its limit. "
                 + $"Start this one when others have ended.");
         _pages[page].Add(entry.Id, entry);
         if (!isUsedAgain)

@@ -28,15 +28,15 @@ internal sealed class SagaTelemetry : IDisposable
         _attempts = _meter.CreateCounter<long>(
             "cluster.sagas.attempts", "{attempt}", "Attempts of steps, by kind, step, operation and outcome.");
         _takeovers = _meter.CreateCounter<long>(
-            "cluster.sagas.takeovers", "{saga}", "Sagas that this silo took over from another, or from its own past.");
+            "cluster.sagas.takeovers", "{saga}", "Sagas that this silo took over from another silo or resumed after a restart.");
         _messages = _meter.CreateCounter<long>(
-            "cluster.sagas.messages", "{message}", "Messages of sagas that were handed over, by outcome.");
+            "cluster.sagas.messages", "{message}", "Deliveries of saga messages, by outcome.");
         _meter.CreateObservableUpDownCounter(
             "cluster.sagas.driven", () => Volatile.Read(ref _driven), "{saga}", "Sagas that this silo drives now.");
         _duration = _meter.CreateHistogram<double>(
-            "cluster.sagas.duration", "s", "How long sagas took, from acceptance to the end, by kind and outcome.");
+            "cluster.sagas.duration", "s", "Duration of sagas, from acceptance to completion, by kind and outcome.");
         _attemptDuration = _meter.CreateHistogram<double>(
-            "cluster.sagas.attempt.duration", "s", "How long attempts of steps took, by kind, step and outcome.");
+            "cluster.sagas.attempt.duration", "s", "Duration of step attempts, by kind, step and outcome.");
     }
 
     public ActivitySource Activities { get; } = new(Name);

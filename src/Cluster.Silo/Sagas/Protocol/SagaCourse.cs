@@ -55,7 +55,7 @@ internal static class SagaCourse
         for (var step = 0; step < record.Steps.Count; step++)
         {
             if (record.Steps[step].IsAsleep && !(record.Steps[step].AwaitsChild && rules.AwaitsChildren))
-                record = record.EndWait(step, SagaStepState.Refused, "The saga turned back while this step waited.", now);
+                record = record.EndWait(step, SagaStepState.Refused, "The saga began compensating while this step was waiting.", now);
         }
 
         var running = Where(record, state => state == SagaStepState.Running);
@@ -71,7 +71,7 @@ internal static class SagaCourse
                     old => old with
                     {
                         State = SagaStepState.Failed,
-                        Error = old.Error ?? "The saga turned back before it was known how this step ended.",
+                        Error = old.Error ?? "The saga began compensating before this step's outcome was known.",
                     },
                     now)
                 : record.With(step, old => old with { State = SagaStepState.Waiting, StartedAt = null });

@@ -18,7 +18,7 @@ internal sealed partial class SagaDriver
             return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
         if (steps.Count == 0)
             return name is null
-                ? "No step is under way: there is nothing to retry."
+                ? "No step is in progress: there is nothing to retry."
                 : $"The step '{name}' is {Words(name)}: only one that is running or being compensated can be retried.";
         Note("retry", name, by, reason, now);
         foreach (var step in steps)
@@ -50,7 +50,7 @@ internal sealed partial class SagaDriver
     public string? Cancel(string by, string reason, DateTimeOffset now)
     {
         if (_wanted.State != SagaState.Running)
-            return $"The saga is {_wanted.State.ToString().ToLowerInvariant()}: only one that is running can be cancelled.";
+            return $"The saga is {_wanted.State.ToString().ToLowerInvariant()}: only one that is running can be canceled.";
         for (var step = 0; step < _wanted.Steps.Count; step++)
         {
             if (_plan.MustSucceed(step) && _wanted.Steps[step].State != SagaStepState.Waiting)
@@ -58,7 +58,7 @@ internal sealed partial class SagaDriver
                     + $"it can only continue. Skip the steps that cannot succeed.";
         }
 
-        _wanted = _wanted with { State = SagaState.Compensating, Failure = $"Cancelled by {by}: {reason}" };
+        _wanted = _wanted with { State = SagaState.Compensating, Failure = $"Canceled by {by}: {reason}" };
         Note("cancel", null, by, reason, now);
         return null;
     }

@@ -22,7 +22,7 @@ internal sealed partial class SagaDriver
         {
             var order = $"Terminated by {by}: {Sentence(reason)}";
             Interrupt(order, now);
-            var cause = _wanted.Failure is { } failure ? $" It was turning back: {failure}" : "";
+            var cause = _wanted.Failure is { } failure ? $" It was compensating: {failure}" : "";
             _wanted = _wanted with { State = SagaState.Terminated, EndedAt = now, Failure = $"{order} {Remains()}{dropped}{cause}" };
         }
 

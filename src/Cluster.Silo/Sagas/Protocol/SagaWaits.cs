@@ -46,12 +46,12 @@ internal static class SagaWaits
         if ((waiting.HasTimedOut || record.Steps[step].IsOverdue) && rules.RefusesLateSignals)
             return (record, $"The signal '{signal.Name}' comes too late: its wait timed out at {Text(waiting.DueAt!.Value)}.");
         if (record.State != SagaState.Running)
-            return (record, record.IsFinal ? record.EndedText : $"The saga is turning back and takes no more signals. {record.Failure}");
+            return (record, record.IsFinal ? record.EndedText : $"The saga is compensating and accepts no more signals. {record.Failure}");
         if (waiting.State == SagaStepState.Skipped)
             return (record, $"The saga does not wait for '{signal.Name}' any more: an operator skipped that step.");
         var changed = record.With(step, old => old.WithSignal(signal, isUnchecked));
         if (changed.Steps.Sum(Bytes) is > SagaPayload.MaxBytes and var bytes)
-            return (record, $"The signals of a saga have at most {SagaPayload.MaxBytes:N0} bytes together; this one makes it {bytes:N0}.");
+            return (record, $"A saga's signals may have at most {SagaPayload.MaxBytes:N0} bytes together; this one makes it {bytes:N0}.");
         var isKept = rules.KeepsEarlySignals || waiting.State != SagaStepState.Waiting;
         return (isKept ? changed : record, null);
     }

@@ -275,7 +275,7 @@ internal sealed class StreamGrain(
                 $"The stream {Name} has another pipeline, and this one would drop: "
                 + $"{string.Join("; ", change.Dropped.Select(piece => piece.Title))}. "
                 + string.Concat(change.Differences.Select(difference => $"{difference} "))
-                + "If that is meant, call PlanUpgradeAsync and ApplyAsync. Otherwise choose another name.");
+                + "If that is intended, call PlanUpgradeAsync and ApplyAsync. Otherwise choose another name.");
         }
 
         while (IsRunning)

@@ -42,7 +42,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
                 }
                 catch (JsonException e)
                 {
-                    throw new ArgumentException($"Event {i + 1} does not fit the stream {stream}, so no event was taken. {e.Message}");
+                    throw new ArgumentException($"Event {i + 1} does not fit the stream {stream}, so no event was accepted. {e.Message}");
                 }
             }
 
@@ -72,7 +72,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
         return inputs.FindAll(source => input is null || source.Item.Name == input) is [var only]
             ? only
             : throw new ArgumentException(inputs.Count == 0
-                ? $"The stream {plan.Name} takes no pushed events. Begin it with From(new PushedEvents<T>()), or follow_pushed."
+                ? $"The stream {plan.Name} accepts no pushed events. Begin it with From(new PushedEvents<T>()), or follow_pushed."
                 : $"Name one of the inputs of the stream {plan.Name}: {string.Join(", ", inputs.Select(source => source.Item.Name))}.");
     }
 }

@@ -36,7 +36,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         var grant = $"GRANT SELECT, INSERT, UPDATE ON {Table} TO {found[1]}";
         if (found[0] is false)
         {
-            throw new ResultException($"The user may not use the table in which streams note their epochs. Let its owner run: {grant}");
+            throw new ResultException($"The user may not use the table in which streams record their epochs. Let its owner run: {grant}");
         }
 
         try
@@ -54,7 +54,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
         catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.InsufficientPrivilege or PostgresErrorCodes.InvalidSchemaName)
         {
             throw new ResultException(
-                $"The user may not create the table in which streams note their epochs. Let the schema's owner run: {Create}; {grant}", e);
+                $"The user may not create the table that records stream epochs. Let the schema's owner run: {Create}; {grant}", e);
         }
     }
 

@@ -41,7 +41,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         }
         catch (PostgresException e)
         {
-            throw new ResultException($"The table {table.Table} does not take the results: {Reason(e)}{Remedy(e)}", e);
+            throw new ResultException($"The table {table.Table} rejects the results: {Reason(e)}{Remedy(e)}", e);
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         catch (PostgresException e) when (e.SqlState is ['2' or '4', '2' or '3', ..])
         {
             // The table lacks a column, an index or a privilege, or a foreign key holds a row.
-            throw new ResultException($"The table {table.Table} does not take epoch {epoch} of {output}: {Reason(e)}{Remedy(e)}", e);
+            throw new ResultException($"The table {table.Table} rejects epoch {epoch} of {output}: {Reason(e)}{Remedy(e)}", e);
         }
 
         await transaction.CommitAsync(cancellationToken);
@@ -135,7 +135,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
             }
         }
 
-        var refusal = $"The table {table.Table} does not take the row:";
+        var refusal = $"The table {table.Table} rejects the row:";
         var refused = new SortedDictionary<int, string>(rows.Where(row => !row.IsText)
             .ToDictionary(row => row.Index, _ => $"{refusal} text cannot hold NUL or half a surrogate pair."));
         foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsPerStatement))

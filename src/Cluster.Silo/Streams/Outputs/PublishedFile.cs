@@ -41,7 +41,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         if (!Path.IsPathFullyQualified(path))
         {
             throw new ResultException(
-                $"The output '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
+                $"The output '{path}' is not an absolute path. Silos have their own working directories, so specify the full path.");
         }
 
         ForgetRecent();
@@ -118,7 +118,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         0 => true,
         var length when length >= _mark!.Length => HasHole(file),
         var length => throw new ResultException(
-            $"The output {path} has {length:N0} bytes, and {_mark.Length:N0} were written to it: somebody has changed it. "
+            $"The output {path} has {length:N0} bytes, and {_mark.Length:N0} were written to it: another program has changed it. "
             + "Move it away, and the stream continues in a new file."),
     };
 
@@ -270,7 +270,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
     private ResultException Taken(Mark other) => new(
         $"The output {path} belongs to the stream output {other.Output}. Name another file. "
-        + $"If that stream is gone for good, delete {PathOf(other)} and move the file away.");
+        + $"If that stream is permanently gone, delete {PathOf(other)} and move the file away.");
 
     private ResultException Unwritable(Exception e) =>
         new($"The output {path} cannot be written: {e.Message} The silo's user needs to write to its folder, too.", e);

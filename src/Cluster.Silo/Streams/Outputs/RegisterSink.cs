@@ -73,7 +73,7 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
         }
         catch (ArgumentException e)
         {
-            return $"No register takes the result: {e.Message}";
+            return $"The result cannot be written to a register: {e.Message}";
         }
     }
 }

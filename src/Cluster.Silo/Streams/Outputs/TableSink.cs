@@ -65,7 +65,7 @@ internal sealed class TableSink<T>(
             }
             catch (TableException e)
             {
-                refused[i] = $"The table {sink.Table} does not take the row. {e.Message}";
+                refused[i] = $"The table {sink.Table} rejects the row. {e.Message}";
             }
         }
 

@@ -242,7 +242,7 @@ internal sealed partial class ParticipantHost
         {
             throw new InvalidOperationException(
                 $"{type.Name} keeps transactional state and must be marked [Reentrant]: "
-                + $"while one call waits for a lock, calls of the transaction that holds it must be let in.");
+                + $"while one call waits for a lock, calls of the transaction that holds it must be able to run.");
         }
 
         _isChecked = true;

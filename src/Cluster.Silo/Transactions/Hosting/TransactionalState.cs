@@ -22,7 +22,7 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         _host = participants.Of(contexts.GrainContext
-            ?? throw new InvalidOperationException("Transactional state belongs to a grain: take it in a grain's constructor."));
+            ?? throw new InvalidOperationException("Transactional state belongs to a grain: inject it into a grain's constructor."));
         (_name, _serializer) = (name, serializer);
         _host.Declare(name);
     }
@@ -66,7 +66,7 @@ internal sealed class TransactionalState<T> : ITransactionalState<T>
     internal static byte[] Check(byte[] value, string name) => TypedValue.LengthOf(value) <= ClusterTransactions.MaxStateBytes
         ? value
         : throw new ArgumentException(
-            $"A transactional state has at most {ClusterTransactions.MaxStateBytes:N0} bytes when it is serialized; "
+            $"A transactional state may have at most {ClusterTransactions.MaxStateBytes:N0} bytes when it is serialized; "
                 + $"'{name}' would have {TypedValue.LengthOf(value):N0}.",
             nameof(value));
 }

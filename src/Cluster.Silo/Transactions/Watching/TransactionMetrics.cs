@@ -24,12 +24,12 @@ internal sealed class TransactionMetrics : IDisposable
         Now(
             "cluster.transactions.prepared",
             "{promise}",
-            "Promises to commit of this silo's participants that are not decided there yet.",
+            "Prepared transactions at this silo's participants that are awaiting a decision.",
             s => s.Prepared);
         Now(
             "cluster.transactions.in_doubt",
             "{promise}",
-            "Of these, those of which nothing was heard for so long that the others are asked.",
+            "Prepared transactions whose decision is overdue, so that the other participants are queried.",
             s => s.InDoubt);
 
         void Now(string name, string unit, string description, Func<TransactionStatistics, int> what) =>

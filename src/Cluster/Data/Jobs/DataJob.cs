@@ -67,7 +67,7 @@ public sealed class DataJob
             if (status.IsFinal)
             {
                 return status.Result ?? throw new JobFailedException(
-                    status.State == JobState.Cancelled ? $"The job {Id} was cancelled." : $"The job {Id} failed: {status.Error}");
+                    status.State == JobState.Cancelled ? $"The job {Id} was canceled." : $"The job {Id} failed: {status.Error}");
             }
         }
 
@@ -78,5 +78,5 @@ public sealed class DataJob
         await Grain.GetStatusAsync(wait, cancellationToken).ConfigureAwait(false) ?? throw NotFound();
 
     private JobNotFoundException NotFound() =>
-        new($"The cluster knows no job {Id}. It remembers the last jobs only (Cluster:Data:RememberedJobs).");
+        new($"The cluster has no job {Id}. It remembers the last jobs only (Cluster:Data:RememberedJobs).");
 }

@@ -51,7 +51,7 @@ internal static class JobOptionsValidation
         Check(
             options.Partitions is null or (>= 1 and <= MaxPartitions),
             nameof(options.Partitions),
-            $"Partitions is {options.Partitions}; it must be 1 to {MaxPartitions:N0}, or null for two a silo.");
+            $"Partitions is {options.Partitions}; it must be 1 to {MaxPartitions:N0}, or null for two per silo.");
         CheckEncoding(options.Encoding, nameof(options.Encoding));
         switch (options)
         {
@@ -94,7 +94,7 @@ internal static class JobOptionsValidation
     };
 
     private static void CheckPath(string? path, string option) =>
-        Check(IsAbsolute(path), option, $"The path '{path}' must be absolute, since silos have working directories of their own.");
+        Check(IsAbsolute(path), option, $"The path '{path}' must be absolute, since silos have their own working directories.");
 
     private static void CheckEncoding(string? encoding, string option) => Check(
         encoding is null || TextEncodings.Find(encoding) is not null,

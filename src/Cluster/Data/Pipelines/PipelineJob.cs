@@ -14,7 +14,7 @@ internal static class PipelineJob
     {
         var result = await RunAsync(data, node, null, null, false, cancellationToken).ConfigureAwait(false);
         return Unpack<T>(result.Rows
-            ?? throw new JobFailedException("The silos have run the pipeline without yielding its items: they are of an earlier version."));
+            ?? throw new JobFailedException("The silos have run the pipeline without returning its items: they run an earlier version."));
     }
 
     public static async IAsyncEnumerable<T> EnumerateAsync<T>(

@@ -53,7 +53,7 @@ internal static class Builds
 
     public const int MaxBytes = 256 << 20;
 
-    public const string OldSilos = "Some silos are of a version that takes no uploads. Update them.";
+    public const string OldSilos = "Some silos run a version that does not support uploads. Update them.";
 
     private const string Mark = "@sha256:";
 

@@ -50,7 +50,7 @@ internal sealed class FileLockHandle : FencedLockHandle
             {
                 if (!await Task.Run(_grant.Renew).ConfigureAwait(false))
                 {
-                    await LoseAsync("somebody else has it").ConfigureAwait(false);
+                    await LoseAsync("another process holds it").ConfigureAwait(false);
                     return;
                 }
             }
@@ -66,7 +66,7 @@ internal sealed class FileLockHandle : FencedLockHandle
         if (_grant.IsHeld)
             _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
         else
-            _ = LoseAsync("its lease has ended");
+            _ = LoseAsync("its lease has expired");
     }
 
     private async Task LoseAsync(string why)

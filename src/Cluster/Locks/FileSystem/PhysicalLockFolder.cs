@@ -35,10 +35,10 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
 
         throw new ClusterException(
             $"The folder {_path} of the lock {name} has no state file (TOKEN.free or TOKEN.held.LEASE). "
-            + $"Somebody deleted it; "
+            + $"It was deleted; "
                 +
-            "put it back with a token no smaller than the newest that was given, or delete the folder if what the lock "
-            + "guards may start over.");
+            "put it back with a token no smaller than the newest that was issued, or delete the folder if the protected "
+            + "resource can be reset.");
     }
 
     public bool TryReplace(FileLockState from, FileLockState to)

@@ -8,7 +8,7 @@ namespace Cluster.Locks.Local;
 [SuppressMessage(
     "Design",
     "CA1063:Implement IDisposable correctly",
-    Justification = "There is no finalizer: a lock is let go of by its holder, or by the holder's end.")]
+    Justification = "There is no finalizer: a lock is released by its holder, or when the holder exits.")]
 [SuppressMessage("Usage", "CA1816:Dispose methods should call SuppressFinalize", Justification = "There is no finalizer.")]
 internal abstract class FencedLockHandle(string name, long token, LocalTurn turn) : IFencedLockHandle
 {

@@ -33,7 +33,7 @@ public sealed class ClusterBarrier
                 $"The name of a barrier may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
         if (participants is < 1 or > MaxParticipants)
             throw new ArgumentOutOfRangeException(
-                nameof(participants), participants, $"A barrier has 1 to {MaxParticipants} participants.");
+                nameof(participants), participants, $"A barrier must have 1 to {MaxParticipants} participants.");
         _session = session;
         Name = name;
         Participants = participants;

@@ -37,7 +37,7 @@ public sealed class ClusterCountDownLatch
     public async Task<bool> TrySetCountAsync(int count, CancellationToken cancellationToken = default)
     {
         if (count is < 1 or > MaxCount)
-            throw new ArgumentOutOfRangeException(nameof(count), count, $"The count of a latch is 1 to {MaxCount}.");
+            throw new ArgumentOutOfRangeException(nameof(count), count, $"The count of a latch must be 1 to {MaxCount}.");
         return await Grain.TrySetCountAsync(Guid.NewGuid(), count).WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
@@ -74,6 +74,6 @@ public sealed class ClusterCountDownLatch
     public async Task WaitAsync(TimeSpan? timeout = null, CancellationToken cancellationToken = default)
     {
         if (!await TryWaitAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false))
-            throw new TimeoutException($"The latch {Name} is not at zero within {timeout}.");
+            throw new TimeoutException($"The latch {Name} did not reach zero within {timeout}.");
     }
 }

@@ -7,7 +7,7 @@ internal static class LockErrors
     public static ClusterException Refused(LockTerms terms, LockReason reason, string? detail) => reason switch
     {
         LockReason.LimitDiffers => new LockRefusedException(
-            $"A permit of a semaphore with a limit of {terms.Limit} was asked for, but {detail}. "
+            $"A permit of a semaphore with a limit of {terms.Limit} was requested, but {detail}. "
             + $"All users of a semaphore must agree on its limit."),
         LockReason.Deadlock => new DeadlockException(
             $"{Subject(terms)} was not granted, because that would complete a deadlock: {detail}. "

@@ -23,7 +23,7 @@ internal sealed partial class LockSession
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > LongestTimeout))
             throw new ArgumentOutOfRangeException(
-                nameof(timeout), timeout, "A timeout is zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
+                nameof(timeout), timeout, "A timeout must be zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
     }
 
     /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>.</exception>

@@ -13,10 +13,10 @@ internal static class LockTelemetry
     private static readonly Meter Meter = new(Name);
 
     private static readonly Histogram<double> AcquireDuration = Meter.CreateHistogram<double>(
-        "cluster.locks.acquire.duration", "s", "From asking for a lock to having it or not, by mode and outcome.");
+        "cluster.locks.acquire.duration", "s", "Duration of lock requests, by mode and outcome.");
 
     private static readonly Histogram<double> HoldDuration = Meter.CreateHistogram<double>(
-        "cluster.locks.hold.duration", "s", "From having a lock to its end, by mode and end.");
+        "cluster.locks.hold.duration", "s", "Time that locks were held, by mode and end.");
 
     private static readonly Counter<long> LostLocks = Meter.CreateCounter<long>(
         "cluster.locks.lost", "{lock}", "Locks that were lost while they were held, by reason.");

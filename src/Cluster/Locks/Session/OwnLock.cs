@@ -38,7 +38,7 @@ internal sealed class OwnLock(
         {
             throw LockErrors.Refused(
                 terms, LockReason.Deadlock,
-                    $"{owner} asked for it in mode {mode}, which its own holding in mode {_claim.Mode} keeps it from");
+                    $"{owner} requested it in mode {mode} while already holding it in the conflicting mode {_claim.Mode}");
         }
 
         return NewHandle(_claim);
@@ -125,7 +125,7 @@ internal sealed class OwnLock(
         Forget();
         foreach (var handle in _handles)
             handle.MarkLost(reason, detail);
-        _upgrade?.TrySetException(new LeaseLostException($"The lock {terms.Name} was lost while it was to be upgraded."));
+        _upgrade?.TrySetException(new LeaseLostException($"The lock {terms.Name} was lost during its upgrade."));
     }
 
     void IClaimListener.Wanted(Claim claim) => _isWanted = true;

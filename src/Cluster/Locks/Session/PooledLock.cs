@@ -10,7 +10,7 @@ namespace Cluster.Locks.Session;
 /// until another process requests it. Used only under the shard's lock.
 /// </summary>
 [SuppressMessage(
-    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The handle is its user's to dispose of.")]
+    "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The caller disposes of the handle.")]
 internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimListener, ILockOwner
 {
     private const int FirstTokens = 64;

@@ -27,7 +27,7 @@ internal static unsafe class LinuxCalls
         Architecture.X64 => 202,
         Architecture.Arm64 or Architecture.RiscV64 or Architecture.LoongArch64 => 98,
         var other => throw new PlatformNotSupportedException(
-            $"Locks in shared memory do not know the system calls of {other}; use FileSystemLocks there."),
+            $"Locks in shared memory do not support the system calls of {other}; use FileSystemLocks there."),
     };
 
     /// <summary>Locks one byte exclusively. Returns false if it is already locked.</summary>

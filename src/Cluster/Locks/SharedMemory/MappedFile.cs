@@ -26,7 +26,7 @@ internal sealed unsafe class MappedFile : SharedWords, IDisposable
             stream.Dispose();
             throw new ClusterException(
                 $"{path} has {length} bytes where {words * WordSize} were expected: "
-                + $"it is not of this program, or of another version of it.");
+                + $"it belongs to another program or version.");
         }
 
         _file = MemoryMappedFile.CreateFromFile(

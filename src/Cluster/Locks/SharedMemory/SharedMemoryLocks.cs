@@ -42,7 +42,7 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(folder);
         if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess)
-            throw new PlatformNotSupportedException("Locks in shared memory need Linux with 64 bits; use FileSystemLocks elsewhere.");
+            throw new PlatformNotSupportedException("Locks in shared memory need 64-bit Linux; use FileSystemLocks elsewhere.");
         Folder = Path.GetFullPath(folder);
         Directory.CreateDirectory(Folder);
         if (new DriveInfo(Folder).DriveFormat is var type && SharedFileSystems.Include(type))

@@ -16,10 +16,10 @@ internal static class RegisterTelemetry
     private static readonly Meter Meter = new(Name);
 
     private static readonly Histogram<double> OperationDuration = Meter.CreateHistogram<double>(
-        "cluster.registers.operation.duration", "s", "From calling to being answered, by operation, level and outcome.");
+        "cluster.registers.operation.duration", "s", "Duration of register operations, by operation, level and outcome.");
 
     private static readonly Histogram<double> ReadStaleness = Meter.CreateHistogram<double>(
-        "cluster.registers.staleness", "s", "How old what was read may have been, of reads that were told, by level.");
+        "cluster.registers.staleness", "s", "Maximum staleness of the reads that report one, by level.");
 
     public static bool IsObserved => OperationDuration.Enabled || ReadStaleness.Enabled || Activities.HasListeners();
 

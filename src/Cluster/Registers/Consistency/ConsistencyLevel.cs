@@ -60,7 +60,7 @@ public sealed record ConsistencyLevel
     /// </remarks>
     public static ConsistencyLevel BoundedStaleness(TimeSpan maxAge) => maxAge >= TimeSpan.Zero
         ? new(ConsistencyKind.BoundedStaleness) { MaxAge = maxAge }
-        : throw new ArgumentOutOfRangeException(nameof(maxAge), maxAge, "A bound on staleness is zero or more.");
+        : throw new ArgumentOutOfRangeException(nameof(maxAge), maxAge, "A bound on staleness must be zero or more.");
 
     /// <summary>
     /// Creates a level whose reads return a strong value that misses at most <paramref name="maxVersions"/> of the strong writes

@@ -31,10 +31,10 @@ public sealed record ObservedTarget
     internal void Validate()
     {
         if (MaxStaleness < TimeSpan.Zero)
-            throw new ArgumentException($"A staleness is zero or more; this one is {MaxStaleness}.");
+            throw new ArgumentException($"A staleness must be zero or more; this one is {MaxStaleness}.");
         if (Confidence is not (> 0 and <= 1) || LatencyConfidence is not (> 0 and <= 1))
-            throw new ArgumentException($"A confidence is above 0 and at most 1; these are {Confidence} and {LatencyConfidence}.");
+            throw new ArgumentException($"A confidence must be above 0 and at most 1; these are {Confidence} and {LatencyConfidence}.");
         if (ReadLatency <= TimeSpan.Zero || WriteLatency <= TimeSpan.Zero)
-            throw new ArgumentException("A latency is longer than zero, or null where it does not matter.");
+            throw new ArgumentException("A latency must be longer than zero, or null where it does not matter.");
     }
 }

@@ -94,7 +94,7 @@ internal sealed class SessionToken
         }
         catch (EndOfStreamException exception)
         {
-            throw new FormatException("The session token is cut short.", exception);
+            throw new FormatException("The session token is truncated.", exception);
         }
     }
 

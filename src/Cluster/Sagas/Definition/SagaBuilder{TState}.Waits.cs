@@ -169,5 +169,5 @@ public sealed partial class SagaBuilder<TState>
 
     private TimeSpan CheckDuration(string name, TimeSpan duration) => duration >= TimeSpan.Zero && duration.TotalDays <= MaxWaitDays
         ? duration
-        : throw new ArgumentException($"Saga '{_name}': '{name}' cannot wait for {duration}. A wait is between zero and 100 years.");
+        : throw new ArgumentException($"Saga '{_name}': '{name}' cannot wait for {duration}. A wait must be between zero and 100 years.");
 }

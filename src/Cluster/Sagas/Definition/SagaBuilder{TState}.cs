@@ -99,7 +99,7 @@ public sealed partial class SagaBuilder<TState>
         ArgumentNullException.ThrowIfNull(cancel);
         if (_pivot is not null)
             throw new ArgumentException(
-                $"Saga '{_name}': the branch '{name}' comes after the pivot, where nothing can be cancelled.", nameof(name));
+                $"Saga '{_name}': the branch '{name}' comes after the pivot, where nothing can be canceled.", nameof(name));
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, attempt, cancel, configure));
         _confirmations.Add(Defined(stage, $"{name}.confirm", name, SagaOperation.Confirm, confirm, null, configure));
     }

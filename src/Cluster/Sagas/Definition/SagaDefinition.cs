@@ -35,7 +35,7 @@ internal sealed record SagaDefinition
         if (TypedValue.LengthOf(data) is > MaxStateBytes and var length)
         {
             throw new ArgumentException(
-                $"The state of a saga has at most {MaxStateBytes:N0} bytes when it is serialized; this one has {length:N0}.");
+                $"The state of a saga may have at most {MaxStateBytes:N0} bytes when it is serialized; this one has {length:N0}.");
         }
     }
 }

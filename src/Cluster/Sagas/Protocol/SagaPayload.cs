@@ -50,7 +50,7 @@ internal static class SagaPayload
         return bytes <= MaxBytes
             ? compact
             : throw new ArgumentException(
-                $"The signals of a saga have at most {MaxBytes:N0} bytes together; this payload has {bytes:N0}. Send a reference instead.",
+                $"A saga's signals may have at most {MaxBytes:N0} bytes together; this payload has {bytes:N0}. Send a reference instead.",
                 nameof(payload));
     }
 

@@ -54,17 +54,17 @@ internal sealed class BadEvents(bool hasSink, IReadOnlyCollection<string>? skipp
 internal sealed class HeldException(DeadLetter letter, bool needsSkip = false)
     : Exception(BadEvents.Describe(letter) + (needsSkip ? SkipRemedy : Remedies))
 {
-    private const string SkipRemedy = " (Pass the event with 'cluster streams skip'.)";
-    private const string Remedies = " (Correct the cause, pass the event with 'cluster streams skip', or give the stream WithDeadLetters.)";
+    private const string SkipRemedy = " (Skip the event with 'cluster streams skip'.)";
+    private const string Remedies = " (Correct the cause, skip the event with 'cluster streams skip', or give the stream WithDeadLetters.)";
 
     public HeldEvent Held { get; } = new(BadEvents.IdOf(letter), letter with { Event = BadEvents.Shorten(letter).Event });
 
     /// <summary>Rewords the remedies in a problem for a stream that was created in SQL.</summary>
     public static string? InSql(string? problem, string stream) => problem
-        ?.Replace(SkipRemedy, $" (Pass the event with ALTER STREAM {stream} SKIP.)", StringComparison.Ordinal)
+        ?.Replace(SkipRemedy, $" (Skip the event with ALTER STREAM {stream} SKIP.)", StringComparison.Ordinal)
         .Replace(
             Remedies,
-            $" (Correct the cause, pass the event with ALTER STREAM {stream} SKIP, or create the stream with DEAD LETTERS INTO.)",
+            $" (Correct the cause, skip the event with ALTER STREAM {stream} SKIP, or create the stream with DEAD LETTERS INTO.)",
             StringComparison.Ordinal);
 }
 

@@ -45,7 +45,7 @@ internal static class ChangingResults
             if (((Node)own).Parts.Inputs.Where((input, index) => Changes(input) && !own.TakesChanges(index)).Any())
             {
                 throw new ArgumentException(
-                    $"The results of running groups change, and the {own.Title} would take each change for an event. "
+                    $"The results of running groups change, and the {own.Title} would treat each change as an event. "
                     + "Apply it to the events themselves, or to the results of windows.");
             }
         }

@@ -33,7 +33,7 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
         if (running.Count > 1)
         {
             throw new InvalidOperationException(
-                $"The view {settings.Name} would mix running groups with other rows. Make two views, and unite them in SQL.");
+                $"The view {settings.Name} would mix running groups with other rows. Make two views, and combine them in SQL.");
         }
 
         if (keep is not null && (running[0] || !EventTime.IsKnown(items)))

@@ -75,7 +75,7 @@ internal sealed record ParticipantAnswer
             OperationReply operation => answer with { Operation = operation.Number, Value = operation.Value, CanLend = operation.CanLend },
             SessionEndedReply ended => answer with { IsEnded = true, Cause = ended.Cause },
             InquiryReply inquiry => answer with { Standing = inquiry.Standing },
-            _ => throw new ArgumentException($"A {reply.GetType().Name} does not travel.", nameof(reply)),
+            _ => throw new ArgumentException($"A {reply.GetType().Name} cannot be sent.", nameof(reply)),
         };
     }
 
@@ -87,6 +87,6 @@ internal sealed record ParticipantAnswer
             new OperationReply(Transaction, Participant, Session, operation, Value) { CanLend = CanLend },
         { IsEnded: true } => new SessionEndedReply(Transaction, Participant, Session, Cause ?? AbortCause.SessionLost),
         { IsApplied: true } => new AppliedReply(Transaction, Participant, Session),
-        _ => throw new InvalidOperationException($"An answer of {Participant} tells nothing."),
+        _ => throw new InvalidOperationException($"A response from {Participant} is empty."),
     };
 }

@@ -114,7 +114,7 @@ internal sealed record ParticipantCall
             },
             InquiryRequest inquiry => Call(ParticipantCallKind.Inquire, inquiry.Session),
             CheckRequest check => Call(ParticipantCallKind.Check, null) with { Versions = [.. check.Versions] },
-            _ => throw new ArgumentException($"A {request.GetType().Name} does not travel.", nameof(request)),
+            _ => throw new ArgumentException($"A {request.GetType().Name} cannot be sent.", nameof(request)),
         };
     }
 
@@ -124,18 +124,18 @@ internal sealed record ParticipantCall
         ParticipantCallKind.Prepare => new PrepareRequest(
             Transaction, Named(), Operations, Rule, Writers ?? [], Values?.ToDictionary(StringComparer.Ordinal), !IsPart),
         ParticipantCallKind.Operate => new OperationRequest(
-            Transaction, Session, Number, Item ?? throw new InvalidOperationException("An operation names an item."), Access, null)
+            Transaction, Session, Number, Item ?? throw new InvalidOperationException("An operation must name an item."), Access, null)
         { IsBrief = true, CanBorrow = CanBorrow },
         ParticipantCallKind.Commit => new CommitRequest(Transaction, Named(), IsAwaited),
         ParticipantCallKind.Abort => new AbortRequest(Transaction, Named()),
         ParticipantCallKind.Abandon => new AbandonRequest(Transaction, Session),
         ParticipantCallKind.Applied => new AppliedRequest(
-            Transaction, Named(), Asker ?? throw new InvalidOperationException("Whoever has applied a transaction names itself."), IsKnown)
+            Transaction, Named(), Asker ?? throw new InvalidOperationException("The request must name its sender."), IsKnown)
         { IsUrgent = IsUrgent },
         ParticipantCallKind.Inquire => new InquiryRequest(Transaction, Named()),
         ParticipantCallKind.Check => new CheckRequest(Transaction, (Versions ?? []).ToDictionary(StringComparer.Ordinal)),
         _ => throw new InvalidOperationException($"There is no request of kind {Kind}."),
     };
 
-    private SessionId Named() => Session ?? throw new InvalidOperationException($"A request of kind {Kind} names a session.");
+    private SessionId Named() => Session ?? throw new InvalidOperationException($"A request of kind {Kind} must name a session.");
 }

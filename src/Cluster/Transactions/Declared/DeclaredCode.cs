@@ -27,7 +27,7 @@ internal sealed class DeclaredCode<TResult>(IDeclaredTransaction<TResult> transa
         return bytes.Length <= ClusterTransactions.MaxDeclaredResultBytes
             ? bytes
             : throw new InvalidOperationException(
-                $"The result of a declared transaction has at most {ClusterTransactions.MaxDeclaredResultBytes:N0} bytes when it is "
+                $"The result of a declared transaction may have at most {ClusterTransactions.MaxDeclaredResultBytes:N0} bytes when it is "
                 + $"serialized; that of {_transaction.GetType()} has {bytes.Length:N0}. Nothing was written.");
     }
 }

@@ -196,7 +196,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
     private void ThrowUnlessActive()
     {
         if (_phase != Phase.Active)
-            throw new InvalidOperationException("The transaction is being committed, or is over: it takes no operation any more.");
+            throw new InvalidOperationException("The transaction is being committed, or has finished: it accepts no more operations.");
     }
 
     private sealed class Item

@@ -24,7 +24,7 @@ internal sealed partial class TransactionCoordinator
         if (_phase != Phase.Active)
             return;
         if (_parts.Values.Any(part => part.Pending.Count > 0))
-            throw new InvalidOperationException($"Transaction {_id} still has operations under way: await them before it commits.");
+            throw new InvalidOperationException($"Transaction {_id} still has operations in progress: await them before it commits.");
         Enter((_isSnapshot || _rules.ValidatesFirst(_rule)) && Readers.Any() ? Phase.Validating : Phase.Preparing);
     }
 

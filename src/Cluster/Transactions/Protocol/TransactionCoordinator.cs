@@ -52,7 +52,7 @@ internal sealed partial class TransactionCoordinator
     public int Operate(string participant, string item, Access access, byte[]? value = null, bool canBorrow = false)
     {
         if (_phase != Phase.Active)
-            throw new InvalidOperationException($"Transaction {_id} takes no operation any more: it is {Outcome}.");
+            throw new InvalidOperationException($"Transaction {_id} accepts no more operations: it is {Outcome}.");
         if (_operations > 0 && _isSnapshot != (access == Access.Snapshot))
             throw new InvalidOperationException($"Transaction {_id} reads without locks: it can neither write nor lock.");
         _isSnapshot = access == Access.Snapshot;

@@ -28,7 +28,7 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         var bytes = TypedValue.LengthOf(content) + _messages.Sum(other => TypedValue.LengthOf(other.Content));
         if (bytes > MaxBytes)
             throw new ArgumentException(
-                $"The messages of a transaction have at most {MaxBytes:N0} bytes together when they are serialized; "
+                $"The messages of a transaction may have at most {MaxBytes:N0} bytes together when they are serialized; "
                     + $"these would have {bytes:N0}.",
                 nameof(message));
         _messages.Add(new OutgoingMessage(key, content));
@@ -53,7 +53,7 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         }
 
         return new ClusterException(
-            $"The transaction has messages to send, but {Tries} outboxes are full of messages that nobody has taken: "
+            $"The transaction has messages to send, but {Tries} outboxes are full of undelivered messages: "
             + $"check whether the silos' outbox handlers fail. Nothing was changed.");
     }
 }

@@ -201,7 +201,7 @@ internal sealed class OuterParticipants(
     {
         if (_isClosed)
             throw new InvalidOperationException(
-                "The transaction is being committed, or is over: nothing can take part in it any more. "
+                "The transaction is being committed, or has finished: it accepts no more participants. "
                 + "Await every operation in a transaction.");
         if (participant is not IInnerParticipant && _all.Exists(other => other is not IInnerParticipant && other.Name == participant.Name))
             throw new ArgumentException(

@@ -80,7 +80,7 @@ internal sealed class TransactionAttempt
         });
         return failure is null && enlistments is { IsUnfinished: true, Doom: null }
             ? new InvalidOperationException(
-                $"Transaction {Id.Name} was aborted: its code, or a grain that it called, returned while calls of its own were under way. "
+                $"Transaction {Id.Name} was aborted: its code, or a grain that it called, returned while its own calls were in progress. "
                 + $"Await every call that is made in a transaction.")
             : failure;
     }

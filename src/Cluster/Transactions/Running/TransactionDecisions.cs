@@ -28,8 +28,8 @@ internal sealed class TransactionDecisions(ClusterRegisters registers)
     /// <exception cref="ArgumentException">The transaction name is invalid.</exception>
     public async Task<Decision> DecideAsync(string transaction, Decision decision, CancellationToken cancellationToken) =>
         await SetAsync(transaction, decision).WaitAsync(cancellationToken).ConfigureAwait(true) ?? throw new QuorumUnreachableException(
-            $"The decision of transaction {transaction} can't be learned now: no majority of its register's replicas answered in time. "
-                + $"Ask again.",
+            $"The decision of transaction {transaction} can't be read now: no majority of its register's replicas answered in time. "
+                + $"Try again.",
             mayHaveTakenEffect: true);
 
     /// <summary>Deletes the decision. The coordinator calls this once every participant has applied it and will not ask again.</summary>

@@ -154,8 +154,8 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             if (!isRoot)
             {
                 throw new InvalidOperationException(
-                    $"Participant '{participant.Name}' can't be enlisted here: transaction {context.Id.Name} was begun by whoever called "
-                    + $"this grain. Enlist it in the code that was given to RunAsync there.");
+                    $"Participant '{participant.Name}' can't be enlisted here: transaction {context.Id.Name} was begun by this grain's "
+                    + $"caller. Enlist it in the code that was given to RunAsync there.");
             }
 
             if (context.IsReadOnly)

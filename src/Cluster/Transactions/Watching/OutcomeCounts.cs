@@ -12,7 +12,7 @@ internal sealed class OutcomeCounts
     private static readonly Meter Meter = new(MeterName);
 
     private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
-        "cluster.transactions.duration", "s", "From the beginning of a transaction's first attempt to the end of the last, by outcome.");
+        "cluster.transactions.duration", "s", "Duration of transactions, including all attempts, by outcome.");
 
     private static readonly Counter<long> Attempts = Meter.CreateCounter<long>(
         "cluster.transactions.attempts", "{attempt}", "Attempts that have ended, by outcome and, when aborted, by cause.");

@@ -103,7 +103,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
             async () => await locks.CreateLock("forgotten").AcquireAsync(TimeSpan.FromSeconds(15), Cancellation));
 
         var queue = new RabbitMqLocksOptions().QueuePrefix + Cluster.Locks.Local.LockFileName.Of("forgotten");
-        Assert.Contains($"The queue {queue} takes no messages", thrown.Message, StringComparison.Ordinal);
+        Assert.Contains($"The queue {queue} rejects messages", thrown.Message, StringComparison.Ordinal);
         Assert.Contains("delete it", thrown.Message, StringComparison.Ordinal);
         await _first.ControlAsync("delete_queue", queue);
         await using var held = await locks.CreateLock("forgotten").AcquireAsync(Patience, Cancellation);

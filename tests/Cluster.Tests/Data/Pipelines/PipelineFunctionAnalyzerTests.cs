@@ -31,7 +31,7 @@ public sealed class PipelineFunctionAnalyzerTests
     [InlineData("lines.Where(line => line.Length > _least)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Where(IsLong)", "'this' cannot be sent to the silos")]
     [InlineData("lines.Select(line => service.Next())",
-        "The variable 'service' cannot be sent to the silos, where this function runs: Service has a field '_calls' of its own")]
+        "The variable 'service' cannot be sent to the silos, where this function runs: Service has a non-public field '_calls'")]
     [InlineData("lines.SelectMany((line, output) => stream.Write(line))", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(line => stream.CanRead)", "The variable 'stream' cannot be sent")]
     [InlineData("lines.Where(line => { lock (gate) { return true; } })", "The variable 'gate' cannot be sent")]

@@ -130,7 +130,7 @@ public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
         var data = cluster.Data.ReadText(Write("random.txt", text.ToString()));
         var error = await Assert.ThrowsAsync<JobFailedException>(() => data.ToListAsync(Ended));
 
-        Assert.Contains("The pipeline yields more than 4 MiB", error.Message, StringComparison.Ordinal);
+        Assert.Contains("The pipeline returns more than 4 MiB", error.Message, StringComparison.Ordinal);
         Assert.Equal(120_000, await data.CountAsync(Ended));
     }
 

@@ -191,7 +191,7 @@ public sealed class UploadTests : IDisposable
 
         Assert.Equal(["TEA"], await ShoutAsync(ada));
 
-        const string Refusal = "The program 'billing' may not upload code. This takes the role developer,";
+        const string Refusal = "The program 'billing' may not upload code. This requires the role developer,";
         Assert.Contains(Refusal, (await Assert.ThrowsAsync<JobFailedException>(() => ShoutAsync(billing))).Message);
         var grain = billing.Grains.GetGrain<IUploadGrain>(0);
         await Assert.ThrowsAsync<AccessDeniedException>(() => grain.BeginAsync([], 1024, Token));

@@ -88,7 +88,7 @@ public sealed class LostMapTests : IAsyncDisposable
                 async () => await client.Registers.Get<int>("kept/2").ReadAsync(cancellationToken: Token)),
             Assert.ThrowsAsync<QuorumUnreachableException>(
                 async () => await client.Registers.Get<int>("kept/2").ReadAsync(ConsistencyLevel.Eventual, Token)));
-        Assert.Contains("Decide whose registers to give up", refused[0].Message, StringComparison.Ordinal);
+        Assert.Contains("Decide whose registers to discard", refused[0].Message, StringComparison.Ordinal);
 
         await Cluster.StopAsync(first);
         Directory.Delete(_folder.File("disk-of-silo-0"), recursive: true);

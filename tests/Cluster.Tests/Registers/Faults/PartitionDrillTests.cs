@@ -18,7 +18,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         await Registers.StartPartitionDrillAsync(["silo-3"], TimeSpan.FromSeconds(6), Token);
         var second = await Assert.ThrowsAsync<DrillRefusedException>(
             () => Registers.StartPartitionDrillAsync(["silo-1"], TimeSpan.FromSeconds(1), Token));
-        Assert.Contains("under way", second.Message, StringComparison.Ordinal);
+        Assert.Contains("in progress", second.Message, StringComparison.Ordinal);
 
         var drill = await Eventually.GivesAsync(
             () => Registers.PartitionDrillAsync(cancellationToken: Token), found => found is { Phase: PartitionPhase.Ended });

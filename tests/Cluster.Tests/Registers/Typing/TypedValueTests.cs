@@ -173,7 +173,7 @@ public sealed class TypedValueTests
             (TypedValue.Describe(Serializer, Write(Size.Large)).Type, TypedValue.Describe(Serializer, Write(Size.Large)).Text));
         Assert.Equal("null", TypedValue.Describe(Serializer, TypedValue.Write<string?>(Serializer, null)).ToString());
         Assert.Equal("text", TypedValue.Describe(Serializer, Serializer.SerializeToArray("text")).ToString());
-        Assert.Equal("(a type that was not noted, 3 bytes)", TypedValue.Describe(Serializer, Serializer.SerializeToArray(100)).ToString());
+        Assert.Equal("(unrecorded type, 3 bytes)", TypedValue.Describe(Serializer, Serializer.SerializeToArray(100)).ToString());
     }
 
     private static byte[] Write(object value) =>

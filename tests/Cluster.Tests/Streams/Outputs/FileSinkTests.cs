@@ -98,7 +98,7 @@ public sealed class FileSinkTests : IDisposable
 
         File.WriteAllText(Path, "a");
         Assert.Contains(
-            "somebody has changed it",
+            "another program has changed it",
             (await Assert.ThrowsAsync<ResultException>(() => Csv().PublishAsync(2, [new Visits("a", 1)]))).Message);
         Assert.Contains(
             "does not exist on this silo", await RefusalAsync(new TextFileSink(new TextOutput(_folder.File("gone/x.txt")), Output)));

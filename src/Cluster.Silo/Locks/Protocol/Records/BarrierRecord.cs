@@ -25,10 +25,10 @@ internal sealed record BarrierRecord
         if (Broken is not null)
             return (this, new BarrierNews(BarrierStanding.Broken, Phase, Broken));
         if (participants != Participants)
-            return (this, Refused($"it has {Participants} participants, not {participants}. All who use it must agree on the number"));
+            return (this, Refused($"it has {Participants} participants, not {participants}. All participants must agree on the number"));
         return Members.Count < Participants
             ? Joined(this, id, client)
-            : (this, Refused($"all its {Participants} participants are there already"));
+            : (this, Refused($"all its {Participants} participants have already joined"));
     }
 
     public (BarrierRecord Changed, BarrierNews Result) Signal(Guid id, long phase, long attempt)
@@ -69,7 +69,7 @@ internal sealed record BarrierRecord
         return Has(id)
             ? new BarrierNews(BarrierStanding.Whole, Phase)
             : new BarrierNews(
-                BarrierStanding.Broken, Phase, "this participant is no longer part of it: it was taken for lost, or the barrier was reset");
+                BarrierStanding.Broken, Phase, "this participant is no longer part of it: it was declared lost, or the barrier was reset");
     }
 
     private bool Has(Guid id) => Members.Any(m => m.Id == id);

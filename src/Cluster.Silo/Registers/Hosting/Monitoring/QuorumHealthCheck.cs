@@ -25,10 +25,10 @@ internal sealed class QuorumHealthCheck(
             .Select(name => $"{name} {Describe(active.Find(peer => peer.Name == name))}"));
         var away = string.Join(", ", configurations.Latest?.NeededNames.Except(answering) ?? []);
         return Task.FromResult(
-            lost.Count > 0 ? HealthCheckResult.Degraded($"No quorum for {lost.Count} of {shards.Count} shards of registers: {missing}.")
+            lost.Count > 0 ? HealthCheckResult.Degraded($"No quorum for {lost.Count} of {shards.Count} register shards: {missing}.")
             : votes.Problem is { } problem ? HealthCheckResult.Degraded(problem)
             : missing.Length > 0 ? HealthCheckResult.Degraded($"Registers have a quorum, but {missing}.")
-            : away.Length > 0 ? HealthCheckResult.Healthy($"All active silos answer. The replicas on {away} are away: stop no other silo.")
+            : away.Length > 0 ? HealthCheckResult.Healthy($"All active silos answer. The replicas on {away} are down: stop no other silo.")
             : HealthCheckResult.Healthy("All active silos answer."));
     }
 

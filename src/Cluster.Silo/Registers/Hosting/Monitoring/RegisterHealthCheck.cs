@@ -28,12 +28,12 @@ internal sealed class RegisterHealthCheck(
         if (!storage.IsOpen)
             return HealthCheckResult.Degraded("The log of registers is not open.");
         if (storage.Replicas.IsFull || storage.Map.Latest?.Revision < map.Revision)
-            return HealthCheckResult.Degraded($"The disk of {storage.Folder} is full. Its replicas take writes again when there is room.");
+            return HealthCheckResult.Degraded($"The disk of {storage.Folder} is full. Its replicas resume writing when there is space.");
 
         var wanted = Math.Min(options.Value.Replicas, hosts.Names.Count);
         var thin = map.Shards.Count(configuration => configuration.Members.Count < wanted);
         if (thin > 0)
-            return HealthCheckResult.Degraded($"{thin} shards of registers have fewer than {wanted} replicas until silos have caught up.");
+            return HealthCheckResult.Degraded($"{thin} register shards have fewer than {wanted} replicas until silos have caught up.");
 
         var (held, behind) = (0, 0);
         for (var shard = 0; shard < map.Shards.Count; shard++)
@@ -57,7 +57,7 @@ internal sealed class RegisterHealthCheck(
         if (behind == 0 && missed.IsCatchingUp)
             return HealthCheckResult.Degraded($"{local.Name} is fetching writes that it missed.");
         return behind == 0
-            ? HealthCheckResult.Healthy($"{local.Name} holds {held} shards of registers, all up to date.")
-            : HealthCheckResult.Degraded($"{local.Name} is catching up with {behind} of the {held} shards of registers that it holds.");
+            ? HealthCheckResult.Healthy($"{local.Name} holds {held} register shards, all up to date.")
+            : HealthCheckResult.Degraded($"{local.Name} is catching up with {behind} of the {held} register shards that it holds.");
     }
 }

@@ -20,7 +20,7 @@ internal sealed class RegisterMetrics : IDisposable
 
     public void ObserveOwed(Func<int> owed) =>
         _meter.CreateObservableGauge(
-            "cluster.registers.hints", owed, "{register}", "Registers that are owed to replicas that could not be reached.");
+            "cluster.registers.hints", owed, "{register}", "Registers with writes pending for unreachable replicas.");
 
     public void ObservePromises(Func<int> standing) => _meter.CreateObservableGauge(
         "cluster.registers.promises", standing, "{register}",
@@ -28,8 +28,8 @@ internal sealed class RegisterMetrics : IDisposable
 
     public void ObserveSpace(Func<long> used, long quota)
     {
-        _meter.CreateObservableGauge("cluster.registers.memory", used, "By", "The memory that this silo's registers take, as estimated.");
-        _meter.CreateObservableGauge("cluster.registers.quota", () => quota, "By", "The memory that this silo's registers may take.");
+        _meter.CreateObservableGauge("cluster.registers.memory", used, "By", "Estimated memory used by this silo's registers.");
+        _meter.CreateObservableGauge("cluster.registers.quota", () => quota, "By", "Memory quota for this silo's registers.");
     }
 
     public void Dispose() => _meter.Dispose();

@@ -23,7 +23,7 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
     {
         var causes = shards.SelectMany(shard => Holders(shard).Select(member => Cause(shard, member))).OfType<string>()
             .Distinct().Order(StringComparer.Ordinal).DefaultIfEmpty("their new configuration is not active yet");
-        return $"No quorum for {shards.Count} of {configurations.Count} shards of registers: {string.Join(", ", causes)}. "
+        return $"No quorum for {shards.Count} of {configurations.Count} register shards: {string.Join(", ", causes)}. "
             + (ExplainLostDisks(shards) ?? "See /health on each silo.");
     }
 

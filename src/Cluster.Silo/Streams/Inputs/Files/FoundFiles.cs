@@ -214,7 +214,7 @@ internal sealed class FoundFiles(
         if (!Path.IsPathFullyQualified(path))
         {
             throw new InputException(
-                $"The input '{path}' is not an absolute path. Silos have working directories of their own, so give the whole path.");
+                $"The input '{path}' is not an absolute path. Silos have their own working directories, so specify the full path.");
         }
 
         for (var attempt = 1; ; attempt++)

@@ -73,7 +73,7 @@ internal sealed partial class TextFile : IDisposable
             if (!TextEncodings.KeepsLines(encoding))
             {
                 throw new InputException(
-                    $"The input file {path} is in {encoding.WebName}, in which lines cannot be told apart as a file grows. "
+                    $"The input file {path} is in {encoding.WebName}, in which line breaks cannot be detected as a file grows. "
                     + $"Write it in UTF-8.");
             }
 

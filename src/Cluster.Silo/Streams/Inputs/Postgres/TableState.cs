@@ -88,10 +88,10 @@ internal sealed record TableState(long[] Relations, bool IsUnique, string? Seque
         _ when found["has_several"] is true =>
             $"The key {key} of {table} and its child tables comes from several sequences. Use one, or read each child table by itself.",
         _ when found["is_unordered"] is true =>
-            $"The sequence {Sequence} of the key {key} does not rise from insert to insert, so that rows would be passed over. "
+            $"The sequence {Sequence} of the key {key} does not rise from insert to insert, so rows would be skipped. "
             + $"ALTER SEQUENCE {Sequence} CACHE 1 NO CYCLE, with a positive INCREMENT.",
         _ when !IsUnique && Sequence is null =>
-            $"The key {key} of {table} is neither unique nor given by a sequence, so that rows would be passed over. "
+            $"The key {key} of {table} is neither unique nor given by a sequence, so rows would be skipped. "
             + "Name a column that is GENERATED ALWAYS AS IDENTITY, or create a unique index.",
         _ => null,
     };

@@ -92,7 +92,7 @@ internal sealed class EventKeeper : SiloLoop
         await Task.WhenAny(done.Task, _stopped.Task).WaitAsync(cancellationToken);
         if (!done.Task.IsCompleted)
         {
-            throw new OutcomeUnknownException("The silo stops before another one has the pushed events. They may count or not.");
+            throw new OutcomeUnknownException("The silo is stopping before the pushed events were replicated. They may be lost.");
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class RowSink<T>(IStreamSink<T> inner, SqlSink sink, Func<string
         catch (BadResultsException e)
         {
             throw new ResultException(
-                $"{e.Message} A change cannot be set aside, because the others would not add up to the result. Let the sink take it.", e);
+                $"{e.Message} A change cannot be set aside, because the others would not add up to the result. Correct the sink.", e);
         }
     }
 }

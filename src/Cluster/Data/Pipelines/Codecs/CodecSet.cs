@@ -136,7 +136,7 @@ internal sealed class CodecSet(bool forKeys)
 
         if (type == typeof(object))
         {
-            throw new CannotTravelException(type, "an object says nothing of what is in it. Use the type of the value.");
+            throw new CannotTravelException(type, "the type object does not describe its contents. Use the type of the value.");
         }
 
         if (FollowsEquals && type.GetMethods().Any(IsCustomEquals))

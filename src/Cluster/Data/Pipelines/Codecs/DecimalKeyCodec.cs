@@ -63,7 +63,7 @@ internal static class Decimals
         {
             if (dropped > places)
             {
-                throw new OverflowException("A sum is greater than the greatest decimal.");
+                throw new OverflowException("A sum exceeds the range of decimal.");
             }
 
             var divisor = BigInteger.Pow(10, dropped);

@@ -97,5 +97,5 @@ internal sealed class RowReader
         return _buffer.AsSpan(Position - bytes, bytes);
     }
 
-    private static InvalidDataException Damaged() => new("A row is cut short or damaged.");
+    private static InvalidDataException Damaged() => new("A row is truncated or damaged.");
 }

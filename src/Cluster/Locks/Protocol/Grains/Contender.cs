@@ -35,7 +35,7 @@ internal sealed record Contender(
     /// <summary>Whether the owner was created inside the transaction, as opposed to having started it.</summary>
     public bool IsOwnerWithin => Owner != 0 && Transaction is { Owner: var outer } && (Session, Owner) != (outer?.Session, outer?.Number);
 
-    public override string ToString() => Transaction is null ? Owner == 0 ? $"somebody ({Client})" : $"{OwnerName} ({Client})"
+    public override string ToString() => Transaction is null ? Owner == 0 ? $"a caller ({Client})" : $"{OwnerName} ({Client})"
         : IsOwnerWithin ? $"{OwnerName} ({Client}) in {Transaction}"
         : Transaction.ToString();
 }

@@ -144,7 +144,7 @@ internal sealed class StreamSimulation(
         if (++Steps - _lastTrouble > MaxSteps || Record.Run > MaxRuns)
         {
             throw new InvalidOperationException(
-                $"The stream does not get on: after {Steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
+                $"The stream makes no progress: after {Steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
         }
 
         var silo = _silos[_draw(_silos.Count)];
