@@ -248,7 +248,7 @@ internal sealed class ObjectForm(Type declared) : PackForm
             return null;
         var type = mark == Mark.Other ? ReadType(reader) : declared;
         if (!declared.IsAssignableFrom(type))
-            throw new InvalidDataException($"The packed data have a {type} in the place of a {declared}.");
+            throw new InvalidDataException($"The packed data has a {type} instead of a {declared}.");
         if (mark == Mark.Local)
             return reader.Local(type);
         if (mark != Mark.Kept)

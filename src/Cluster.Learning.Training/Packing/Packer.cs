@@ -70,12 +70,12 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
     /// <exception cref="InvalidDataException">It does not exist, or may not be packed.</exception>
     internal Type Find(string name) => (Algorithms.GetType(name) ?? host.GetType(name) ?? Formats.GetType(name)) is { } type && Allows(type)
         ? type
-        : throw new InvalidDataException($"The packed data name a type that is none of a training: {name}.");
+        : throw new InvalidDataException($"The packed data names an unknown or disallowed type: {name}.");
 
     private FieldInfo[] FindFields(Type type)
     {
         if (!Allows(type))
-            throw new NotSupportedException($"{type} is no plain data of a training and cannot be packed.");
+            throw new NotSupportedException($"{type} is not a training data type and cannot be packed.");
         var fields = new List<FieldInfo>();
         for (var part = type; part is not null && part != typeof(object) && part != typeof(ValueType); part = part.BaseType)
             fields.AddRange(
@@ -118,7 +118,7 @@ internal sealed class KeptNumbers
 internal sealed class NotKeptException() : Exception("An earlier message was lost.");
 
 /// <summary>Thrown when another version of this program packed some bytes.</summary>
-internal sealed class OtherVersionException() : Exception("Another version of the silos made this.");
+internal sealed class OtherVersionException() : Exception("The data was serialized by a different version of the silos.");
 
 /// <summary>The state of one serialization.</summary>
 internal sealed class PackWriter(Packer packer, Stream stream, KeptNumbers? kept, int known)
@@ -156,7 +156,7 @@ internal sealed class PackReader(Packer packer, byte[] bytes, int position, Func
     public ReadOnlySpan<byte> Take(long length)
     {
         if (length < 0 || length > bytes.Length - _position)
-            throw new InvalidDataException("The packed data end too early.");
+            throw new InvalidDataException("The packed data is truncated.");
         var taken = bytes.AsSpan(_position, (int)length);
         _position += (int)length;
         return taken;
@@ -168,7 +168,7 @@ internal sealed class PackReader(Packer packer, byte[] bytes, int position, Func
     public int Count()
     {
         var count = MemoryMarshal.Read<int>(Take(sizeof(int)));
-        return count >= 0 && count <= bytes.Length - _position ? count : throw new InvalidDataException("The packed data are damaged.");
+        return count >= 0 && count <= bytes.Length - _position ? count : throw new InvalidDataException("The packed data is corrupt.");
     }
 
     public string Text() => System.Text.Encoding.UTF8.GetString(Take(Count()));

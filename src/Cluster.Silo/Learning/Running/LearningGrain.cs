@@ -121,7 +121,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         catch (Exception) when (_stop.IsCancellationRequested)
         {
             // No caller is waiting for this activation's result.
-            services.Trainings.End(id, "Cancelled.");
+            services.Trainings.End(id, "Canceled.");
         }
         finally
         {

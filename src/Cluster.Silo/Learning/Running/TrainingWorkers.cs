@@ -90,7 +90,7 @@ internal sealed class TrainingWorkers(LearningServices services) : IAsyncDisposa
         if (_silos.Count == 0 && _gathered++ < MaxGatherings)
             _silos.AddRange(services.Hosts.Active);
         if (_silos.Count == 0)
-            throw new TableException("No silo is left that takes part in the training. Run it again when the cluster is healthy.");
+            throw new TableException("No silo is left to run the training. Run it again when the cluster is healthy.");
         if (!_owners.TryGetValue((units, wanted), out var owners))
             _owners.Add((units, wanted), owners = []);
 

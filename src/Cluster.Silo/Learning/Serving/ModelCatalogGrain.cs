@@ -165,7 +165,7 @@ internal sealed record CatalogRecord
 
     public CatalogModel Get(string name) => Find(name) ?? throw new ModelNotFoundException(
         $"There is no model '{name}'. "
-        + $"{(Models.Count == 0 ? "None was published yet." : $"Published are {string.Join(", ", Models.Select(model => model.Name))}.")}");
+        + $"{(Models.Count == 0 ? "None is published yet." : $"The models are {string.Join(", ", Models.Select(model => model.Name))}.")}");
 
     public CatalogRecord With(CatalogModel changed) =>
         this with

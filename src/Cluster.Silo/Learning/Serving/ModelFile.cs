@@ -80,7 +80,7 @@ internal static class ModelFile
                 graph.AddOutput("components", ReducerGraph.Add(graph, features, pca.Model), OnnxType.Double, pca.Outputs.Length);
                 break;
             default:
-                throw new NotSupportedException($"{model.Model.GetType().Name} has no form in ONNX.");
+                throw new NotSupportedException($"{model.Model.GetType().Name} cannot be exported to ONNX.");
         }
         return graph.ToFile(new Dictionary<string, string> { [Key] = JsonSerializer.Serialize(document, Options) });
 

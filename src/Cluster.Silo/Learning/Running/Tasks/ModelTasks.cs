@@ -67,7 +67,7 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
     private async Task<ModelScore> ScoreClustersAsync(TableView view, Predictor model)
     {
         if (model is not ClusterPredictor clusters)
-            throw new TableException("PCA has no score. Report.PCA tells how much of the variance it explains.");
+            throw new TableException("PCA has no score. Report.PCA shows how much of the variance it explains.");
         return await learner.ComputeAsync(workers, new InertiaWork(view, clusters.Model), view.Source) is Training.ClusterTotals totals
             ? new ModelScore { Score = -totals.Inertia, Rows = totals.Sizes.Sum() }
             : throw new TableException("The table has no rows to predict.");
