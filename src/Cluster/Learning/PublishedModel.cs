@@ -11,7 +11,7 @@ public sealed record PublishedModel(
     [property: Id(0)] string Name, [property: Id(1)] int Version, [property: Id(2)] IReadOnlyList<ModelVersion> Versions);
 
 /// <summary>A version of a published model.</summary>
-/// <param name="Number">The version number, starting at 1. Numbers are never reused.</param>
+/// <param name="Number">The version number, starting at 1. Numbers start again only if the whole model is deleted.</param>
 /// <param name="Kind">The kind of model, such as <c>RandomForestClassifier</c>, or the tool that created it.</param>
 /// <param name="Published">The time the version was published.</param>
 /// <param name="Bytes">The size of the model file, in bytes.</param>
