@@ -23,10 +23,9 @@ internal static class RecordCodecs
         var from = Expression.Parameter(typeof(RowReader));
         return Activator.CreateInstance(
             typeof(RecordCodec<>).MakeGenericType(type),
-            Writing(codecs, type, shape.Members).Compile(),
+            Writing(codecs, type, shape.Members),
             shape.Making(
-                from, (member, _) => Expression.Call(Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Read), null, from))
-                .Compile())!;
+                from, (member, _) => Expression.Call(Constant(codecs, RecordShape.TypeOf(member)), nameof(Codec<>.Read), null, from)))!;
     }
 
     private static LambdaExpression Writing(CodecSet codecs, Type type, IReadOnlyList<MemberInfo> members)
@@ -47,8 +46,13 @@ internal static class RecordCodecs
 }
 
 /// <summary>Encodes a record's members in sequence. For a class, a leading byte distinguishes null.</summary>
-internal sealed class RecordCodec<T>(Action<RowWriter, T> write, Func<RowReader, T> read) : Codec<T>
+internal sealed class RecordCodec<T>(LambdaExpression write, LambdaExpression read) : Codec<T>
 {
+    // Compiled on first use, because many codecs only validate a type or work in one direction.
+    private Action<RowWriter, T> WriteMembers => field ??= (Action<RowWriter, T>)write.Compile();
+
+    private Func<RowReader, T> ReadMembers => field ??= (Func<RowReader, T>)read.Compile();
+
     private static bool CanBeNull => default(T) is null;
 
     public override void Write(RowWriter to, T value)
@@ -64,8 +68,8 @@ internal sealed class RecordCodec<T>(Action<RowWriter, T> write, Func<RowReader,
             CannotTravelException.ThrowIfDerived(value);
         }
 
-        write(to, value);
+        WriteMembers(to, value);
     }
 
-    public override T Read(RowReader from) => CanBeNull && from.ReadByte() == 0 ? default! : read(from);
+    public override T Read(RowReader from) => CanBeNull && from.ReadByte() == 0 ? default! : ReadMembers(from);
 }
