@@ -11,6 +11,7 @@ using Cluster.LocalHosting.Control;
 using Cluster.Locks;
 using Cluster.Registers;
 using Cluster.Sagas;
+using Cluster.Shared;
 using Cluster.Sql;
 using Cluster.Streams;
 using Cluster.Transactions;
@@ -33,10 +34,10 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(UnsupervisedDocument))]
 [JsonSerializable(typeof(IReadOnlyList<JobDocument>))]
 [JsonSerializable(typeof(JobDocument))]
-[JsonSerializable(typeof(LockBreakDocument))]
-[JsonSerializable(typeof(IReadOnlyList<LockBreakDocument>))]
-[JsonSerializable(typeof(LockDocument))]
-[JsonSerializable(typeof(IReadOnlyList<LockDocument>))]
+[JsonSerializable(typeof(BrokenLock))]
+[JsonSerializable(typeof(IReadOnlyList<BrokenLock>))]
+[JsonSerializable(typeof(LockInUse))]
+[JsonSerializable(typeof(IReadOnlyList<LockInUse>))]
 [JsonSerializable(typeof(LogLine))]
 [JsonSerializable(typeof(IReadOnlyList<LogLine>))]
 [JsonSerializable(typeof(ModelPrediction))]
@@ -47,8 +48,8 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(RegisterDocument))]
 [JsonSerializable(typeof(RegisterEventDocument))]
 [JsonSerializable(typeof(RegisterLeaseDocument))]
-[JsonSerializable(typeof(RegisterStatusDocument))]
-[JsonSerializable(typeof(IReadOnlyList<RegisterStatusDocument>))]
+[JsonSerializable(typeof(RegisterInUse))]
+[JsonSerializable(typeof(IReadOnlyList<RegisterInUse>))]
 [JsonSerializable(typeof(RegisterWriteDocument))]
 [JsonSerializable(typeof(IReadOnlyList<ResourceStatus>))]
 [JsonSerializable(typeof(ResourceStatus))]
@@ -62,8 +63,8 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(StreamStatus))]
 [JsonSerializable(typeof(DeadLetter))]
 [JsonSerializable(typeof(IReadOnlyList<StreamStatus>))]
-[JsonSerializable(typeof(TransactionDocument))]
-[JsonSerializable(typeof(IReadOnlyList<TransactionDocument>))]
+[JsonSerializable(typeof(TransactionSeen))]
+[JsonSerializable(typeof(IReadOnlyList<TransactionSeen>))]
 [JsonSerializable(typeof(UpDocument))]
 [JsonSerializable(typeof(VersionDocument))]
 internal sealed partial class CliJson : JsonSerializerContext

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
 using Cluster.Locks;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Locks;
 
@@ -52,7 +53,7 @@ internal sealed class LockBreakCommand : CliCommand
             ?? throw NotHeld(name);
         if (context.Json)
         {
-            context.WriteDocument(LockBreakDocument.From(broken), CliJson.Documents.LockBreakDocument);
+            context.WriteDocument(BrokenLock.From(broken), CliJson.Documents.BrokenLock);
         }
         else
         {

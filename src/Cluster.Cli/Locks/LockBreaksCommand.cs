@@ -1,5 +1,6 @@
 using System.Globalization;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Locks;
@@ -17,7 +18,7 @@ internal sealed class LockBreaksCommand : CliCommand
         var breaks = await connection.Client.Locks.BreaksAsync(cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument([.. breaks.Select(LockBreakDocument.From)], CliJson.Documents.IReadOnlyListLockBreakDocument);
+            context.WriteDocument([.. breaks.Select(BrokenLock.From)], CliJson.Documents.IReadOnlyListBrokenLock);
             return ExitCode.Ok;
         }
 
@@ -35,7 +36,7 @@ internal sealed class LockBreaksCommand : CliCommand
                 new Text(LockNameArgument.Display(record.Name)),
                 new Text(KeyText.Display(record.By, 40)),
                 new Text(KeyText.Display(string.Join(' ', record.Holders), 60)),
-                new Text(LockDocument.Token(record.Through)),
+                new Text(LockInUse.Token(record.Through)),
                 new Text(KeyText.Display(record.Reason, 80)));
         }
 

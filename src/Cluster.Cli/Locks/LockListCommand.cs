@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Locks;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Locks;
@@ -40,7 +41,7 @@ internal sealed class LockListCommand : CliCommand
         var locks = await connection.Client.Locks.ListAsync(context.Arguments.GetValue(_prefix) ?? "", limit, cancellationToken);
         if (context.Json)
         {
-            context.WriteDocument([.. locks.Select(LockDocument.From)], CliJson.Documents.IReadOnlyListLockDocument);
+            context.WriteDocument([.. locks.Select(LockInUse.From)], CliJson.Documents.IReadOnlyListLockInUse);
         }
         else if (locks.Count == 0)
         {
@@ -79,7 +80,7 @@ internal sealed class LockListCommand : CliCommand
                     new Text(name),
                     new Text(LockText.Mode(holder.Mode, holder.Permits)),
                     new Text(LockText.Client(holder.Client, holder.Owner)),
-                    new Text(LockDocument.Token(holder.FencingToken)),
+                    new Text(LockInUse.Token(holder.FencingToken)),
                     new Text(Duration.Format(holder.HeldFor)),
                     new Text(Duration.Format(holder.LeaseLeft)),
                     new Text(i == 0 ? waiters : ""));

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Locks;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Locks;
@@ -29,7 +30,7 @@ internal sealed class LockShowCommand : CliCommand
             ?? new LockStatus(name, isSemaphore, [], []);
         if (context.Json)
         {
-            context.WriteDocument(LockDocument.From(status), CliJson.Documents.LockDocument);
+            context.WriteDocument(LockInUse.From(status), CliJson.Documents.LockInUse);
         }
         else
         {
@@ -68,7 +69,7 @@ internal sealed class LockShowCommand : CliCommand
             table.AddRow(
                 new Text(LockText.Client(holder.Client, holder.Owner)),
                 new Text(LockText.Mode(holder.Mode, holder.Permits)),
-                new Text(LockDocument.Token(holder.FencingToken)),
+                new Text(LockInUse.Token(holder.FencingToken)),
                 new Text(Duration.Format(holder.HeldFor)),
                 new Text(Duration.Format(holder.LeaseLeft)));
         }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Registers;
@@ -41,7 +42,7 @@ internal sealed class RegisterListCommand : CliCommand
         if (context.Json)
         {
             context.WriteDocument(
-                [.. registers.Select(RegisterStatusDocument.From)], CliJson.Documents.IReadOnlyListRegisterStatusDocument);
+                [.. registers.Select(RegisterInUse.From)], CliJson.Documents.IReadOnlyListRegisterInUse);
         }
         else if (registers.Count == 0)
         {

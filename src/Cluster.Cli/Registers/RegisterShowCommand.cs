@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Cluster.Cli.Json;
 using Cluster.Registers;
+using Cluster.Shared;
 using Spectre.Console;
 
 namespace Cluster.Cli.Registers;
@@ -41,7 +42,7 @@ internal sealed class RegisterShowCommand : CliCommand
                 + "Check the name and --type.");
         if (context.Json)
         {
-            context.WriteDocument(RegisterStatusDocument.From(status), CliJson.Documents.RegisterStatusDocument);
+            context.WriteDocument(RegisterInUse.From(status), CliJson.Documents.RegisterInUse);
             return ExitCode.Ok;
         }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 using Cluster.Transactions;
 
 namespace Cluster.Cli.Transactions;
@@ -74,7 +75,7 @@ internal sealed class TransactionListCommand : CliCommand
         if (context.Json)
         {
             context.WriteDocument(
-                [.. found.Transactions.Select(TransactionDocument.From)], CliJson.Documents.IReadOnlyListTransactionDocument);
+                [.. found.Transactions.Select(TransactionSeen.From)], CliJson.Documents.IReadOnlyListTransactionSeen);
         }
         else if (found.Transactions.Count == 0)
         {

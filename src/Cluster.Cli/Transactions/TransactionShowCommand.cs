@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cluster.Cli.Json;
+using Cluster.Shared;
 using Cluster.Transactions;
 using Spectre.Console;
 
@@ -37,7 +38,7 @@ internal sealed class TransactionShowCommand : CliCommand
     {
         if (context.Json)
         {
-            context.WriteDocument(TransactionDocument.From(status), CliJson.Documents.TransactionDocument);
+            context.WriteDocument(TransactionSeen.From(status), CliJson.Documents.TransactionSeen);
             return;
         }
 

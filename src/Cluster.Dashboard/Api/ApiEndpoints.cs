@@ -31,6 +31,7 @@ internal static class ApiEndpoints
             .DisableAgent()
             .DisableMcp()
             .HideClientButton()
+            .HideModels()
             .HideDeveloperTools());
     }
 }

@@ -20,14 +20,14 @@ internal static class ApiServiceCollectionExtensions
             description.Info.Title = "Cluster";
             description.Info.Version = typeof(ApiServiceCollectionExtensions).Assembly.GetName().Version?.ToString(3);
             description.Info.Description =
-                "Everything that the dashboard does, for programs. "
-                + "Errors are problem details (RFC 9457) whose detail says what was wrong and what would be right.";
+                "Use and operate the cluster over HTTP. To train models, use the [dashboard](/), the CLI or the .NET client. "
+                + "Errors are problem details (RFC 9457) that state the cause and the remedy.";
             description.AddComponent<IOpenApiSecurityScheme>("bearer", new OpenApiSecurityScheme
             {
                 Type = SecuritySchemeType.Http,
                 Scheme = "bearer",
-                Description = "A token of Cluster:Dashboard, or an access token of its provider of OpenID Connect. "
-                    + "A dashboard with neither needs none, and answers its own machine only.",
+                Description = "A token of Cluster:Dashboard, or an access token of its OpenID Connect provider. "
+                    + "A dashboard with neither needs none, and accepts local requests only.",
             });
             description.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference("bearer", description)] = [] }];
             return Task.CompletedTask;

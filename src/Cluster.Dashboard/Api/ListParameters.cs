@@ -9,11 +9,11 @@ internal static class ListParameters
     public const string TotalCount = "Total-Count";
 
     /// <exception cref="ArgumentException">The limit is out of range.</exception>
-    public static void CheckLimit(int limit, int most)
+    public static void CheckLimit(int limit, int max)
     {
-        if (limit < 1 || limit > most)
+        if (limit < 1 || limit > max)
         {
-            throw new ArgumentException($"limit is {limit}; it must be from 1 to {most}.");
+            throw new ArgumentException($"limit is {limit}; it must be from 1 to {max}.");
         }
     }
 

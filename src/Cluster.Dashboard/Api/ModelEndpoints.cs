@@ -20,22 +20,22 @@ internal static class ModelEndpoints
     public static void MapModels(this IEndpointRouteBuilder api)
     {
         var models = api.MapGroup("/models").WithTags("Models").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
-        models.MapGet("/", ListAsync).WithName("ListModels").WithSummary("The published models with their versions");
+        models.MapGet("/", ListAsync).WithName("ListModels").WithSummary("List the published models with their versions");
 
         var model = models.MapGroup("/{name}").ProducesProblem(StatusCodes.Status404NotFound);
         model.MapGet("/", DescribeAsync).WithName("DescribeModel")
-            .WithSummary("The columns that a model needs, its classes, and what its training found");
+            .WithSummary("Get a model's input columns, classes and training results");
         model.MapPut("/", PublishAsync).WithName("PublishModel").WithSummary("Publish an ONNX file as the next version of a model")
             .Accepts<Stream>(Onnx).ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status413PayloadTooLarge);
         model.MapDelete("/", DeleteAsync).WithName("DeleteModel").WithSummary("Delete a model with all its versions");
-        model.MapPut("/version", UseVersionAsync).WithName("UseModelVersion").WithSummary("Answer with another version from now on");
+        model.MapPut("/version", UseVersionAsync).WithName("UseModelVersion").WithSummary("Select the version that serves predictions");
         model.MapPost("/predict", PredictAsync)
             .WithName("Predict")
-            .WithSummary("Predict some rows, a JSON array of objects with the model's columns by name")
+            .WithSummary("Get predictions for a JSON array of objects with the model's columns by name")
             .ProducesProblem(StatusCodes.Status400BadRequest);
         model.MapPost("/predict-file", PredictFileAsync)
             .WithName("PredictFile")
-            .WithSummary("Predict files, a table or a query, and write the rows to a file; answers when the file is complete")
+            .WithSummary("Predict files, a table or a query, and write the rows to a file; returns when the file is complete")
             .ProducesProblem(StatusCodes.Status400BadRequest);
     }
 
@@ -61,8 +61,8 @@ internal static class ModelEndpoints
         HttpRequest request,
         ClusterConnection cluster,
         IOptions<AccessOptions> access,
-        [FromQuery, Description("For a model of another program: the names of the numbers of a row, in order.")] string[]? column = null,
-        [FromQuery, Description("For a model of another program: the names of its classes, in order.")] string[]? @class = null,
+        [FromQuery, Description("For an imported model: the names of its input columns, in order.")] string[]? column = null,
+        [FromQuery, Description("For an imported model: the names of its classes, in order.")] string[]? @class = null,
         CancellationToken cancellationToken = default)
     {
         var file = await Upload.ReadAsync(request, access.Value.MaxUploadBytes, cancellationToken);

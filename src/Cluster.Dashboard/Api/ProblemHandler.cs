@@ -65,7 +65,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         DrillRefusedException or RegisterTypeException => (StatusCodes.Status409Conflict, exception.Message),
         QuorumUnreachableException or OutcomeUnknownException => (StatusCodes.Status504GatewayTimeout, exception.Message),
         _ when exception.GetType() == typeof(ClusterException) => (StatusCodes.Status503ServiceUnavailable, exception.Message),
-        _ => (StatusCodes.Status500InternalServerError, "The dashboard failed on this request; its log says why."),
+        _ => (StatusCodes.Status500InternalServerError, "The request failed. See the dashboard's log for details."),
     };
 
     /// <summary>Rewrites the framework's binding error, which names only the parameter and its type, to list the valid values.</summary>
@@ -112,6 +112,6 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         var property = body?.GetProperties().FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.PropertyType;
         return property is { IsEnum: true }
             ? $"The value of '{name}' is not one of {string.Join(", ", Enum.GetNames(property))}."
-            : $"The body is not what this call takes: {json.Message}";
+            : $"The body is invalid: {json.Message}";
     }
 }

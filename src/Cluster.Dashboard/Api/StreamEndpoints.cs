@@ -17,19 +17,19 @@ internal static class StreamEndpoints
         var streams = api.MapGroup("/streams").WithTags("Streams").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
         streams.MapGet("/", ListAsync).WithName("ListStreams")
-            .WithSummary("The streams that were started and not forgotten, by their names");
+            .WithSummary("List the streams by name");
         var stream = streams.MapGroup("/{name}").ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status404NotFound);
-        stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("A stream's progress, and what blocks it");
+        stream.MapGet("/", GetAsync).WithName("GetStream").WithSummary("Get a stream's progress, and what blocks it");
         stream.MapPost("/stop", StopAsync).WithName("StopStream")
             .WithSummary("Stop a stream after it publishes what it has read; a restart resumes from there");
-        stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Set aside the one bad event that holds a stream up")
+        stream.MapPost("/skip", SkipAsync).WithName("SkipEvent").WithSummary("Skip the bad event that blocks a stream")
             .ProducesProblem(StatusCodes.Status409Conflict);
         stream.MapPost("/rewind", RewindAsync).WithName("RewindStream")
             .WithSummary("Set a stream's event time back; no event is read again");
         stream.MapPost("/events", PushAsync)
             .WithName("PushEvents")
-            .WithSummary("Give a stream an event or an array of events; answered when they are on the disks of two silos")
+            .WithSummary("Send a stream an event or an array of events; returns when they are on the disks of two silos")
             .ProducesProblem(StatusCodes.Status504GatewayTimeout);
     }
 

@@ -7,6 +7,7 @@ using Cluster.Cli;
 using Cluster.Cli.Json;
 using Cluster.LocalHosting.Control;
 using Cluster.Sagas;
+using Cluster.Shared;
 
 namespace Cluster.Tests.Released;
 
@@ -44,10 +45,10 @@ internal static class CommandNames
         ["jobs"] = typeof(IReadOnlyList<JobDocument>),
         ["jobs show"] = typeof(JobDocument),
         ["jobs cancel"] = typeof(JobDocument),
-        ["lock list"] = typeof(IReadOnlyList<LockDocument>),
-        ["lock show"] = typeof(LockDocument),
-        ["lock break"] = typeof(LockBreakDocument),
-        ["lock breaks"] = typeof(IReadOnlyList<LockBreakDocument>),
+        ["lock list"] = typeof(IReadOnlyList<LockInUse>),
+        ["lock show"] = typeof(LockInUse),
+        ["lock break"] = typeof(BrokenLock),
+        ["lock breaks"] = typeof(IReadOnlyList<BrokenLock>),
         ["register get"] = typeof(RegisterDocument),
         ["register set"] = typeof(RegisterWriteDocument),
         ["register cas"] = typeof(RegisterDocument),
@@ -55,8 +56,8 @@ internal static class CommandNames
         ["register watch"] = typeof(RegisterDocument),
         ["register watch-prefix"] = typeof(RegisterEventDocument),
         ["register hold"] = typeof(RegisterLeaseDocument),
-        ["register list"] = typeof(IReadOnlyList<RegisterStatusDocument>),
-        ["register show"] = typeof(RegisterStatusDocument),
+        ["register list"] = typeof(IReadOnlyList<RegisterInUse>),
+        ["register show"] = typeof(RegisterInUse),
         ["register advise"] = typeof(RegisterAdviceDocument),
         ["saga list"] = typeof(IReadOnlyList<SagaStatus>),
         ["saga show"] = typeof(SagaStatus),
@@ -69,9 +70,9 @@ internal static class CommandNames
         ["saga cancel"] = typeof(SagaStatus),
         ["saga signal"] = typeof(SagaStatus),
         ["saga terminate"] = typeof(SagaStatus),
-        ["tx list"] = typeof(IReadOnlyList<TransactionDocument>),
-        ["tx show"] = typeof(TransactionDocument),
-        ["tx resolve"] = typeof(TransactionDocument),
+        ["tx list"] = typeof(IReadOnlyList<TransactionSeen>),
+        ["tx show"] = typeof(TransactionSeen),
+        ["tx resolve"] = typeof(TransactionSeen),
         ["version"] = typeof(VersionDocument),
     };
 

@@ -16,7 +16,7 @@ internal static class JobEndpoints
 
         jobs.MapGet("/", ListAsync)
             .WithName("ListJobs")
-            .WithSummary("The jobs that the cluster remembers, newest first, without their partitions")
+            .WithSummary("List recent jobs, newest first, without their partitions")
             .ProducesProblem(StatusCodes.Status400BadRequest);
         jobs.MapPost("/wordcount", StartWordCountAsync).WithName("StartWordCount").WithSummary("Start a word count")
             .ProducesProblem(StatusCodes.Status400BadRequest);
@@ -26,22 +26,22 @@ internal static class JobEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest);
 
         var job = jobs.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
-        job.MapGet("/", GetAsync).WithName("GetJob").WithSummary("A job with its stages and partitions");
+        job.MapGet("/", GetAsync).WithName("GetJob").WithSummary("Get a job with its stages and partitions");
         job.MapGet("/watch", Watch).WithName("WatchJob").WithSummary("Watch a job until it ends, one JSON object per line")
             .Produces<JobStatus>(StatusCodes.Status200OK, NdJson<JobStatus>.ContentType);
-        job.MapGet("/result", GetResultAsync).WithName("GetResult").WithSummary("The result of a job that succeeded")
+        job.MapGet("/result", GetResultAsync).WithName("GetResult").WithSummary("Get the result of a successful job")
             .ProducesProblem(StatusCodes.Status409Conflict);
         job.MapPost("/rerun", RerunAsync)
             .WithName("RerunJob")
             .WithSummary("Run a job again with the same arguments, as a new job; a result file is replaced")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        job.MapPost("/cancel", CancelAsync).WithName("CancelJob").WithSummary("Ask a job to stop; nothing happens to one that has ended");
+        job.MapPost("/cancel", CancelAsync).WithName("CancelJob").WithSummary("Cancel a job, unless it has ended");
     }
 
     private static async Task<Ok<IReadOnlyList<JobStatus>>> ListAsync(
         ClusterConnection cluster,
         UserView view,
-        [Description("At most how many, 1 to 1,000.")] int limit = 100,
+        [Description("The maximum number of results, 1 to 1,000.")] int limit = 100,
         [Description("Only jobs with this text in their id, kind, inputs, output or error.")] string? search = null,
         [Description("Only jobs in this state; Planning and Running both mean those that have not ended.")] JobState? state = null,
         [Description("Only jobs of this kind: WordCount, or the full name of a mapper.")] string? kind = null,

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Cluster.Locks;
+using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using Cluster.Dashboard.Access;
 using Cluster.Dashboard.Live;
 using Cluster.Locks;
+using Cluster.Shared;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -13,21 +14,21 @@ internal static class LockEndpoints
     private const int MaxListed = 10_000;
     private const string Path = Urls.Api + "/locks/";
     private const string NameIs = "The lock, percent-encoded: a slash in a name is %2F.";
-    private const string SemaphoreIs = "Means the semaphore of this name, not the lock.";
+    private const string SemaphoreIs = "Selects the semaphore with this name instead of the lock.";
 
     public static void MapLocks(this IEndpointRouteBuilder api)
     {
         var locks = api.MapGroup("/locks").WithTags("Locks").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        locks.MapGet("/", ListAsync).WithName("ListLocks").WithSummary("The locks and semaphores in use, in order of names")
+        locks.MapGet("/", ListAsync).WithName("ListLocks").WithSummary("List the locks and semaphores in use, by name")
             .ProducesProblem(StatusCodes.Status400BadRequest);
         locks.MapGet("/breaks", BreaksAsync).WithName("ListBrokenLocks")
-            .WithSummary("The locks that were forced open, oldest first: who did it, when and why");
-        locks.MapGet("/{name}", GetAsync).WithName("GetLock").WithSummary("A lock in use with its holders and its queue")
+            .WithSummary("List the audit trail of broken locks, oldest first");
+        locks.MapGet("/{name}", GetAsync).WithName("GetLock").WithSummary("Get a lock's holders and waiters")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status404NotFound);
         locks.MapPost("/{name}/break", BreakAsync)
             .WithName("BreakLock")
-            .WithSummary("Force a lock open, after this was written to the audit trail")
+            .WithSummary("Break a lock, and record it in the audit trail")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
 
         var held = locks.MapGroup("/{name}")
@@ -52,7 +53,7 @@ internal static class LockEndpoints
         return await cluster.Client.Locks.TryAcquireLeaseAsync(name, wait, request.RequestId, owner, cancellationToken) is { } lease
             ? TypedResults.Ok(LockHeld.From(name, lease))
             : TypedResults.Problem(
-                $"The lock {name} was not granted within {request.WaitSeconds} s. Ask again, or raise waitSeconds.",
+                $"The lock {name} was not granted within {request.WaitSeconds} s. Retry, or raise waitSeconds.",
                 statusCode: StatusCodes.Status409Conflict);
     }
 
@@ -67,7 +68,7 @@ internal static class LockEndpoints
         return await cluster.Client.Locks.RenewLeaseAsync(name, request.Lease, cancellationToken) is { } lease
             ? TypedResults.Ok(LockHeld.From(name, lease))
             : TypedResults.Problem(
-                $"The lock {name} is not held under this lease: it expired, was released or broken, or the silo that kept it has ended. "
+                $"The lock {name} is not held under this lease: it expired, was released or broken, or its home silo has stopped. "
                 + "Stop the work that it guards, and acquire it again.",
                 statusCode: StatusCodes.Status409Conflict);
     }
@@ -86,10 +87,10 @@ internal static class LockEndpoints
     private static async Task<Ok<IReadOnlyList<LockInUse>>> ListAsync(
         ClusterConnection cluster,
         [Description("Only locks whose names start with this.")] string prefix = "",
-        [Description("At most how many, 1 to 10,000.")] int limit = 1000,
+        [Description("The maximum number of results, 1 to 10,000.")] int limit = 1000,
         [Description("Only locks with this text in their name, or in the process or owner of a holder or waiter.")] string? search = null,
         [Description("Only semaphores (true) or only locks (false).")] bool? semaphore = null,
-        [Description("Only locks that somebody waits for (true) or that nobody waits for (false).")] bool? contended = null,
+        [Description("Only locks with waiters (true) or without waiters (false).")] bool? contended = null,
         CancellationToken cancellationToken = default)
     {
         if (limit is < 1 or > MaxListed)
@@ -121,7 +122,7 @@ internal static class LockEndpoints
         name = NameOf(context, name);
         return await cluster.Client.Locks.DescribeAsync(name, semaphore, cancellationToken) is { } status
             ? TypedResults.Ok(LockInUse.From(status))
-            : TypedResults.Problem($"Nobody holds {name} or waits for it.", statusCode: StatusCodes.Status404NotFound);
+            : TypedResults.Problem($"The lock {name} has no holder or waiter.", statusCode: StatusCodes.Status404NotFound);
     }
 
     private static async Task<Results<Ok<BrokenLock>, ProblemHttpResult>> BreakAsync(
@@ -135,7 +136,7 @@ internal static class LockEndpoints
     {
         if (string.IsNullOrWhiteSpace(request.Reason))
         {
-            throw new ArgumentException("reason is empty; the audit trail needs to know why the lock is forced open.");
+            throw new ArgumentException("reason is empty; the audit trail requires one.");
         }
 
         name = NameOf(context, name);
@@ -144,7 +145,7 @@ internal static class LockEndpoints
         watch.Refresh();
         return broken is not null
             ? TypedResults.Ok(BrokenLock.From(broken))
-            : TypedResults.Problem($"Nobody holds {name}; nothing was broken.", statusCode: StatusCodes.Status409Conflict);
+            : TypedResults.Problem($"The lock {name} has no holder; nothing was broken.", statusCode: StatusCodes.Status409Conflict);
     }
 
     /// <summary>Routing decodes %25 but not %2F, so only the raw target distinguishes a slash from a literal "%2F".</summary>

@@ -9,7 +9,7 @@ namespace Cluster.Dashboard.Api;
 /// <content>Leases, which live in their registers so that any dashboard can continue them, and watches of a prefix.</content>
 internal static partial class RegisterEndpoints
 {
-    private const string LeaseIs = "The id that the lease got when it was taken.";
+    private const string LeaseIs = "The ID returned when the lease was created.";
 
     private static void MapDiscovery(IEndpointRouteBuilder api, RouteGroupBuilder registers)
     {
@@ -19,10 +19,10 @@ internal static partial class RegisterEndpoints
         registers.MapPut("/{name}/lease/{lease}", RenewAsync).WithName("RenewRegisterLease").WithSummary("Renew a register's lease")
             .ProducesProblem(StatusCodes.Status410Gone).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapDelete("/{name}/lease/{lease}", ReleaseAsync).WithName("EndRegisterLease")
-            .WithSummary("Delete a register if the lease still has it")
+            .WithSummary("Delete a register if the lease still owns it")
             .ProducesProblem(StatusCodes.Status410Gone).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         api.MapGet("/register-watch", WatchPrefixAsync).WithTags("Registers").WithName("WatchRegisterPrefix")
-            .WithSummary("The registers under a prefix, an event Listed, and then each change, as server-sent events")
+            .WithSummary("Watch a prefix: its registers, a Listed event, and then each change, as server-sent events")
             .Produces<RegisterEvent>(StatusCodes.Status200OK, "text/event-stream")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }

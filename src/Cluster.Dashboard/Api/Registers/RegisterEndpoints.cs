@@ -3,6 +3,7 @@ using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using Cluster.Dashboard.Live;
 using Cluster.Registers;
+using Cluster.Shared;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Primitives;
@@ -20,7 +21,7 @@ internal static partial class RegisterEndpoints
     private const string NameIs = "The register, percent-encoded: a slash in a name is %2F.";
 
     private const string LevelIs =
-        "What the operation promises: strong (the default), bounded:SECONDS, session, eventual, weak or replicas:READ,WRITE. "
+        "The consistency level: strong (the default), bounded:SECONDS, session, eventual, weak or replicas:READ,WRITE. "
         + "The Register-Level header does the same.";
 
     public static void MapRegisters(this IEndpointRouteBuilder api)
@@ -29,28 +30,28 @@ internal static partial class RegisterEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
         registers.MapGet("/", ListAsync).WithName("ListRegisters")
-            .WithSummary("The registers that exist, in order of names, with their replicas");
-        registers.MapGet("/{name}", ReadAsync).WithName("ReadRegister").WithSummary("What a register holds; its version is the ETag")
+            .WithSummary("List registers by name, with their replicas");
+        registers.MapGet("/{name}", ReadAsync).WithName("ReadRegister").WithSummary("Read a register; its version is the ETag")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         registers.MapPut("/{name}", WriteAsync).WithName("WriteRegister")
             .WithSummary(
                 "Write a register; with If-Match only over that version, with If-None-Match: * only if it is absent (compare-and-set)")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapDelete("/{name}", DeleteAsync).WithName("DeleteRegister")
-            .WithSummary("Make a register absent; with If-Match only at that version (compare-and-delete). The deletion has a version, too")
+            .WithSummary("Delete a register; with If-Match only at that version (compare-and-delete). The deletion has a version, too")
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         registers.MapGet("/{name}/watch", Watch).WithName("WatchRegister")
             .WithSummary(
-                "A register's value and then each newer one, as server-sent events; Last-Event-ID resumes after that version")
+                "Watch a register's value as server-sent events; Last-Event-ID resumes after that version")
             .Produces<RegisterRead>(StatusCodes.Status200OK, "text/event-stream");
         registers.MapGet("/{name}/replicas", ReplicasAsync)
             .WithName("DescribeRegister")
-            .WithSummary("Shows a register's replicas and their states")
+            .WithSummary("Get a register's replicas and their states")
             .ProducesProblem(StatusCodes.Status404NotFound);
 
         MapDiscovery(api, registers);
         api.MapGet("/register-statistics", StatisticsAsync).WithTags("Registers").WithName("GetRegisterStatistics")
-            .WithSummary("What each level has cost and how stale it was, since the silos started")
+            .WithSummary("Get each consistency level's latency and staleness since the silos started")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapPost("/register-drill", StartDrillAsync).WithTags("Registers").WithName("StartRegisterDrill")
             .WithSummary("Simulate a temporary network partition for registers, and report how operations fare on both sides")
@@ -58,14 +59,14 @@ internal static partial class RegisterEndpoints
             .ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/register-drill", GetDrillAsync).WithTags("Registers").WithName("GetRegisterDrill")
-            .WithSummary("The progress of the last drill")
+            .WithSummary("Get the progress of the last drill")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<Ok<IReadOnlyList<RegisterInUse>>> ListAsync(
         ClusterConnection cluster,
         [Description("Only registers whose names start with this.")] string prefix = "",
-        [Description("At most how many, 1 to 10,000.")] int limit = 1000,
+        [Description("The maximum number of results, 1 to 10,000.")] int limit = 1000,
         CancellationToken cancellationToken = default)
     {
         if (limit is < 1 or > MaxListed)
@@ -139,7 +140,7 @@ internal static partial class RegisterEndpoints
         if (level.Kind != ConsistencyKind.Strong)
         {
             throw new ArgumentException(
-                $"If-Match and If-None-Match ask for a compare-and-set, which is strong; the level is {level}. Leave one of the two out.");
+                $"If-Match and If-None-Match ask for a compare-and-set, which is strong; the level is {level}. Omit one of them.");
         }
     }
 
@@ -198,7 +199,7 @@ internal static partial class RegisterEndpoints
         [Description(NameIs)] string name,
         HttpContext context,
         ClusterConnection cluster,
-        [Description("Which of the registers of this name.")] RegisterType type = RegisterType.Value,
+        [Description("The register's type.")] RegisterType type = RegisterType.Value,
         CancellationToken cancellationToken = default)
     {
         name = NameOf(context, name);
@@ -218,11 +219,11 @@ internal static partial class RegisterEndpoints
 
     private static async Task<Results<Ok<DrillReport>, ProblemHttpResult>> GetDrillAsync(
         ClusterConnection cluster,
-        [Description("How many of its operations to leave out, because they are known already.")] int samplesFrom = 0,
+        [Description("The number of samples to skip.")] int samplesFrom = 0,
         CancellationToken cancellationToken = default) =>
         await cluster.Client.Registers.PartitionDrillAsync(samplesFrom, cancellationToken) is { } drill
             ? TypedResults.Ok(DrillReport.From(drill))
-            : TypedResults.Problem("There was no drill, or the silo that led it is gone.", statusCode: StatusCodes.Status404NotFound);
+            : TypedResults.Problem("No drill has run, or the silo that ran it has stopped.", statusCode: StatusCodes.Status404NotFound);
 
     private static (ConsistencyLevel Level, RegisterSession? Session) Operation(HttpContext context, string? level)
     {
@@ -241,7 +242,7 @@ internal static partial class RegisterEndpoints
         {
             throw new ArgumentException(
                 $"The header {SessionHeader} is not a session token: "
-                    + $"{e.Message} Send what an earlier answer had in this header, or leave it out to begin a session.",
+                    + $"{e.Message} Send the value from an earlier response, or omit the header to begin a session.",
                 e);
         }
     }
@@ -254,7 +255,7 @@ internal static partial class RegisterEndpoints
             ({ Count: 0 }, ["*"]) => RegisterVersion.None,
             ([{ Length: > 2 } tag], { Count: 0 }) when tag[0] == '"' && tag[^1] == '"' => Version(tag[1..^1]),
             ([{ } tag], { Count: 0 }) => throw new ArgumentException(
-                $"""If-Match is {tag}; it takes one version in quotes, as the ETag of an answer has it, such as "0.0.12"."""),
+                $"""If-Match is {tag}; it takes one version in quotes, as in a response's ETag, such as "0.0.12"."""),
             _ => throw new ArgumentException(
                 """A write takes If-Match with one version in quotes, such as "0.0.12", or If-None-Match: *, and not both."""),
         };

@@ -22,7 +22,7 @@ internal static class RegisterLevels
         {
             throw new ArgumentException(
                 $"The header {RegisterEndpoints.SessionHeader} is for the level session; this request asks for {text}. "
-                + $"Leave one of the two out.");
+                + $"Omit one of them.");
         }
 
         var level = LevelText.Parse(text.Length == 0 ? "strong" : text) ?? throw new ArgumentException(

@@ -8,6 +8,6 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Step">The step's name.</param>
 /// <param name="By">The operator's name.</param>
 internal sealed record MendSaga(
-    [property: JsonRequired, Description("Why; kept with the saga.")] string Reason,
-    [property: Description("The step. Needed to skip; to retry, all that wait by default.")] string? Step = null,
-    [property: Description("Who; kept with the saga.")] string? By = null);
+    [property: JsonRequired, Description("The reason, for the audit trail.")] string Reason,
+    [property: Description("The step. Required for skip. Retry defaults to all waiting steps.")] string? Step = null,
+    [property: Description("The operator's name, for the audit trail.")] string? By = null);

@@ -11,22 +11,22 @@ namespace Cluster.Dashboard.Api;
 internal static class SagaEndpoints
 {
     private const int MaxListed = 1000;
-    private const string Nobody = "http";
+    private const string DefaultUser = "http";
 
     public static void MapSagas(this IEndpointRouteBuilder api)
     {
         var sagas = api.MapGroup("/sagas").WithTags("Sagas").ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        sagas.MapGet("/", ListAsync).WithName("ListSagas").WithSummary("Sagas: those that have not ended first, then the newest")
+        sagas.MapGet("/", ListAsync).WithName("ListSagas").WithSummary("List sagas: active ones first, then the newest")
             .ProducesProblem(StatusCodes.Status400BadRequest);
-        sagas.MapGet("/kinds", ListKindsAsync).WithName("ListSagaKinds").WithSummary("The sagas that can be started");
+        sagas.MapGet("/kinds", ListKindsAsync).WithName("ListSagaKinds").WithSummary("List the registered kinds of saga");
         sagas.MapPost("/", StartAsync).WithName("StartSaga").WithSummary("Start a saga; if the ID exists, nothing is started")
             .ProducesProblem(StatusCodes.Status400BadRequest);
 
         var saga = sagas.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
-        saga.MapGet("/", GetAsync).WithName("GetSaga").WithSummary("A saga with its steps, its state and what operators did");
+        saga.MapGet("/", GetAsync).WithName("GetSaga").WithSummary("Get a saga's steps, state and audit trail");
         saga.MapGet("/history", GetHistoryAsync).WithName("GetSagaHistory")
-            .WithSummary("How a saga's steps and compensations went: input, output, errors, attempts and times");
+            .WithSummary("Get a saga's history: input, output, errors, attempts and times");
         saga.MapGet("/watch", Watch).WithName("WatchSaga").WithSummary("Watch a saga until it ends, one JSON object per line")
             .Produces<SagaStatus>(StatusCodes.Status200OK, NdJson<SagaStatus>.ContentType);
         saga.MapPost("/retry", RetryAsync).WithName("RetrySaga").WithSummary("Retry the waiting steps now")
@@ -35,23 +35,23 @@ internal static class SagaEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
         saga.MapPost("/cancel", CancelAsync).WithName("CancelSaga").WithSummary("Cancel a saga and compensate the steps that may have run")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
-        saga.MapPost("/signal", SignalAsync).WithName("SignalSaga").WithSummary("Send a saga a signal; a repetition changes nothing")
+        saga.MapPost("/signal", SignalAsync).WithName("SignalSaga").WithSummary("Send a saga a signal; duplicates are ignored")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
         saga.MapPost("/terminate", TerminateAsync).WithName("TerminateSaga")
-            .WithSummary("End a saga without compensation; the answer says which steps stay done")
+            .WithSummary("End a saga without compensation; the response lists the steps that stay done")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
     }
 
     private static async Task<Ok<IReadOnlyList<SagaStatus>>> ListAsync(
         ClusterConnection cluster,
         HttpResponse response,
-        [Description("Only those whose id has this text in it.")] string? search = null,
-        [Description("Only those of this kind, see /api/sagas/kinds.")] string? kind = null,
-        [Description("Only those in this state.")] SagaState? state = null,
-        [Description("Only those that an operator should look at.")] bool attention = false,
-        [Description("Only those that were started at this time or later.")] DateTimeOffset? from = null,
-        [Description("Only those that were started before this time.")] DateTimeOffset? to = null,
-        [Description("At most how many, 1 to 1,000. The Total-Count header has the total.")] int limit = 100,
+        [Description("Only sagas whose ID contains this text.")] string? search = null,
+        [Description("Only sagas of this kind, see /api/sagas/kinds.")] string? kind = null,
+        [Description("Only sagas in this state.")] SagaState? state = null,
+        [Description("Only sagas that need an operator's attention.")] bool attention = false,
+        [Description("Only sagas that were started at this time or later.")] DateTimeOffset? from = null,
+        [Description("Only sagas that were started before this time.")] DateTimeOffset? to = null,
+        [Description("The maximum number of results, 1 to 1,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
         ListParameters.CheckLimit(limit, MaxListed);
@@ -100,7 +100,7 @@ internal static class SagaEndpoints
         CancellationToken cancellationToken)
     {
         await cluster.Client.Sagas.Get(id)
-            .RetryAsync(request.Reason, request.Step, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+            .RetryAsync(request.Reason, request.Step, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }
 
@@ -110,7 +110,7 @@ internal static class SagaEndpoints
     {
         var step = request.Step ?? throw new ArgumentException("step is missing: it names the step to skip.");
         await cluster.Client.Sagas.Get(id)
-            .SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+            .SkipAsync(step, request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }
 
@@ -122,7 +122,7 @@ internal static class SagaEndpoints
         CancellationToken cancellationToken)
     {
         var payload = request.Payload.ValueKind == JsonValueKind.Undefined ? "null" : request.Payload.GetRawText();
-        var by = AccessUsers.NameOf(context.User, request.By, Nobody);
+        var by = AccessUsers.NameOf(context.User, request.By, DefaultUser);
         await cluster.Client.Sagas.Get(id).SignalFromJsonAsync(request.Name, payload, by, cancellationToken);
         return TypedResults.NoContent();
     }
@@ -140,7 +140,7 @@ internal static class SagaEndpoints
         }
 
         var saga = cluster.Client.Sagas.Get(id);
-        await saga.TerminateAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+        await saga.TerminateAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.Ok(await saga.GetStatusAsync(cancellationToken));
     }
 
@@ -149,7 +149,7 @@ internal static class SagaEndpoints
         CancellationToken cancellationToken)
     {
         await cluster.Client.Sagas.Get(id)
-            .CancelAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, Nobody), cancellationToken);
+            .CancelAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);
         return TypedResults.NoContent();
     }
 }

@@ -12,6 +12,6 @@ internal sealed record SignalSaga
     [Description("Its payload, as the saga's class declares it; none by default.")]
     public JsonElement Payload { get; init; }
 
-    [Description("Who sends it; kept with the saga.")]
+    [Description("The sender's name, which is stored with the saga.")]
     public string? By { get; init; }
 }

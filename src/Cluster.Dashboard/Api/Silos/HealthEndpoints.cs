@@ -8,7 +8,7 @@ namespace Cluster.Dashboard.Api;
 internal static class HealthEndpoints
 {
     public static void MapHealth(this IEndpointRouteBuilder api) =>
-        api.MapGet("/health", Get).WithTags("Health").WithName("GetHealth").WithSummary("The cluster at a glance");
+        api.MapGet("/health", Get).WithTags("Health").WithName("GetHealth").WithSummary("Get the cluster's health");
 
     private static Ok<ClusterHealth> Get(LiveState live, UserView view, TimeProvider time)
     {

@@ -14,16 +14,16 @@ internal static class ResourceEndpoints
             .ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-        resources.MapGet("/", ListAsync).WithName("ListResources").WithSummary("All resources, replicas by number");
-        resources.MapGet("/{name}/logs", Logs).WithName("ReadLogs").WithSummary("A resource's or a group's log, one JSON object per line")
+        resources.MapGet("/", ListAsync).WithName("ListResources").WithSummary("List the resources");
+        resources.MapGet("/{name}/logs", Logs).WithName("ReadLogs").WithSummary("Read a resource's log, one JSON object per line")
             .Produces<LogLine>(StatusCodes.Status200OK, NdJson<LogLine>.ContentType);
         resources.MapPost("/{name}/start", StartAsync).WithName("StartResource").WithSummary("Start a stopped resource")
             .ProducesProblem(StatusCodes.Status409Conflict);
         resources.MapPost("/{name}/stop", StopAsync).WithName("StopResource").WithSummary("Stop a resource; a silo drains first")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        resources.MapPost("/{name}/restart", RestartAsync).WithName("RestartResource").WithSummary("Stop a resource and start it again")
+        resources.MapPost("/{name}/restart", RestartAsync).WithName("RestartResource").WithSummary("Restart a resource")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        resources.MapPut("/{group}/replicas", ScaleAsync).WithName("ScaleGroup").WithSummary("Scale a group; silos taken away drain first")
+        resources.MapPut("/{group}/replicas", ScaleAsync).WithName("ScaleGroup").WithSummary("Scale a group; removed silos drain first")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
     }
 
@@ -34,7 +34,7 @@ internal static class ResourceEndpoints
     private static NdJson<LogLine> Logs(
         [Description("The resource or group.")] string name,
         LocalEngine engine,
-        [Description("How many of the last lines to begin with.")] int tail = 200,
+        [Description("The number of recent lines to return.")] int tail = 200,
         [Description("Whether to keep streaming new lines.")] bool follow = false,
         CancellationToken cancellationToken = default) =>
         new(Control(engine).GetLogsAsync(name, tail, follow, cancellationToken));

@@ -10,16 +10,16 @@ internal static class SiloEndpoints
     public static void MapSilos(this IEndpointRouteBuilder api)
     {
         api.MapGet("/silos", ListAsync).WithTags("Silos").WithName("ListSilos")
-            .WithSummary("The silos as membership and the silos themselves report them")
+            .WithSummary("List the silos with their state and loadselves report them")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         api.MapGet("/scaling", AdviseScalingAsync).WithTags("Silos").WithName("AdviseScaling")
-            .WithSummary("How many silos the load needs, and why; for an autoscaler that polls every 15 s or so")
+            .WithSummary("Get the recommended number of silos; poll about every 15 s to autoscale")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<Ok<IReadOnlyList<SiloInfo>>> ListAsync(
         ClusterConnection cluster,
-        [Description("Whether to list the incarnations that have died, too.")] bool includeDead = false,
+        [Description("Whether to include former members.")] bool includeDead = false,
         CancellationToken cancellationToken = default) =>
         TypedResults.Ok(await cluster.Client.Silos.ListAsync(includeDead, cancellationToken));
 

@@ -11,7 +11,7 @@ internal static class SqlEndpoints
     // Even queries use POST, because URLs are logged in transit and a query may contain secrets.
     public static void MapSql(this IEndpointRouteBuilder api) => api.MapPost("/sql", RunAsync).WithTags("SQL").WithName("RunSql")
         .WithSummary(
-            "Run a query, whose rows come as JSON lines, CSV or Arrow, or a statement that writes. It is canceled when the caller leaves")
+            "Run a query or statement, and get rows as JSON lines, CSV or Arrow. Disconnecting cancels it")
         .Produces<Dictionary<string, JsonElement>>(
             StatusCodes.Status200OK, NdJson<object>.ContentType, SqlRowsResult.Csv, SqlArrowResult.ContentType)
         .ProducesProblem(StatusCodes.Status400BadRequest)
@@ -25,7 +25,7 @@ internal static class SqlEndpoints
         LocalEngine engine,
         [Description(
             "How to write the rows: json, csv or arrow. "
-            + "Without it the header Accept decides, and without that it is json.")] string? format = null,
+            + "Defaults to the Accept header, then to json.")] string? format = null,
         [Description("Whether CSV keeps strings such as =1+1 and 007 as text in a spreadsheet, by an apostrophe before them.")]
         bool spreadsheet = false,
         CancellationToken cancellationToken = default)

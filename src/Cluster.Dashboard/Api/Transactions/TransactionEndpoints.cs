@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using Cluster.Dashboard.Live;
+using Cluster.Shared;
 using Cluster.Transactions;
 using Microsoft.AspNetCore.Http.HttpResults;
 
@@ -17,28 +18,28 @@ internal static class TransactionEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
         transactions.MapGet("/", ListAsync).WithName("ListTransactions")
-            .WithSummary("Attempts at transactions, the newest first; each silo remembers its last 1,000 until it ends");
+            .WithSummary("List transaction attempts, newest first; each silo keeps its last 1,000 in memory");
         transactions.MapGet("/{name}", GetAsync)
             .WithName("GetTransaction")
-            .WithSummary("What happened to an attempt at a transaction, where and when")
+            .WithSummary("Get a transaction attempt and its events")
             .ProducesProblem(StatusCodes.Status404NotFound);
         transactions.MapPost("/{name}/resolve", ResolveAsync).WithName("ResolveTransaction")
-            .WithSummary("Let the participants of an undecided transaction finish it now; forces no outcome")
+            .WithSummary("Resolve an in-doubt transaction now, without forcing an outcome")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         api.MapGet("/transaction-statistics", StatisticsAsync).WithTags("Transactions").WithName("GetTransactionStatistics")
-            .WithSummary("Transaction statistics: commits, aborts by cause, latency, and how many are in doubt now")
+            .WithSummary("Get transaction statistics: commits, aborts by cause, latency, and how many are in doubt now")
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<Ok<IReadOnlyList<TransactionSeen>>> ListAsync(
         ClusterConnection cluster,
         HttpResponse response,
-        [Description("Only those in this state.")] TransactionState? state = null,
-        [Description("Only those with this text in their name, or in that of a participant.")] string? search = null,
-        [Description("Only those with this kind of participant.")] TransactionParticipantKind? kind = null,
-        [Description("Only those that began at this time or later.")] DateTimeOffset? from = null,
-        [Description("Only those that began before this time.")] DateTimeOffset? to = null,
-        [Description("At most how many, 1 to 10,000. The Total-Count header has the total.")] int limit = 100,
+        [Description("Only attempts in this state.")] TransactionState? state = null,
+        [Description("Only attempts with this text in their name, or in that of a participant.")] string? search = null,
+        [Description("Only attempts with this kind of participant.")] TransactionParticipantKind? kind = null,
+        [Description("Only attempts that began at this time or later.")] DateTimeOffset? from = null,
+        [Description("Only attempts that began before this time.")] DateTimeOffset? to = null,
+        [Description("The maximum number of results, 1 to 10,000. The Total-Count header has the total.")] int limit = 100,
         CancellationToken cancellationToken = default)
     {
         ListParameters.CheckLimit(limit, MaxListed);
@@ -69,10 +70,10 @@ internal static class TransactionEndpoints
             null => NotRemembered(name),
             { IsDecided: true } => TypedResults.Ok(TransactionSeen.From(status)),
             { State: TransactionState.Active } => TypedResults.Problem(
-                $"Transaction {name} is still running: its code decides whether it asks for a commit. Nothing was done.",
+                $"Transaction {name} is still running and has not requested a commit. Nothing was changed.",
                 statusCode: StatusCodes.Status409Conflict),
             _ => TypedResults.Problem(
-                $"Transaction {name} is still undecided: it is decided as soon as a majority of silos is there.",
+                $"Transaction {name} is in doubt until a quorum is available.",
                 statusCode: StatusCodes.Status409Conflict),
         };
     }
@@ -82,5 +83,5 @@ internal static class TransactionEndpoints
 
     private static ProblemHttpResult NotRemembered(string name) =>
         TypedResults.Problem(
-            $"No silo remembers a transaction {name}. They remember the last 1,000 each.", statusCode: StatusCodes.Status404NotFound);
+            $"Transaction {name} was not found. Each silo keeps its last 1,000.", statusCode: StatusCodes.Status404NotFound);
 }

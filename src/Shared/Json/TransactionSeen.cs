@@ -1,6 +1,6 @@
 using Cluster.Transactions;
 
-namespace Cluster.Dashboard.Api;
+namespace Cluster.Shared;
 
 /// <summary>One attempt at a transaction.</summary>
 /// <param name="Name">The attempt's name, which ends with its number.</param>

@@ -1,6 +1,6 @@
 using Cluster.Locks;
 
-namespace Cluster.Dashboard.Api;
+namespace Cluster.Shared;
 
 /// <summary>The audit record of a lock that was forced open.</summary>
 /// <param name="Name">The lock's name.</param>

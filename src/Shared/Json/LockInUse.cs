@@ -1,7 +1,7 @@
 using System.Globalization;
 using Cluster.Locks;
 
-namespace Cluster.Dashboard.Api;
+namespace Cluster.Shared;
 
 /// <summary>A lock or semaphore in use.</summary>
 /// <param name="Name">Its name.</param>

@@ -1,6 +1,6 @@
 using Cluster.Registers;
 
-namespace Cluster.Dashboard.Api;
+namespace Cluster.Shared;
 
 /// <summary>A register and its replicas.</summary>
 /// <param name="Name">Its name.</param>
