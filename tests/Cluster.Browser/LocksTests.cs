@@ -32,28 +32,27 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
     public async Task Page_OfLocksHeldAndWaitedFor_ShowsThemAndBreaksOne()
     {
         await cluster.HealthyAsync();
-        var holder = await HoldAsync("orders/42");
-        await HoldAsync("catalogue", "--shared");
-        await HoldAsync("gpu", "--limit", "4", "--permits", "2");
-        await WaitForAsync("orders/42", 1);
-        await WaitForAsync("orders/42", 2);
-        await WaitForAsync("catalogue", 1);
+        using var host = await cluster.ConnectAsync();
+        var locks = host.Services.GetRequiredService<ClusterClient>().Locks;
+        var gpu = await locks.Semaphore("gpu", 4).AcquireAsync(permits: 2, cancellationToken: Cancel);
+        var holder = (await Task.WhenAll(HoldAsync("orders/42"), HoldAsync("catalogue", "--shared")))[0];
+        await Task.WhenAll(WaitForAsync("orders/42", 1), WaitForAsync("catalogue", 1));
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/locks");
 
         await Expect(tab.Page.Locator("[data-lock='orders/42']")).ToContainTextAsync("exclusive");
         await Expect(tab.Page.Locator("[data-lock='catalogue']")).ToContainTextAsync("shared");
         await Expect(tab.Page.Locator("[data-lock='gpu']")).ToContainTextAsync("2 permits");
-        await Expect(tab.Page.Locator(".wait-for .wait")).ToHaveCountAsync(3);
+        await Expect(tab.Page.Locator(".wait-for .wait")).ToHaveCountAsync(2);
         await Expect(tab.Page.Locator(".wait-for .client.holds")).ToHaveCountAsync(2);
-        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Hand-offs: now ") })).ToBeVisibleAsync();
-        await chromium.ShootAllAsync(cluster.Url, "/locks", "locks-used", WaitsAreDrawnAsync);
+        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Handoffs: now ") })).ToBeVisibleAsync();
+        await tab.ShootBothWidthsAsync("locks-used");
 
         await FilterAsync(tab);
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "orders/42" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "orders/42", Level = 1 })).ToBeVisibleAsync();
-        await Expect(tab.Page.Locator(".queue li")).ToHaveCountAsync(2);
-        await chromium.ShootAllAsync(cluster.Url, "/locks?name=orders%2F42", "lock", WaitsAreDrawnAsync);
+        await Expect(tab.Page.Locator(".queue li")).ToHaveCountAsync(1);
+        await tab.ShootBothWidthsAsync("lock");
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Break" }).ClickAsync();
         var question = tab.Page.GetByRole(AriaRole.Dialog);
@@ -64,12 +63,15 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await yes.ClickAsync();
 
         await Expect(tab.Page.Locator(".breaks")).ToContainTextAsync("it hangs, says a test");
-        await Expect(tab.Page.Locator(".queue li")).ToHaveCountAsync(1);
+        await Expect(tab.Page.Locator(".queue li")).ToHaveCountAsync(0);
         Assert.True(await holder.HasEndedAsync());
         Assert.Contains("was lost", holder.Output, StringComparison.Ordinal);
-        await tab.GoAsync("/locks");
+        await tab.NavigateAsync("/locks", "Locks");
         await Expect(tab.Page.Locator(".breaks")).ToContainTextAsync("orders/42");
-        await Expect(tab.Page.Locator(".wait-for .wait")).ToHaveCountAsync(2);
+        await Expect(tab.Page.Locator(".wait-for .wait")).ToHaveCountAsync(1);
+        await tab.ShootAsync("locks-broken");
+        await gpu.DisposeAsync();
+        await host.StopAsync(Cancel);
     }
 
     [LongFact]
@@ -78,20 +80,20 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();
         var locks = host.Services.GetRequiredService<ClusterClient>().Locks;
-        var held = await Task.WhenAll(Enumerable.Range(0, 2500).Select(i => locks.AcquireAsync($"many/{i:0000}", Cancel).AsTask()));
+        var held = await Task.WhenAll(Enumerable.Range(0, 1100).Select(i => locks.AcquireAsync($"many/{i:0000}", Cancel).AsTask()));
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/locks");
 
-        await Expect(tab.Page.GetByText("The first 1,000 in order of names; there may be more")).ToBeVisibleAsync();
-        await tab.Page.GetByLabel("Name, process or owner").FillAsync("Y/2499");
+        await Expect(tab.Page.GetByText("Showing the first 1,000; there may be more")).ToBeVisibleAsync();
+        await tab.Page.GetByLabel("Name, process or owner").FillAsync("Y/1099");
         await Expect(tab.Page.Locator("[data-lock]")).ToHaveCountAsync(1);
-        await Expect(tab.Page.Locator("[data-lock='many/2499']")).ToBeVisibleAsync();
+        await Expect(tab.Page.Locator("[data-lock='many/1099']")).ToBeVisibleAsync();
         await tab.Page.GetByLabel("Name, process or owner").FillAsync("many/");
-        await Expect(tab.Page.GetByText("The first 1,000 in order of names of 2,500")).ToBeVisibleAsync();
-        var found = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks?search=NY%2F24&semaphore=false&contended=false", Cancel);
+        await Expect(tab.Page.GetByText("Showing the first 1,000 of 1,100")).ToBeVisibleAsync();
+        var found = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks?search=NY%2F10&semaphore=false&contended=false", Cancel);
 
         // A starved test process can miss a lease.
-        Assert.InRange(found.GetArrayLength(), Math.Max(1, held[2400..].Count(handle => handle.IsHeld)), 100);
+        Assert.InRange(found.GetArrayLength(), Math.Max(1, held[1000..].Count(handle => handle.IsHeld)), 100);
         await host.StopAsync(Cancel);
     }
 
@@ -142,7 +144,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
 
         Assert.Equal(HttpStatusCode.OK, (await viewer.GetAsync("api/locks/roles", Cancel)).StatusCode);
         Assert.Contains(
-            "takes the role operator, which vera does not have",
+            "requires the role operator, which vera does not have",
             await DetailAsync(await viewer.PostAsJsonAsync("api/locks/roles/break", request, Cancel), HttpStatusCode.Forbidden),
             StringComparison.Ordinal);
         Assert.Equal(
@@ -158,9 +160,9 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await Expect(tab.Page.GetByText("Held", new() { Exact = true })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Break" })).ToHaveCountAsync(0);
         await tab.GoAsync("/jobs/new");
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Not with your role" })).ToBeVisibleAsync();
-        await tab.ShootAsync("not-with-your-role");
-        await tab.GoAsync("/learning");
+        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Access denied" })).ToBeVisibleAsync();
+        await tab.ShootAsync("access-denied");
+        await tab.NavigateAsync("/learning", "Learning");
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Models" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Train a model" })).ToHaveCountAsync(0);
 
@@ -173,7 +175,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
     public async Task Api_AskedForWhatIsWrong_SaysWhatWouldBeRight()
     {
         Assert.Contains(
-            "Nobody holds free",
+            "free has no holder",
             await DetailAsync(await cluster.Http.GetAsync("api/locks/free", Cancel), HttpStatusCode.NotFound),
             StringComparison.Ordinal);
         Assert.Contains(
@@ -185,7 +187,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
             await DetailAsync(await cluster.Http.GetAsync($"api/locks/{new string('x', 600)}", Cancel), HttpStatusCode.BadRequest),
             StringComparison.Ordinal);
         var free = await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { reason = "a test" }, Cancel);
-        Assert.Contains("Nobody holds free", await DetailAsync(free, HttpStatusCode.Conflict), StringComparison.Ordinal);
+        Assert.Contains("free has no holder", await DetailAsync(free, HttpStatusCode.Conflict), StringComparison.Ordinal);
         Assert.NotEmpty(await DetailAsync(
             await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { why = "a test" }, Cancel), HttpStatusCode.BadRequest));
     }
@@ -212,8 +214,6 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         Assert.Equal("application/problem+json", response.Content.Headers.ContentType?.MediaType);
         return (await response.Content.ReadFromJsonAsync<JsonElement>(Cancel)).GetProperty("detail").GetString() ?? "";
     }
-
-    private static Task WaitsAreDrawnAsync(Tab tab) => Expect(tab.Page.Locator(".wait-for .wait").First).ToBeAttachedAsync();
 
     private async Task<ProgramRun> HoldAsync(string name, params string[] options)
     {

@@ -58,19 +58,19 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
         await using var tab = await chromium.OpenAsync(dashboard.Url);
         await tab.Page.GotoAsync("/resources");
         await Expect(tab.Page.GetByLabel("Token")).ToBeVisibleAsync();
-        await tab.ShootAsync("sign-in");
+        await tab.ShootBothWidthsAsync("sign-in");
 
         await tab.Page.GetByLabel("Token").FillAsync("wrong");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
-        await Expect(tab.Page.GetByText("This is not the token")).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByText("Invalid token")).ToBeVisibleAsync();
         await tab.Page.GetByLabel("Token").FillAsync(LoneDashboard.Token);
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
 
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Resources are managed elsewhere" })).ToBeVisibleAsync();
         await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("No silo has answered yet");
         await tab.ShootAsync("resources-elsewhere");
-        await tab.GoAsync("/");
-        await Expect(tab.Page.Locator(".page-header")).ToContainTextAsync("Not reachable");
+        await tab.NavigateAsync("/", "Overview");
+        await Expect(tab.Page.Locator(".page-header")).ToContainTextAsync("Unreachable");
         await Expect(tab.Page.Locator(".capability .badge")).ToHaveTextAsync(Enumerable.Repeat("Unavailable", 8));
         await tab.ShootAsync("overview-no-cluster");
     }

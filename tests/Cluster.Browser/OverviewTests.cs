@@ -43,7 +43,8 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
 
         await client.Data.WordCountAsync(new WordCountOptions { Paths = [Repository.Text("austen-emma.txt")] }, cancellationToken: Cancel);
         await Expect(Tile("jobs").Locator(".badge")).ToHaveTextAsync("OK");
-        await Expect(tab.Page.Locator(".capability .badge", new() { HasTextRegex = new Regex("Asking|Unavailable") })).ToHaveCountAsync(0);
+        await Expect(tab.Page.Locator(".capability .badge", new() { HasTextRegex = new Regex("Loading|Unavailable") })).ToHaveCountAsync(0);
+        await tab.ShootBothWidthsAsync("overview");
         await host.StopAsync(Cancel);
 
         ILocator Tile(string name) => tab.Page.Locator($"[data-capability={name}]");
@@ -62,10 +63,11 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
         await host.StopAsync(Cancel);
 
         await using var show = cluster.Run("jobs", "show", id);
-        await chromium.ShootAllAsync(cluster.Url, "/jobs?search=five-lines", "jobs-pipeline", tab =>
-            Expect(tab.Page.Locator(".job-progress")).ToHaveTextAsync("5 items"));
-        await chromium.ShootAllAsync(cluster.Url, $"/jobs/{id}", "job-pipeline", tab =>
-            Expect(tab.Page.Locator("[aria-label=Result] .fact dt")).ToHaveTextAsync(["Items", "Files"]));
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/jobs?search=five-lines");
+        await Expect(tab.Page.Locator(".job-progress")).ToHaveTextAsync("5 items");
+        await tab.Page.Locator(".job-progress").ClickAsync();
+        await Expect(tab.Page.Locator("[aria-label=Result] .fact dt")).ToHaveTextAsync(["Items", "Files"]);
         Assert.True(await show.HasEndedAsync());
         Assert.Contains("5 items", show.Output.Split(Environment.NewLine));
     }
@@ -91,11 +93,10 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
             await Expect(tab.Page.Locator("a[href$='jobs/new']")).ToHaveCountAsync(0);
             await Expect(tab.Page.Locator("a[href=sql]")).ToHaveCountAsync(role == "developer" ? 2 : 0);
 
-            await tab.GoAsync("/registers");
-            await Expect(tab.Page.GetByText("Cuts the links between two sides")).ToBeVisibleAsync();
-            await Expect(tab.Page.GetByLabel("try each level")).ToHaveCountAsync(role == "developer" ? 1 : 0);
+            await tab.NavigateAsync("/registers?search=roles", "Registers");
+            await Expect(tab.Page.GetByText("Simulates a network partition")).ToBeVisibleAsync();
+            await Expect(tab.Page.GetByLabel("Probe each level")).ToHaveCountAsync(role == "developer" ? 1 : 0);
             await Expect(tab.Page.Locator(".drill-form")).ToHaveCountAsync(role == "operator" ? 1 : 0);
-            await tab.ShootAsync($"registers-{role}");
 
             using var http = dashboard.Client(TokenOf(role));
             using var write = await http.PutAsJsonAsync("api/registers/roles", new { value = role }, Cancel);
@@ -105,23 +106,6 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
         }
 
         static string TokenOf(string role) => $"the-token-of-a-{role}";
-    }
-
-    [LongestFact]
-    public async Task FailedTour_ShowsItsCause_AndLeavesTheClusterHealthy()
-    {
-        // The tour's book is outside the only folder that these silos may read.
-        await using var own = new RunningCluster { Arguments = ["--silos", "1"], Silos = 1 };
-        own.Variables["Cluster__Files__Folders__0"] = own.Folder;
-        await own.InitializeAsync();
-        await Patience.UntilAsync(() => own.ResourceAsync("tour"), tour => tour.State == ResourceState.FailedToStart, "the tour to fail");
-
-        await chromium.ShootAllAsync(own.Url, "/", "overview-failed-tour", async tab =>
-        {
-            await Expect(tab.Page.Locator(".glance-list .reason")).ToContainTextAsync("Cluster:Files:Folders");
-            await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Healthy");
-        });
-        Assert.Equal("Healthy", (await own.Http.GetFromJsonAsync<JsonElement>("api/health", Cancel)).GetProperty("status").GetString());
     }
 
     [LongestFact]

@@ -8,36 +8,27 @@ namespace Cluster.Browser;
 [Collection(ClusterCollection.Name)]
 public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
 {
+    private static readonly (string Path, string Title)[] Pages =
+    [
+        ("/", "Overview"),
+        ("/resources", "Resources"),
+        ("/silos", "Silos"),
+        ("/files", "Files"),
+        ("/jobs", "Jobs"),
+        ("/jobs/new", "New job"),
+        ("/streams", "Streams"),
+        ("/sql", "SQL"),
+        ("/learning", "Learning"),
+        ("/locks", "Locks"),
+        ("/registers", "Registers"),
+        ("/transactions", "Transactions"),
+        ("/sagas", "Sagas"),
+    ];
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public static TheoryData<string, string> Pages => new()
-    {
-        { "/", "Overview" },
-        { "/resources", "Resources" },
-        { "/silos", "Silos" },
-        { "/files", "Files" },
-        { "/jobs", "Jobs" },
-        { "/jobs/new", "New job" },
-        { "/streams", "Streams" },
-        { "/sql", "SQL" },
-        { "/learning", "Learning" },
-        { "/locks", "Locks" },
-        { "/registers", "Registers" },
-        { "/transactions", "Transactions" },
-        { "/sagas", "Sagas" },
-        { "/no-such-page", "Not found" },
-    };
-
-    [Theory, MemberData(nameof(Pages))]
-    public Task Page_OnDeskAndPhoneByDayAndNight_FitsAndLoadsNothingFromOutside(string path, string title) => chromium.ShootAllAsync(
-        cluster.Url,
-        path,
-        title.Replace(' ', '-').ToLowerInvariant(),
-        tab => Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = title, Level = 1 })).ToBeVisibleAsync(),
-        isLive: false);
-
     [Fact]
-    public async Task EveryLink_OfEveryPage_LeadsSomewhere()
+    public async Task EveryPage_FitsTheScreen_AndHasNoDeadLink()
     {
         await cluster.HealthyAsync();
         using (var job = await cluster.Http.PostAsJsonAsync(
@@ -47,58 +38,53 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
             Assert.True(job.IsSuccessStatusCode && register.IsSuccessStatusCode);
         }
 
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        var left = new Queue<string>(Pages.Select(page => page.Data.Item1));
-        var seen = new HashSet<string>(left, StringComparer.Ordinal);
-        var dead = new List<string>();
-        while (left.TryDequeue(out var at))
+        await using var tab = await chromium.OpenAsync(cluster.Url, prefers: ColorScheme.Dark);
+        List<string> links = [];
+        await tab.GoAsync("/no-such-page");
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Not found");
+        await CheckAsync("not-found");
+        await tab.GoAsync("/");
+        foreach (var (path, title) in Pages)
         {
-            await tab.GoAsync(at);
-            await Expect(tab.Page.GetByText(new Regex("^(Asking|Looking) "))).ToHaveCountAsync(0);
-            foreach (var link in await tab.Page.Locator("a[href]:not([download])")
-                .EvaluateAllAsync<string[]>("links => links.map(link => link.href.split('#')[0])"))
-            {
-                // One job, register and so on stands for all of its kind. Only what this machine serves is asked for.
-                var kind = Regex.Replace(link.Split('?')[0], "(?<=/(jobs|sagas)/)(?!new)[^/]+$", "*")
-                    + Regex.Replace(
-                        link.Contains('?', StringComparison.Ordinal) ? link[link.IndexOf('?', StringComparison.Ordinal)..] : "", "=[^&]*",
-                        "=*");
-                if (!seen.Add(kind) || !new Uri(link).IsLoopback)
-                {
-                    continue;
-                }
-
-                using var answer = await cluster.Http.GetAsync(link, Cancel);
-                if (!answer.IsSuccessStatusCode)
-                {
-                    dead.Add($"{at} links to {link}: {(int)answer.StatusCode}");
-                }
-                else if (new Uri(link) is { AbsolutePath: not ("/orleans" or "/scalar") } url
-                    && url.Authority == cluster.Http.BaseAddress!.Authority)
-                {
-                    left.Enqueue(url.PathAndQuery);
-                }
-            }
+            await tab.NavigateAsync(path, title);
+            await CheckAsync(title.Replace(' ', '-').ToLowerInvariant());
         }
 
-        Assert.Empty(dead);
-        Assert.Contains(seen, link => link.Contains("/jobs/*", StringComparison.Ordinal));
+        await tab.GoAsync(links.First(link => Regex.IsMatch(link, "/jobs/(?!new)")));
+        await CheckAsync("job");
+
+        // One job, register and so on represents its kind. Only links to this machine are followed.
+        await Assert.AllAsync(
+            links.Where(link => new Uri(link).IsLoopback)
+                .DistinctBy(link => Regex.Replace(link, "(?<=/(jobs|sagas)/)(?!new).+|=[^&]*", "*")),
+            async link => (await cluster.Http.GetAsync(link, Cancel)).EnsureSuccessStatusCode());
+
+        async Task CheckAsync(string name)
+        {
+            await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);
+            await tab.ShootBothWidthsAsync($"page-{name}");
+            links.AddRange(await tab.Page.Locator("a[href]:not([download])").EvaluateAllAsync<string[]>("all => all.map(a => a.href)"));
+        }
     }
 
-    [Theory]
-    [InlineData("/jobs?show=many&state=lost&since=x", "Jobs")]
-    [InlineData("/locks?state=lost&since=1h", "Locks")]
-    [InlineData("/locks?name=a&semaphore=perhaps", "a")]
-    [InlineData("/registers?kind=odd&state=", "Registers")]
-    [InlineData("/registers?name=a&type=odd", "a")]
-    public async Task Page_AskedForWhatThereIsNot_IsDrawn(string path, string title)
+    [Fact]
+    public async Task Page_WithInvalidParameters_IsDisplayed()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync(path);
-
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = title, Level = 1, Exact = true })).ToBeVisibleAsync();
-        await Expect(tab.Page.Locator(".empty, .card .muted").First).ToBeVisibleAsync();
-        await Expect(tab.Page.GetByText("This page could not be drawn")).ToHaveCountAsync(0);
+        await tab.GoAsync("/silos");
+        foreach (var (path, title) in new[]
+        {
+            ("/jobs?show=many&state=lost&since=x", "Jobs"),
+            ("/locks?state=lost&since=1h", "Locks"),
+            ("/locks?name=a&semaphore=perhaps", "a"),
+            ("/registers?kind=odd&state=", "Registers"),
+            ("/registers?name=a&type=odd", "a"),
+        })
+        {
+            await tab.NavigateAsync(path, title);
+            await Expect(tab.Page.Locator(".empty, .card .muted").First).ToBeVisibleAsync();
+            await Expect(tab.Page.GetByText("This page could not be displayed")).ToHaveCountAsync(0);
+        }
     }
 
     [Fact]
@@ -112,34 +98,26 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
             await Expect(bar.GetByText(name, new() { Exact = true })).ToBeVisibleAsync();
         }
 
-        foreach (var name in new[] { "Resources", "Silos", "Files", "SQL", "Learning", "Transactions", "Registers" })
-        {
-            await bar.GetByRole(AriaRole.Button, new() { Name = "More" }).ClickAsync();
-            await tab.ShootAsync("navigation-390", fullPage: false);
-            await tab.Page.GetByRole(AriaRole.Menuitem, new() { Name = name }).ClickAsync();
-            await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = name, Level = 1 })).ToBeVisibleAsync();
-        }
+        await bar.GetByRole(AriaRole.Button, new() { Name = "More" }).ClickAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Menuitem))
+            .ToHaveTextAsync(["Resources", "Silos", "Files", "Streams", "SQL", "Learning", "Transactions", "Registers"]);
+        await tab.ShootAsync("navigation-390", fullPage: false);
+        await tab.Page.GetByRole(AriaRole.Menuitem, new() { Name = "Silos" }).ClickAsync();
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Silos");
     }
 
     [Fact]
-    public async Task Overview_WithThreeSilos_ShowsThemAndTheResources()
+    public async Task OverviewAndSilos_WithThreeSilos_ShowEachWithItsCharts()
     {
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/");
 
-        await Expect(tab.Page.Locator(".constellation .node")).ToHaveCountAsync(3);
+        await Expect(tab.Page.Locator(".members li")).ToHaveCountAsync(3);
         await Expect(tab.Page.Locator(".page-header")).ToContainTextAsync("3 silos are active");
-        await Expect(tab.Page.Locator(".glance-list li", new() { HasText = "silo-2" })).ToContainTextAsync("Running");
-    }
+        await Expect(tab.Page.Locator(".card:not(.members) .glance-list li", new() { HasText = "silo-2" })).ToContainTextAsync("Running");
 
-    [Fact]
-    public async Task Silos_AfterSomeSamples_ShowChartsOfEachSilo()
-    {
-        await cluster.HealthyAsync();
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/silos");
-
+        await tab.NavigateAsync("/silos", "Silos");
         foreach (var silo in new[] { "silo-1", "silo-2", "silo-3" })
         {
             var card = tab.Page.Locator($"[data-silo={silo}]");
@@ -162,7 +140,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync("/silos");
         Assert.False(await IsDarkAsync(tab));
 
-        await tab.Page.GetByRole(AriaRole.Radio, new() { Name = "As the system" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Radio, new() { Name = "System" }).ClickAsync();
         await tab.Page.WaitForFunctionAsync("() => getComputedStyle(document.documentElement).colorScheme === 'dark'");
         await tab.Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Light });
         await tab.Page.WaitForFunctionAsync("() => getComputedStyle(document.documentElement).colorScheme === 'light'");
@@ -176,7 +154,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
 
         await tab.Page.EvaluateAsync("() => { document.body.tabIndex = -1; document.body.focus(); }");
         await tab.Page.Keyboard.PressAsync("Tab");
-        await Expect(tab.Page.GetByText("Skip to the content")).ToBeFocusedAsync();
+        await Expect(tab.Page.GetByText("Skip to content")).ToBeFocusedAsync();
         var resources = tab.Page.GetByRole(AriaRole.Link, new() { Name = "Resources" }).First;
         for (var presses = 0; presses < 10 && !await resources.EvaluateAsync<bool>("link => link === document.activeElement"); presses++)
         {
@@ -189,9 +167,9 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
     }
 
     [Theory]
-    [InlineData("/scalar", "Everything that the dashboard does")]
-    [InlineData("/orleans", "Req/sec")]
-    public async Task ForeignPage_WithoutTheInternet_Works(string path, string shows)
+    [InlineData("/scalar", "Use and operate the cluster", "dashboard")]
+    [InlineData("/orleans", "Req/sec", "← Back to Cluster")]
+    public async Task ForeignPage_WithoutTheInternet_WorksAndLinksBack(string path, string shows, string link)
     {
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -208,6 +186,9 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText(shows).First).ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
         shown.SetResult();
         await tab.ShootAsync(path.Trim('/'), fullPage: false);
+        await Expect(tab.Page.Locator("body.dark-mode")).ToHaveCountAsync(0);
+        var back = tab.Page.GetByRole(AriaRole.Link, new() { Name = link, Exact = true });
+        Assert.Equal($"{cluster.Url}/", await back.EvaluateAsync<string>("link => link.href"));
     }
 
     [Fact]

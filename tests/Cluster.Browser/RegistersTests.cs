@@ -138,23 +138,18 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await cluster.HealthyAsync();
         await cluster.Http.PostAsJsonAsync(
             "api/registers/services%2Fbilling%2Fa/lease", new { value = "<b>10.0.0.5</b>", seconds = 600 }, Cancel);
-        const string List = "/registers?search=services", Details = "/registers?name=services%2Fbilling%2Fa";
-        static async Task WatchAsync(IPage page)
-        {
-            await page.GetByLabel("Prefix to watch").FillAsync("services/");
-            await page.GetByRole(AriaRole.Button, new() { Name = "Watch", Exact = true }).ClickAsync();
-            await Expect(page.GetByText("Up to date")).ToBeVisibleAsync();
-            await Expect(page.Locator("[data-event='Written']")).ToContainTextAsync("<b>10.0.0.5</b>");
-        }
-
-        await chromium.ShootAllAsync(cluster.Url, List, "register-watch", tab => WatchAsync(tab.Page));
-        await chromium.ShootAllAsync(
-            cluster.Url, Details, "register-leased", tab => Expect(tab.Page.GetByText("its owner")).ToBeVisibleAsync());
         await using var watcher = await chromium.OpenAsync(cluster.Url);
+        await watcher.GoAsync("/registers?search=services");
+        await watcher.Page.GetByLabel("Prefix to watch").FillAsync("services/");
+        await watcher.Page.GetByRole(AriaRole.Button, new() { Name = "Watch", Exact = true }).ClickAsync();
+        await Expect(watcher.Page.GetByText("Up to date")).ToBeVisibleAsync();
+        await Expect(watcher.Page.Locator("[data-event='Written']")).ToContainTextAsync("<b>10.0.0.5</b>");
+        await watcher.ShootBothWidthsAsync("register-watch");
+
         await using var other = await chromium.OpenAsync(cluster.Url);
-        await watcher.GoAsync(List);
-        await WatchAsync(watcher.Page);
-        await other.GoAsync(Details);
+        await other.GoAsync("/registers?name=services%2Fbilling%2Fa");
+        await Expect(other.Page.GetByText("its owner")).ToBeVisibleAsync();
+        await other.ShootBothWidthsAsync("register");
         await other.Page.GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
         await other.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete" }).ClickAsync();
 
@@ -207,14 +202,17 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
 
         await Expect(tab.Page.Locator("[data-register='orders/limit'] .replica.good")).ToHaveCountAsync(3);
         await Expect(tab.Page.Locator("[data-register='orders/limit'] .replica.home")).ToHaveCountAsync(1);
-        await tab.Page.GetByLabel("try each level once a second").CheckAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Latency of reads: strong .* weak .*") })).ToBeVisibleAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Staleness of reads: .*eventual now") })).ToBeVisibleAsync();
+        var value = tab.Page.Locator("[data-register='orders/open'] [data-label=Value]");
+        await Expect(value).ToHaveTextAsync("42");
+        await WriteAsync("api/registers/orders%2Fopen", "43");
+        await Expect(value).ToHaveTextAsync("43");
+        await tab.Page.GetByLabel("Probe each level once a second").CheckAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Read latency: strong .* weak .*") })).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("Read staleness: .*eventual now") })).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-level='Session']")).ToContainTextAsync("µs");
-        await chromium.ShootAllAsync(
-            cluster.Url, "/registers", "registers-used", tab => Expect(tab.Page.Locator(".log-chart path").First).ToBeAttachedAsync());
+        await tab.ShootBothWidthsAsync("registers-used");
 
-        await tab.Page.GetByLabel("Names that begin with").FillAsync("orders/l");
+        await tab.Page.GetByLabel("Name prefix").FillAsync("orders/l");
         await Expect(tab.Page.Locator("[data-register='orders/open']")).ToHaveCountAsync(0);
         await tab.Page.GetByLabel("Kind").SelectOptionAsync("counter");
         await Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync();
@@ -223,8 +221,6 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "orders/limit", Level = 1 })).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-replica]").Filter(new() { HasText = "agrees" })).ToHaveCountAsync(3);
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Value" })).ToContainTextAsync("100");
-        await chromium.ShootAllAsync(cluster.Url, "/registers?name=orders%2Flimit", "register", tab =>
-            Expect(tab.Page.Locator("[data-replica='silo-3']")).ToBeVisibleAsync());
     }
 
     [LongFact]
@@ -235,27 +231,26 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         var registers = host.Services.GetRequiredService<ClusterClient>().Registers;
 
         // Their names come last, so that the registers of other tests stay on the page.
-        await Task.WhenAll(Enumerable.Range(0, 600).Select(i =>
-            registers.Get<int>($"zz-many/{i:000}").WriteAsync(i, ConsistencyLevel.Eventual, TimeSpan.FromMinutes(5), Cancel).AsTask()));
+        var many = Enumerable.Range(0, 510).Select(i => registers.Get<int>($"zz-many/{i:000}")).ToList();
+        await Task.WhenAll(many.Select(register => register.WriteAsync(1, ConsistencyLevel.Eventual, cancellationToken: Cancel).AsTask()));
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/registers");
 
-        await Expect(tab.Page.GetByText("Only the first 500 were looked through")).ToBeVisibleAsync();
-        await tab.Page.GetByLabel("Names that begin with").FillAsync("zz-many/599");
+        await Expect(tab.Page.GetByText("Only the first 500 registers were searched")).ToBeVisibleAsync();
+        await tab.Page.GetByLabel("Name prefix").FillAsync("zz-many/509");
         await Expect(tab.Page.Locator("[data-register]")).ToHaveCountAsync(1);
-        await tab.Page.GetByLabel("Names that begin with").FillAsync("zz-many/");
-        await Expect(tab.Page.GetByText("The first 500 of 600 in order of names")).ToBeVisibleAsync();
+        await tab.Page.GetByLabel("Name prefix").FillAsync("zz-many/");
+        await Expect(tab.Page.GetByText("Showing the first 500 of 510")).ToBeVisibleAsync();
+        await Task.WhenAll(many.Select(register => register.DeleteAsync(ConsistencyLevel.Eventual, Cancel).AsTask()));
         await host.StopAsync(Cancel);
     }
 
     [LongFact]
     public async Task PartitionDrill_OfOneSilo_CanBeFollowedByEye()
     {
-        // The drill stands below the list, which other tests have made long.
-        const string Path = "/registers?search=partition";
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync(Path);
+        await tab.GoAsync("/registers?search=partition");
         var drill = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Partition drill" });
         await Expect(drill.GetByLabel("silo-3")).ToBeCheckedAsync();
         await drill.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
@@ -265,14 +260,15 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootAsync("drill-cut");
         await Expect(drill.Locator("[data-phase='Ended']")).ToBeVisibleAsync();
 
-        await Expect(drill.Locator(".drill-now")).ToContainTextAsync("all silos read the same");
+        await Expect(drill.Locator(".drill-now")).ToContainTextAsync("the replicas have converged");
         await Expect(drill.Locator(".link-line.cut")).ToHaveCountAsync(0);
         await Expect(drill.Locator(".op.refused").First).ToBeAttachedAsync();
         await Expect(drill.GetByRole(AriaRole.Button, new() { Name = "Start" })).ToBeEnabledAsync();
         var report = await cluster.Http.GetFromJsonAsync<JsonElement>("api/register-drill", Cancel);
         Assert.Equal("Ended", report.GetProperty("phase").GetString());
         Assert.True(report.GetProperty("agreedSeconds").GetDouble() >= report.GetProperty("healedSeconds").GetDouble());
-        await chromium.ShootAllAsync(cluster.Url, Path, "drill", tab => Expect(tab.Page.Locator(".timeline .agreed")).ToBeAttachedAsync());
+        await Expect(drill.Locator(".timeline .agreed")).ToBeAttachedAsync();
+        await tab.ShootBothWidthsAsync("drill");
     }
 
     private Task<JsonElement> AgreeAsync(string url, int count) => Patience.UntilAsync(

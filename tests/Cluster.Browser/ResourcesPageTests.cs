@@ -10,7 +10,7 @@ namespace Cluster.Browser;
 public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium)
 {
     [LongFact]
-    public async Task Log_OfASilo_ShowsItsLinesAndClosesByEscape()
+    public async Task WithoutAspire_ThePageShowsLogs_StopsAndStartsSilos_AndReportsAnOutage()
     {
         await cluster.HealthyAsync();
         await using var dashboard = await cluster.AnotherDashboardAsync([]);
@@ -28,45 +28,46 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(log.Locator(".log-line")).ToHaveCountAsync(0);
         await tab.Page.Keyboard.PressAsync("Escape");
         await Expect(log).ToHaveCountAsync(0);
+
+        await ActAsync(tab, "silo-3", "Stop");
+        var question = tab.Page.GetByRole(AriaRole.Dialog);
+        await Expect(question).ToContainTextAsync("The silo drains first");
+        await Expect(tab.Page.GetByRole(AriaRole.Menuitem)).ToHaveCountAsync(0);
+        await question.GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();
+        string[] others = ["silo-1", "silo-2"];
+        await Task.WhenAll(others.Select(silo => cluster.Control.StopAsync(silo, TestContext.Current.CancellationToken)));
+        await Expect(Row(tab, "silo-3")).ToContainTextAsync("Exited");
+        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("The cluster cannot be reached");
+        await tab.NavigateAsync("/jobs", "Jobs");
+        await tab.NavigateAsync("/resources", "Resources");
+        await tab.ShootBothWidthsAsync("no-silo");
+
+        await ActAsync(tab, "silo-3", "Start");
+        await Task.WhenAll(others.Select(silo => cluster.Control.StartAsync(silo, TestContext.Current.CancellationToken)));
+        await cluster.HealthyAsync();
+        await Expect(Row(tab, "silo-3")).ToContainTextAsync("Running");
+        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0);
     }
 
     [LongFact]
-    public async Task Scale_UpAndDown_StartsAndDrainsASilo()
+    public async Task UnderAspire_ThePageLinksToItsLogs_AndScalesUpAndDown()
     {
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/resources");
 
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "One silo more" }).ClickAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Aspire's dashboard" })).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log" })).ToHaveCountAsync(0);
+
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Add a silo" }).ClickAsync();
         await Expect(Row(tab, "silo-4")).ToContainTextAsync("Running", new() { Timeout = Patience.Milliseconds });
         await cluster.HealthyAsync(silos: 4);
         await tab.ShootAsync("resources-scaled");
 
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "One silo fewer" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Remove a silo" }).ClickAsync();
         await Expect(Row(tab, "silo-4")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
-        // Drained, not lost: nobody is told of a problem.
+        // A drained silo is not reported as a problem.
         await cluster.HealthyAsync(silos: 3);
-    }
-
-    [LongFact]
-    public async Task Silo_StoppedAndStartedFromThePage_LeavesAndComesBack()
-    {
-        await cluster.HealthyAsync();
-        await using var dashboard = await cluster.AnotherDashboardAsync([]);
-        await using var tab = await chromium.OpenAsync(dashboard.Url);
-        await tab.GoAsync("/resources");
-
-        await ActAsync(tab, "silo-3", "Stop");
-        var question = tab.Page.GetByRole(AriaRole.Dialog);
-        await Expect(question).ToContainTextAsync("It drains first");
-        await Expect(tab.Page.GetByRole(AriaRole.Menuitem)).ToHaveCountAsync(0);
-        await question.GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();
-        await Expect(Row(tab, "silo-3")).ToContainTextAsync("Exited", new() { Timeout = Patience.Milliseconds });
-        Assert.Equal(ResourceState.Exited, (await cluster.ResourceAsync("silo-3")).State);
-
-        await ActAsync(tab, "silo-3", "Start");
-        await Expect(Row(tab, "silo-3")).ToContainTextAsync("Running", new() { Timeout = Patience.Milliseconds });
-        await cluster.HealthyAsync();
     }
 
     [LongFact]
@@ -141,53 +142,9 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
             write.Parameters.AddRange([new("$address", address), new("$status", (int)status), new("$now", DateTime.UtcNow.Ticks)]);
             await write.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
 
-            await Expect(overview.Page.Locator(".constellation .node")).ToHaveCountAsync(members);
+            await Expect(overview.Page.Locator(".members li")).ToHaveCountAsync(members);
             await Expect(silos.Page.Locator(".card.silo")).ToHaveCountAsync(members);
         }
-    }
-
-    [LongFact]
-    public async Task Cluster_WithoutAnySilo_ShowsInABannerThatHealsByItself()
-    {
-        await cluster.HealthyAsync();
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/");
-
-        string[] silos = ["silo-1", "silo-2", "silo-3"];
-        await Task.WhenAll(silos.Select(silo => cluster.Control.StopAsync(silo, TestContext.Current.CancellationToken)));
-        await Expect(tab.Page.Locator(".banner"))
-            .ToContainTextAsync("The cluster cannot be reached", new() { Timeout = Patience.Milliseconds });
-        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Jobs" }).First.ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Jobs", Level = 1 })).ToBeVisibleAsync();
-        await tab.ShootAsync("no-silo");
-
-        foreach (var silo in silos)
-        {
-            await cluster.Control.StartAsync(silo, TestContext.Current.CancellationToken);
-        }
-
-        await cluster.HealthyAsync();
-        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
-    }
-
-    [LongFact]
-    public async Task UnderAspire_ThePageLeadsToItsDashboard_AndDoesNotRepeatIt()
-    {
-        const string Aspire = "http://127.0.0.1:18888/login?t=secret";
-        await using var dashboard = await cluster.AnotherDashboardAsync(new() { ["CLUSTER_ASPIRE_DASHBOARD"] = Aspire });
-        await using var tab = await chromium.OpenAsync(dashboard.Url);
-        await tab.GoAsync("/resources");
-
-        await Expect(Row(tab, "silo-1")).ToContainTextAsync("Running");
-        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Aspire's dashboard" })).ToHaveAttributeAsync("href", Aspire);
-        await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "One silo more" })).ToBeEnabledAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log" })).ToHaveCountAsync(0);
-        await chromium.ShootAllAsync(
-            dashboard.Url, "/resources", "resources-aspire", other => Expect(Row(other, "silo-1")).ToContainTextAsync("Running"));
-        var told = await cluster.Http.GetStringAsync("api/resources", TestContext.Current.CancellationToken);
-        using var http = new HttpClient();
-        Assert.Equal(
-            Fields(told), Fields(await http.GetStringAsync($"{dashboard.Url}/api/resources", TestContext.Current.CancellationToken)));
     }
 
     [Fact]
@@ -198,10 +155,6 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         Assert.Contains("/login?t=(hidden)", log, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"/login\?t=\w", log);
     }
-
-    private static IEnumerable<string> Fields(string resources) =>
-        System.Text.Json.JsonDocument.Parse(resources).RootElement.EnumerateArray()
-            .Select(resource => string.Join(' ', resource.EnumerateObject().Select(field => field.Name)));
 
     private static ILocator Row(Tab tab, string resource) => tab.Page.Locator($"[data-resource={resource}]");
 

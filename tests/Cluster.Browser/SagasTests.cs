@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Cluster.Sagas;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -68,10 +69,17 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync($"/sagas/{place}");
         var flight = tab.Page.Locator(".saga-step", new() { Has = tab.Page.GetByText("flight", new() { Exact = true }) });
         // A retry is refused in the moment between the step's last attempt and its compensation.
-        await Expect(flight).ToContainTextAsync("being undone");
-        await Expect(flight.Locator(".saga-error")).ToBeVisibleAsync();
+        await Expect(flight).ToContainTextAsync("compensating");
+        var stuck = tab.Page.Locator(".notice.bad");
+        await Expect(stuck).ToBeVisibleAsync();
+        await Expect(stuck).ToContainTextAsync($"Stuck compensating flight: {await flight.Locator(".saga-error").TextContentAsync()}");
+        await Expect(stuck).ToContainTextAsync(new Regex(@"Started [\d-]+ [\d:]+ UTC"));
         await StylesAreLoadedAsync(tab);
-        await tab.ShootAsync("saga-failing-1280");
+        await tab.ShootBothWidthsAsync("saga-stuck");
+        await tab.NavigateAsync("/sagas?since=1h", "Sagas");
+        await Expect(tab.Page.Locator($"a[href$='{place}']")).ToContainTextAsync("flight: ");
+        await tab.ShootBothWidthsAsync("sagas");
+        await tab.NavigateAsync($"/sagas/{place}", place);
 
         await AnswerAsync(tab, flight.GetByRole(AriaRole.Button, new() { Name = "Retry now" }), "Retry now", "once more, says a test");
         await Expect(tab.Page.Locator(".saga-audit")).ToContainTextAsync("once more, says a test");
@@ -90,7 +98,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sagas");
-        await tab.Page.GetByLabel("Id", new() { Exact = true }).FillAsync(place);
+        await tab.Page.GetByLabel("ID", new() { Exact = true }).FillAsync(place);
         await Expect(tab.Page).ToHaveURLAsync($"{cluster.Url}/sagas?search={place}");
         await Expect(tab.Page.Locator(".saga-row")).ToHaveCountAsync(2);
         await tab.Page.GetByLabel("State").SelectOptionAsync("Compensated");
@@ -103,17 +111,13 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Clear the filters" }).ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync($"{cluster.Url}/sagas");
-        await chromium.ShootAllAsync(
-            cluster.Url, $"/sagas?search={place}&since=1h", "sagas", tab => Expect(tab.Page.Locator(".saga-row")).ToHaveCountAsync(2));
-        await chromium.ShootAllAsync(
-            cluster.Url, "/sagas?search=nowhere", "sagas-nothing", tab => Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync());
 
         using var answer = await cluster.Http.GetAsync($"api/sagas?search={place}&kind=TripSaga&limit=1", Cancel);
         Assert.Equal(["2"], answer.Headers.GetValues("Total-Count"));
     }
 
     [LongFact]
-    public async Task Page_OfASagaThatTurnedBack_ShowsItsHistory_AndParallelStepsBesideEachOther()
+    public async Task Page_OfACompensatedSaga_ShowsItsHistory_AndParallelStepsBesideEachOther()
     {
         await cluster.HealthyAsync();
         var place = $"<b>Rome</b> {Guid.NewGuid().ToString("N")[..6]}";
@@ -135,18 +139,13 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         var history = tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" });
         await Expect(history.Locator("[data-run]")).ToHaveCountAsync(7);
         await Expect(history.Locator("[data-run=payment]")).ToContainTextAsync("the trip costs 800");
-        await Expect(history.Locator("[data-run=flight][data-operation=Compensate]")).ToContainTextAsync("undone");
+        await Expect(history.Locator("[data-run=flight][data-operation=Compensate]")).ToContainTextAsync("compensated");
         var flight = history.Locator("[data-run=flight][data-operation=Run]");
         await flight.Locator("summary").First.ClickAsync();
         await Expect(flight.Locator("dl")).ToContainTextAsync("\"booked\"");
         await flight.Locator(".long-value summary").First.ClickAsync();
         await Expect(flight.Locator(".long-value pre").First).ToContainTextAsync($"\"destination\": \"{place}\"");
-        await tab.ShootAsync("saga-history-open");
-        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}", "saga", async other =>
-        {
-            await Expect(other.Page.Locator("[data-run]")).ToHaveCountAsync(7);
-            await StylesAreLoadedAsync(other);
-        });
+        await tab.ShootBothWidthsAsync("saga-history");
     }
 
     [LongFact]
@@ -155,13 +154,12 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await cluster.HealthyAsync();
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sagas/new");
-        var state = tab.Page.GetByLabel("First state");
+        var state = tab.Page.GetByLabel("Initial state");
         await Expect(state).ToHaveValueAsync(
-            new System.Text.RegularExpressions.Regex("\"traveller\": \"\",\\s+\"destination\": \"\",\\s+\"budget\": 1000"));
-        await tab.Page.GetByText("What each field takes").ClickAsync();
-        await Expect(tab.Page.Locator(".state-fields dl")).ToContainTextAsync("whole number");
-        await chromium.ShootAllAsync(
-            cluster.Url, "/sagas/new", "saga-new", tab => Expect(tab.Page.GetByText("What each field takes")).ToBeVisibleAsync());
+            new Regex("\"traveller\": \"\",\\s+\"destination\": \"\",\\s+\"budget\": 1000"));
+        await tab.Page.GetByText("Field types").ClickAsync();
+        await Expect(tab.Page.Locator(".state-fields dl")).ToContainTextAsync("integer");
+        await tab.ShootBothWidthsAsync("saga-new");
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" })).ToBeVisibleAsync();
@@ -180,7 +178,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync($"/sagas/{id}");
         await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("times out in 2 d 23 h");
-        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}", "saga-waiting", StylesAreLoadedAsync);
+        await tab.ShootBothWidthsAsync("saga-waiting");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Send signal" }).ClickAsync();
         var dialog = tab.Page.GetByRole(AriaRole.Dialog);
         await dialog.GetByLabel("Payload").FillAsync("{}");
@@ -194,11 +192,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await Expect(dialog).ToHaveCountAsync(0);
 
         await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Terminate" }), "Terminate", "given up");
-        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}", "saga-terminated", async other =>
-        {
-            await Expect(other.Page.Locator(".notice")).ToContainTextAsync("given up. Steps that stay done: flight.");
-            await StylesAreLoadedAsync(other);
-        });
+        await Expect(tab.Page.Locator(".notice")).ToContainTextAsync("given up. Steps that stay done: flight.");
         var (same, another) = (new { approved = true, name = "<b>Grace</b>" }, new { approved = false, name = "Bob" });
         Assert.Equal(HttpStatusCode.NoContent, await PostAsync($"api/sagas/{id}/signal", new { name = "approval", payload = same }));
         Assert.Equal(HttpStatusCode.Conflict, await PostAsync($"api/sagas/{id}/signal", new { name = "approval", payload = another }));
@@ -207,12 +201,12 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(HttpStatusCode.OK, await PostAsync($"api/sagas/{id}-2/terminate", new { reason = "by mistake" }));
 
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithCompanionSaga", id = $"{id}-3", state }));
-        await tab.GoAsync($"/sagas/{id}-3");
+        await tab.NavigateAsync($"/sagas/{id}-3", $"{id}-3");
         await Expect(tab.Page.Locator(".flow a")).ToHaveCountAsync(2);
-        await chromium.ShootAllAsync(cluster.Url, $"/sagas/{id}-3", "saga-parent", StylesAreLoadedAsync);
+        await tab.ShootBothWidthsAsync("saga-parent");
         await tab.Page.Locator(".flow a").First.ClickAsync();
         await Expect(tab.Page.Locator(".flow")).ToContainTextAsync("times out in 2 d 23 h");
-        await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Turn back" }), "Turn back", "not wanted");
+        await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel saga" }), "Cancel saga", "not wanted");
         await Expect(tab.Page.Locator(".notice.warn")).ToContainTextAsync("not wanted");
         await tab.Page.GoBackAsync();
         await Expect(tab.Page.Locator(".notice.warn")).ToContainTextAsync("The child saga rolled back");

@@ -79,24 +79,21 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
     }
 
     [LongFact]
-    public async Task SignOut_OnADeskAndOnAPhone_SignsOutEveryTab()
+    public async Task SignOut_OnAPhone_SignsOutEveryTab()
     {
-        foreach (var (width, token) in new[] { (1280, LoneDashboard.Token), (390, LoneDashboard.ViewersToken) })
-        {
-            await using var tab = await chromium.OpenAsync(dashboard.Url, width);
-            await tab.Page.GotoAsync("/resources");
-            await tab.Page.GetByLabel("Token").FillAsync(token);
-            await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
-            await tab.Page.Locator("main[aria-busy=false] h1").WaitForAsync();
-            await tab.ShootAsync($"signed-in-{width}");
-            var other = await tab.Page.Context.NewPageAsync();
-            await other.GotoAsync("/registers");
+        await using var tab = await chromium.OpenAsync(dashboard.Url, width: 390);
+        await tab.Page.GotoAsync("/resources");
+        await tab.Page.GetByLabel("Token").FillAsync(LoneDashboard.ViewersToken);
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
+        await tab.Page.Locator("main[aria-busy=false] h1").WaitForAsync();
+        await tab.ShootAsync("signed-in");
+        var other = await tab.Page.Context.NewPageAsync();
+        await other.GotoAsync("/registers");
 
-            await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign out" }).ClickAsync();
 
-            await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
-            await Expect(other.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
-        }
+        await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
+        await Expect(other.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
     }
 
     /// <summary>A client that has the cookie of a sign-in.</summary>

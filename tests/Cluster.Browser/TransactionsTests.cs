@@ -25,8 +25,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.Locator("[data-cause=Overtaken]")).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-participants='2']").First).ToContainTextAsync("register browser/from");
         await Expect(tab.Page.GetByRole(AriaRole.Img, new() { NameRegex = new("^Commits") })).ToBeVisibleAsync();
-        await chromium.ShootAllAsync(cluster.Url, "/transactions", "transactions-used", tab =>
-            Expect(tab.Page.Locator("[data-transaction]").First).ToBeAttachedAsync());
+        await tab.ShootBothWidthsAsync("transactions-used");
 
         await tab.Page.GetByLabel("Transaction, grain, register or lock").FillAsync("browser/to");
         await Expect(tab.Page).ToHaveURLAsync(new System.Text.RegularExpressions.Regex("search=browser"));
@@ -40,8 +39,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.Locator("[data-lane=coordinator] .dot.aborted")).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("[data-touched]")).ToContainTextAsync("register browser/to");
         await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Events" })).ToContainTextAsync("coordinator");
-        await chromium.ShootAllAsync(cluster.Url, $"/transactions?name={overtaken}", "transaction", tab =>
-            Expect(tab.Page.Locator("[data-lane=coordinator]").First).ToBeAttachedAsync());
+        await tab.ShootBothWidthsAsync("transaction");
         await host.StopAsync(Cancel);
     }
 

@@ -40,7 +40,7 @@ internal sealed class AccessHandler(
 
             if (!users.TakesProviderTokens)
             {
-                return AuthenticateResult.Fail("The bearer token is not that of Cluster:Dashboard:Token, nor of a user.");
+                return AuthenticateResult.Fail("The bearer token matches neither Cluster:Dashboard:Token nor a user's token.");
             }
 
             var jwt = await Context.AuthenticateAsync(Oidc.Bearer);
@@ -88,7 +88,7 @@ internal sealed class AccessHandler(
             ? AccessUsers.WhyNoRole(Context.User) ?? $"Roles come from the provider, by {OidcOptions.Section}:RoleClaim and Roles."
             : $"Roles are set in {AccessOptions.Section}:Users:{name}:Roles.";
         var role = roles?.Replace(",", " or ", StringComparison.Ordinal) ?? AccessRoles.Viewer;
-        return RefuseAsync(StatusCodes.Status403Forbidden, $"This takes the role {role}, which {name} does not have. {remedy}");
+        return RefuseAsync(StatusCodes.Status403Forbidden, $"This requires the role {role}, which {name} does not have. {remedy}");
     }
 
     private Task RefuseAsync(int status, string detail) => Results.Problem(detail, statusCode: status).ExecuteAsync(Context);

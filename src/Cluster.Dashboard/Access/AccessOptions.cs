@@ -66,16 +66,16 @@ internal static class AccessRoles
 /// <summary>Validates the options before the dashboard starts.</summary>
 internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
 {
-    private const int FewestCharacters = 16;
+    private const int MinTokenLength = 16;
 
     public ValidateOptionsResult Validate(string? name, AccessOptions options)
     {
         var problems = new List<string>(options.Oidc?.Problems() ?? []);
-        if (options.Token is { Length: < FewestCharacters })
+        if (options.Token is { Length: < MinTokenLength })
         {
             problems.Add(
-                $"{AccessOptions.Section}:Token must have at least {FewestCharacters} characters; "
-                + $"leave it out to answer this machine only.");
+                $"{AccessOptions.Section}:Token must have at least {MinTokenLength} characters; "
+                + $"omit it to accept local requests only.");
         }
 
         if (options.MaxUploadBytes is < 1 or > int.MaxValue)
@@ -86,9 +86,9 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
         foreach (var (user, settings) in options.Users)
         {
             var key = $"{AccessOptions.Section}:Users:{user}";
-            if (settings.Token is not { Length: >= FewestCharacters })
+            if (settings.Token is not { Length: >= MinTokenLength })
             {
-                problems.Add($"{key}:Token must have at least {FewestCharacters} characters.");
+                problems.Add($"{key}:Token must have at least {MinTokenLength} characters.");
             }
             else if (settings.Token == options.Token
                 || options.Users.Any(other => other.Key != user && other.Value.Token == settings.Token))

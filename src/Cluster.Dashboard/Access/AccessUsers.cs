@@ -9,7 +9,7 @@ namespace Cluster.Dashboard.Access;
 internal sealed class AccessUsers(IOptions<AccessOptions> options)
 {
     /// <summary>The user name for the shared token.</summary>
-    private const string Anybody = "token";
+    private const string SharedUser = "token";
 
     /// <summary>The user name for local access without a token.</summary>
     private const string Local = "local";
@@ -105,7 +105,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         Principal(name, [AccessRoles.Viewer, .. AccessRoles.Split(user.Roles)], new Claim(TokenClaim, Digest(user.Token!)), scheme);
 
     private static ClaimsPrincipal OfSharedToken(string token, string scheme) =>
-        Principal(Anybody, AccessRoles.All, new Claim(SharedTokenClaim, Digest(token)), scheme);
+        Principal(SharedUser, AccessRoles.All, new Claim(SharedTokenClaim, Digest(token)), scheme);
 
     private static ClaimsPrincipal Principal(string name, IEnumerable<string> roles, Claim? token, string scheme) => new(new ClaimsIdentity(
         [

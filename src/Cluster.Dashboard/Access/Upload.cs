@@ -37,7 +37,7 @@ internal static class Upload
     }
 
     private static BadHttpRequestException TooLarge(long limit, Exception? cause) => new(
-        $"The file is too large: this dashboard takes {limit:N0} bytes. Set "
+        $"The file is too large: this dashboard accepts up to {limit:N0} bytes. Set "
             + $"{AccessOptions.Section}:{nameof(AccessOptions.MaxUploadBytes)}, or use a client of the silos, such as "
             + $"'cluster learning publish'.",
         StatusCodes.Status413PayloadTooLarge,

@@ -42,7 +42,7 @@ public abstract class FindingComponent<T> : FilteredComponent
         // Start here, so that prerendering does not search.
         if (firstRender)
         {
-            _ = LookAsync();
+            _ = PollAsync();
         }
     }
 
@@ -52,7 +52,7 @@ public abstract class FindingComponent<T> : FilteredComponent
         _ended.Dispose();
     }
 
-    private async Task LookAsync()
+    private async Task PollAsync()
     {
         var ended = _ended.Token;
         while (!ended.IsCancellationRequested)

@@ -69,14 +69,14 @@ internal static class SchemaFields
             : [];
         var word = values.Count > 0 ? $"one of {string.Join(", ", values)}" : types.Find(one => one != "null") switch
         {
-            "string" when schema.TryGetProperty("format", out var format) => $"text ({format.ToString().Replace('-', ' ')})",
-            "string" => "text",
-            "integer" => "whole number",
+            "string" when schema.TryGetProperty("format", out var format) => $"string ({format.ToString().Replace('-', ' ')})",
+            "string" => "string",
+            "integer" => "integer",
             "number" => "number",
-            "boolean" => "true or false",
-            "array" => schema.TryGetProperty("items", out var items) ? $"list of: {Words(items)}" : "list",
+            "boolean" => "boolean",
+            "array" => schema.TryGetProperty("items", out var items) ? $"list of {Words(items)}" : "list",
             "object" when schema.TryGetProperty("additionalProperties", out var value) && value.ValueKind == JsonValueKind.Object =>
-                $"names, each with: {Words(value)}",
+                $"dictionary of {Words(value)}",
             "object" => "object",
             _ => "anything",
         };

@@ -39,7 +39,7 @@ internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClie
         return new State(
             $"{Format.Count(locks.Held)} held",
             $"{Format.Count(locks.Waiting)} waiting, {Format.Count(locks.Grants)} granted",
-            WaitForGraph.Of(waits).Waits.Any(wait => wait.InCircle) ? "Deadlock" : null);
+            WaitForGraph.Of(waits).Waits.Any(wait => wait.InCycle) ? "Deadlock" : null);
     }
 
     private static async Task<State> RegistersAsync(ClusterClient cluster, CancellationToken cancellationToken)
@@ -48,7 +48,7 @@ internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClie
         return new State(
             Format.Count(Operations(isRead: false), "write"),
             $"{Format.Count(Operations(isRead: true), "read")}, {Format.Count(registers.Levels.Sum(use => use.Failed))} failed",
-            registers.Owed > 0 ? $"{Format.Count(registers.Owed)} behind" : null);
+            registers.Owed > 0 ? $"{Format.Count(registers.Owed)} lagging" : null);
 
         long Operations(bool isRead) => registers.Levels.Where(use => use.IsRead == isRead).Sum(use => use.Latency.Count);
     }
@@ -82,7 +82,7 @@ internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClie
         var failed = ended.Count(job => job.State == JobState.Failed);
         return new State(
             $"{Format.Count(running.Total)} running",
-            ended.Count == 0 ? "None has ended" : $"{failed} of the last {ended.Count} failed",
+            ended.Count == 0 ? "None finished" : $"{failed} of the last {ended.Count} failed",
             ended.MaxBy(job => job.FinishedAt) is { State: JobState.Failed } ? "Last failed" : null);
     }
 
@@ -91,11 +91,11 @@ internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClie
         var streams = await cluster.Streams.ListAsync(cancellationToken);
         var running = streams.Where(stream => stream.State == StreamState.Running).ToList();
         var failed = streams.Count(stream => stream.State == StreamState.Failed);
-        var heldUp = running.Count(stream => stream.Problem is not null);
+        var blocked = running.Count(stream => stream.Problem is not null);
         return new State(
             $"{Format.Count(running.Count)} running",
             $"{Format.Count(running.Sum(stream => stream.Events), "event")} read",
-            failed > 0 ? $"{failed} failed" : heldUp > 0 ? $"{heldUp} held up" : null);
+            failed > 0 ? $"{failed} failed" : blocked > 0 ? $"{blocked} blocked" : null);
     }
 
     private static async Task<State> SqlAsync(ClusterClient cluster, CancellationToken cancellationToken)

@@ -14,7 +14,7 @@ internal sealed record Glance(
     DateTimeOffset? ReadAt)
 {
     /// <summary>How long a silo that left unexpectedly is reported as a problem.</summary>
-    private static readonly TimeSpan Mourning = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DepartureNotice = TimeSpan.FromMinutes(1);
 
     public IEnumerable<SiloInfo> ActiveSilos => Silos.Where(silo => silo.IsActive());
 
@@ -48,7 +48,7 @@ internal sealed record Glance(
     private static IEnumerable<string> ResourceProblems(IReadOnlyList<ResourceStatus> resources, SettledRestarts restarts)
     {
         // The tour is a sample client. The cluster serves whether or not it succeeds.
-        foreach (var resource in resources.Where(resource => resource.Name != "tour"))
+        foreach (var resource in resources.MergeEmbedded().Where(resource => resource.Name != "tour"))
         {
             var because = resource.Reason is { Length: > 0 } reason ? $": {reason}" : ".";
             if (resource.State is ResourceState.Unhealthy or ResourceState.FailedToStart)
@@ -73,12 +73,12 @@ internal sealed record Glance(
         var present = silos.Where(silo => !silo.IsGone()).ToList();
         foreach (var silo in present.Where(silo => silo.IsActive() && silo.Activations is null))
         {
-            yield return $"{silo.Name} is a member of the cluster and does not answer.";
+            yield return $"{silo.Name} is a member of the cluster but is not responding.";
         }
 
         var lost = silos.Where(silo => silo.IsGone()).Select(silo => silo.Name).Distinct(StringComparer.Ordinal)
             .Except(present.Select(silo => silo.Name), StringComparer.Ordinal)
-            .Where(name => live.SiloHistory[name] is [.., var last] && now - last.At < Mourning);
+            .Where(name => live.SiloHistory[name] is [.., var last] && now - last.At < DepartureNotice);
         foreach (var name in lost)
         {
             var resource = resources?.FirstOrDefault(resource => resource.Name == name);
@@ -88,7 +88,7 @@ internal sealed record Glance(
                     or { State: ResourceState.Stopping or ResourceState.Exited or ResourceState.Waiting or ResourceState.Starting };
             if (!isExplained)
             {
-                yield return $"{name} has left the cluster; {present.Count(silo => silo.IsActive())} active silos go on without it.";
+                yield return $"{name} has left the cluster; {present.Count(silo => silo.IsActive())} active silos remain.";
             }
         }
     }

@@ -1,4 +1,5 @@
 using Cluster.Dashboard.Access;
+using Cluster.Dashboard.Components;
 using Cluster.Security;
 using Orleans.Metadata;
 using Orleans.Runtime;
@@ -26,12 +27,40 @@ internal sealed class OrleansPagesMiddleware(RequestDelegate next, ClusterConnec
         "LifecycleStages", "GrainTypes", Trace,
     ];
 
-    public Task InvokeAsync(HttpContext context) =>
-        context.GetEndpoint() is RouteEndpoint { RoutePattern.RawText: { } route }
-        && route.StartsWith(Urls.Orleans, StringComparison.Ordinal)
-        && Refuse(context, route[Urls.Orleans.Length..].Trim('/')) is { } refusal
-            ? refusal.ExecuteAsync(context)
-            : next(context);
+    public Task InvokeAsync(HttpContext context)
+    {
+        if (context.GetEndpoint() is not RouteEndpoint { RoutePattern.RawText: { } pattern }
+            || !pattern.StartsWith(Urls.Orleans, StringComparison.Ordinal))
+        {
+            return next(context);
+        }
+
+        var route = pattern[Urls.Orleans.Length..].Trim('/');
+        return Refuse(context, route)?.ExecuteAsync(context) ?? (route is "" or "index.html" ? ServePageAsync(context) : next(context));
+    }
+
+    /// <summary>Appends a script that applies the user's theme and adds a link back. Orleans has no option for either.</summary>
+    private async Task ServePageAsync(HttpContext context)
+    {
+        var (request, response) = (context.Request, context.Response);
+        request.Headers.AcceptEncoding = request.Headers.IfNoneMatch = default;
+        response.OnStarting(() =>
+        {
+            (response.ContentLength, response.Headers.CacheControl) = (null, "no-store");
+            return Task.CompletedTask;
+        });
+        await next(context);
+        if (response.StatusCode == StatusCodes.Status200OK)
+        {
+            var script = $"""
+                <script>
+                document.getElementById('menu').insertAdjacentHTML('beforebegin', '<a class="d-block p-3" href="..">← Back to Cluster</a>');
+                localStorage.theme = '{(ThemeState.From(request.Cookies).IsDark ? "dark" : "light")}';
+                </script>
+                """;
+            await response.WriteAsync(script, context.RequestAborted);
+        }
+    }
 
     private IResult? Refuse(HttpContext context, string route) => route switch
     {

@@ -1,13 +1,13 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Reads one part of the cluster's state once a second for all pages that show it. Polls only on demand.</summary>
+/// <summary>Reads one part of the cluster's state periodically for all pages that show it.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="value">Receives each reading.</param>
-/// <param name="keptReadings">The length of the page's chart. Reading continues for this many periods after the last page closes.</param>
+/// <param name="keptReadings">The number of periods to keep polling after the last page closes, or null to poll always.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">Receives the first failure of a series.</param>
 internal abstract partial class PollingWatch<T>(
-    ClusterConnection cluster, LiveValue<T> value, int keptReadings, TimeProvider time, ILogger logger) : BackgroundService
+    ClusterConnection cluster, LiveValue<T> value, int? keptReadings, TimeProvider time, ILogger logger) : BackgroundService
     where T : class
 {
     protected static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
@@ -20,8 +20,11 @@ internal abstract partial class PollingWatch<T>(
     /// <summary>The pause before the next reading.</summary>
     protected virtual TimeSpan Pause => Period;
 
-    /// <summary>Keeps the readings coming until the result is disposed.</summary>
-    public IDisposable Look()
+    /// <summary>Whether a reading is cheap enough to start while one that timed out is still running.</summary>
+    protected virtual bool AllowsOverlap => false;
+
+    /// <summary>Polls until the result is disposed.</summary>
+    public IDisposable Subscribe()
     {
         var subscription = _pages.Add();
         Refresh();
@@ -61,12 +64,12 @@ internal abstract partial class PollingWatch<T>(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await cluster.WaitAsync(stoppingToken);
-        var lookedAt = DateTimeOffset.MinValue;
+        var subscribedAt = DateTimeOffset.MinValue;
         while (!stoppingToken.IsCancellationRequested)
         {
             var now = time.GetUtcNow();
-            lookedAt = _pages.Any ? now : lookedAt;
-            if (now - lookedAt <= Period * keptReadings)
+            subscribedAt = _pages.Any ? now : subscribedAt;
+            if (keptReadings is not { } kept || now - subscribedAt <= Period * kept)
             {
                 await UpdateAsync(stoppingToken);
                 await _refresh.WaitAsync(Pause, stoppingToken);
@@ -97,12 +100,15 @@ internal abstract partial class PollingWatch<T>(
 
             value.Fail(e is TimeoutException ? $"No silo has answered within {ReadTimeout.TotalSeconds:0} s." : e.Message);
 
-            // A reading is hundreds of calls, which the client repeats. More of them would keep an overloaded cluster from recovering.
-            await Task.WhenAny(read);
+            // A reading can be hundreds of calls, which the client retries. More would keep an overloaded cluster from recovering.
+            if (!AllowsOverlap)
+            {
+                await Task.WhenAny(read);
+            }
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "The cluster's state cannot be read; trying again each second.")]
+    [LoggerMessage(LogLevel.Warning, "Could not read the cluster's state; retrying.")]
     private static partial void LogFailed(ILogger logger, Exception exception);
 }
 

@@ -32,7 +32,7 @@ internal sealed class ClusterBackend(ClusterConnection cluster, LocalEngine engi
         var name = result.Principal.Identity!.Name!;
         return result.Principal.IsInRole(AccessRoles.Developer)
             ? name
-            : throw new PgException(SqlState.AccessDenied, $"Running SQL takes the role developer, which {name} does not have.");
+            : throw new PgException(SqlState.AccessDenied, $"Running SQL requires the role developer, which {name} does not have.");
     }
 
     public bool Writes(string text) => SqlQuery.FromText(text).Writes;

@@ -1,6 +1,6 @@
-// The little that only the browser can do.
+// Browser functions that components call.
 window.clusterPage = {
-    // Keeps a log at its end while its reader is there, and leaves it alone once he has scrolled up.
+    // Keeps a log scrolled to its end, unless the user has scrolled up.
     follow: element => {
         let atEnd = true;
         element.addEventListener('scroll', () => { atEnd = element.scrollHeight - element.scrollTop - element.clientHeight < 24; });
@@ -38,7 +38,7 @@ window.clusterPage = {
     copy: text => navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')),
 };
 
-// A tab's live connection would outlast a sign-out in another tab. Loaded anew, it asks for the token.
+// A tab's live connection would outlast a sign-out in another tab, so reload it.
 const signOuts = new BroadcastChannel('cluster-sign-out');
 signOuts.onmessage = () => location.reload();
 if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {
@@ -47,7 +47,7 @@ if (location.pathname.endsWith('/sign-in') && location.hash === '#signed-out') {
     localStorage.removeItem(clusterPage.sqlHistory);
 }
 
-// A restarted dashboard does not know this page's circuit any more: load the page anew rather than ask the reader to.
+// Reload automatically when a restarted dashboard no longer has this page's circuit.
 document.getElementById('components-reconnect-modal')?.addEventListener('components-reconnect-state-changed', event => {
     if (event.detail.state === 'rejected') location.reload();
     if (event.detail.state === 'failed') setTimeout(() => location.reload(), 2000);

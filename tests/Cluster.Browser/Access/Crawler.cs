@@ -52,7 +52,7 @@ internal static partial class Crawler
             foreach (var url in Fill(route, route.StartsWith("/jobs/", StringComparison.Ordinal) ? jobs : ["none"]))
             {
                 await tab.GoAsync(url);
-                await Expect(tab.Page.GetByText(new Regex("^(Asking|Looking) "))).ToHaveCountAsync(0);
+                await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);
                 foreach (var model in await tab.Page.Locator(".learn-models details").AllAsync())
                 {
                     await model.Locator("summary").ClickAsync();

@@ -60,7 +60,7 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
     }
 
     [LongestFact]
-    public async Task FailedResource_ForAViewer_HasItsExitCodeButNoLogLine()
+    public async Task FailedTour_LeavesTheClusterHealthy_AndHidesItsLogLineFromAViewer()
     {
         var tour = await Patience.UntilAsync(
             () => cluster.Running.ResourceAsync("tour"), tour => tour.State == ResourceState.FailedToStart, "the tour to fail");
@@ -71,7 +71,10 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
             var text = await Patience.UntilAsync(
                 () => cluster.Viewer.GetStringAsync(path, Cancel), text => text.Contains("with exit code", StringComparison.Ordinal), path);
             Assert.DoesNotContain("Cluster:Files:Folders", text, StringComparison.Ordinal);
+            Assert.Contains("Cluster:Files:Folders", await cluster.Running.Http.GetStringAsync(path, Cancel), StringComparison.Ordinal);
         }
+
+        await cluster.Running.HealthyAsync(silos: 1);
     }
 
     [LongTheory]

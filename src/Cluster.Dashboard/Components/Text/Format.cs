@@ -39,7 +39,7 @@ internal static class Format
     public static string Percent(double percent) =>
         $"{percent.ToString(percent is > 0 and < 9.95 ? "0.0" : "0", CultureInfo.InvariantCulture)} %";
 
-    public static string Duration(TimeSpan duration) => duration switch
+    public static string Duration(TimeSpan duration) => NoBreak(duration switch
     {
         { TotalSeconds: < 0 } => "0 ms",
         { TotalSeconds: < 1 } => $"{duration.TotalMilliseconds:0} ms",
@@ -47,18 +47,20 @@ internal static class Format
         { TotalMinutes: < 60 } => $"{duration.Minutes} min {duration.Seconds} s",
         { TotalHours: < 24 } => $"{duration.Hours} h {duration.Minutes} min",
         _ => $"{(int)duration.TotalDays} d {duration.Hours} h",
-    };
+    });
 
-    public static string Ago(DateTimeOffset then, DateTimeOffset now) => (now - then) switch
+    public static string Ago(DateTimeOffset then, DateTimeOffset now) => NoBreak((now - then) switch
     {
         { TotalSeconds: < 5 } => "just now",
         { TotalSeconds: < 60 } past => $"{past.Seconds} s ago",
         { TotalMinutes: < 60 } past => $"{past.Minutes} min ago",
         { TotalHours: < 24 } past => $"{(int)past.TotalHours} h ago",
         var past => $"{(int)past.TotalDays} d ago",
-    };
+    });
 
-    /// <summary>Formats a time for a tooltip in UTC, because the server does not know the user's time zone.</summary>
+    public static string NoBreak(string text) => text.Replace(' ', '\u00A0');
+
+    /// <summary>Formats a time in UTC, because the server does not know the user's time zone.</summary>
     public static string Moment(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
     /// <summary>Shortens a long ID to its end, where consecutive IDs differ.</summary>

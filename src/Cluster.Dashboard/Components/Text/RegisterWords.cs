@@ -20,20 +20,20 @@ internal static class RegisterWords
     };
 
     /// <summary>A duration that may be far below a millisecond.</summary>
-    public static string Short(TimeSpan duration) => duration switch
+    public static string Short(TimeSpan duration) => Format.NoBreak(duration switch
     {
         { TotalMicroseconds: < 1.5 } => "0",
         { TotalMilliseconds: < 1 } => $"{duration.TotalMicroseconds:0} µs",
         { TotalMilliseconds: < 9.95 } => FormattableString.Invariant($"{duration.TotalMilliseconds:0.0} ms"),
         _ => Format.Duration(duration),
-    };
+    });
 
     /// <summary>Returns a short label for a replica's state.</summary>
-    public static string Standing(RegisterReplicaStatus replica) => replica switch
+    public static string State(RegisterReplicaStatus replica) => replica switch
     {
-        { IsReachable: false } => "not reached",
+        { IsReachable: false } => "unreachable",
         { Votes: false } => "catching up",
-        { IsBehind: true, BehindFor: { } by } => $"behind for {Short(by)}",
+        { IsBehind: true, BehindFor: { } by } => $"lagging by {Short(by)}",
         { IsBehind: true } => "differs",
         _ => "agrees",
     };

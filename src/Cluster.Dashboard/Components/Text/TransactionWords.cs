@@ -7,7 +7,7 @@ internal static class TransactionWords
 {
     public static string State(TransactionStatus status) => status switch
     {
-        { State: TransactionState.Active } when IsWaiting(status) => "waits for a lock",
+        { State: TransactionState.Active } when IsWaiting(status) => "waiting for a lock",
         { Cause: { } cause } => $"aborted: {Cause(cause)}",
         _ => status.State.ToString().ToLowerInvariant(),
     };
@@ -22,30 +22,30 @@ internal static class TransactionWords
 
     public static string Cause(TransactionAbortCause cause) => cause switch
     {
-        TransactionAbortCause.Requested => "its code threw or was cancelled",
-        TransactionAbortCause.Deadline => "its time was over",
-        TransactionAbortCause.Wounded => "gave way to an older one",
+        TransactionAbortCause.Requested => "exception or cancellation",
+        TransactionAbortCause.Deadline => "timeout",
+        TransactionAbortCause.Wounded => "preempted",
         TransactionAbortCause.ParticipantLost => "a participant was lost",
         TransactionAbortCause.Refused => "a participant refused",
         TransactionAbortCause.CallFailed => "a call failed after it had written",
-        _ => "overtaken by another commit",
+        _ => "conflict with another commit",
     };
 
     /// <summary>Returns an event's tooltip.</summary>
     public static string Event(TransactionEvent seen) => seen.Kind switch
     {
-        TransactionEventKind.Begun when seen.Declared > 0 => $"the attempt began: a batch of {seen.Declared} declared transaction(s)",
-        TransactionEventKind.Begun => seen.Participant is null ? "the attempt began" : "first call",
+        TransactionEventKind.Begun when seen.Declared > 0 => $"started: a batch of {seen.Declared} declared transaction(s)",
+        TransactionEventKind.Begun => seen.Participant is null ? "started" : "first call",
         TransactionEventKind.Waits =>
-            $"waits for the lock of {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
-        TransactionEventKind.Granted => $"got the lock of {seen.Item}",
-        TransactionEventKind.Validated => "its reads hold",
-        TransactionEventKind.Asked => "asked for the commit",
-        TransactionEventKind.Prepared => "promised to commit",
-        TransactionEventKind.InDoubt => "in doubt: asks the others",
+            $"waiting for the lock on {seen.Item}{(seen.WaitsFor.Count > 0 ? $", held by {string.Join(", ", seen.WaitsFor)}" : "")}",
+        TransactionEventKind.Granted => $"acquired the lock on {seen.Item}",
+        TransactionEventKind.Validated => "reads validated",
+        TransactionEventKind.Asked => "commit requested",
+        TransactionEventKind.Prepared => "prepared",
+        TransactionEventKind.InDoubt => "in doubt: asking the other participants",
         TransactionEventKind.Committed => "committed",
         TransactionEventKind.Aborted => seen.Cause is { } cause ? $"aborted: {Cause(cause)}" : "aborted",
-        _ => "the outcome was not known in time",
+        _ => "outcome unknown",
     };
 
     /// <summary>Shortens a long participant name by eliding its middle.</summary>

@@ -67,6 +67,6 @@ internal sealed partial class JobFollower : IDisposable
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Job {JobId} cannot be followed; trying again each second.")]
+    [LoggerMessage(LogLevel.Warning, "Could not watch job {JobId}; retrying every second.")]
     private partial void LogLost(Exception exception, string jobId);
 }

@@ -1,56 +1,16 @@
 namespace Cluster.Dashboard.Live;
 
-/// <summary>Reads the job list twice a second while a job is running, every two seconds otherwise, and on request.</summary>
-internal sealed partial class JobWatch(
-    ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<JobWatch> logger) : BackgroundService
+/// <summary>Reads the job list twice a second while a job is running, and every two seconds otherwise.</summary>
+internal sealed class JobWatch(ClusterConnection cluster, LiveState live, TimeProvider time, ILogger<JobWatch> logger)
+    : PollingWatch<IReadOnlyList<JobStatus>>(cluster, live.Jobs, keptReadings: null, time, logger)
 {
-    private const int Listed = 100;
-    private static readonly TimeSpan Busy = TimeSpan.FromSeconds(0.5);
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(2);
-    private readonly SemaphoreSlim _refresh = new(0, 1);
+    private const int MaxListed = 100;
 
-    /// <summary>Reads the list now, for a caller that has just started or canceled a job.</summary>
-    public void Refresh()
-    {
-        if (_refresh.CurrentCount == 0)
-        {
-            _refresh.Release();
-        }
-    }
+    protected override TimeSpan Pause =>
+        live.Jobs.Current is { Problem: null, Value: { } jobs } && jobs.Any(job => !job.IsFinal) ? Period / 2 : Period * 2;
 
-    public override void Dispose()
-    {
-        base.Dispose();
-        _refresh.Dispose();
-    }
+    protected override async Task<IReadOnlyList<JobStatus>> ReadAsync(ClusterClient client, CancellationToken cancellationToken) =>
+        await client.Data.ListAsync(MaxListed, cancellationToken);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await cluster.WaitAsync(stoppingToken);
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var pause = Idle;
-            try
-            {
-                var jobs = await cluster.Client.Data.ListAsync(Listed, stoppingToken);
-                live.JobHistory.Add(time.GetUtcNow(), jobs);
-                live.Jobs.Set(jobs);
-                pause = jobs.Any(job => !job.IsFinal) ? Busy : Idle;
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                if (live.Jobs.Current.Problem is null)
-                {
-                    LogLost(e);
-                }
-
-                live.Jobs.Fail(e.Message);
-            }
-
-            await _refresh.WaitAsync(pause, stoppingToken);
-        }
-    }
-
-    [LoggerMessage(LogLevel.Warning, "The jobs cannot be read; trying again every two seconds.")]
-    private partial void LogLost(Exception exception);
+    protected override void Record(DateTimeOffset now, IReadOnlyList<JobStatus> reading) => live.JobHistory.Add(now, reading);
 }

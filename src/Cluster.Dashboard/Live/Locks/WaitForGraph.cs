@@ -33,7 +33,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
         var reached = Reached(parties, edges);
         return new WaitForGraph(
             [.. parties.OrderBy(party => edges.Exists(e => e.Waiter == party)).ThenBy(party => party.Label, StringComparer.Ordinal)],
-            [.. edges.Select(e => e with { InCircle = e.Waiter != e.Holder && reached[e.Holder].Contains(e.Waiter) })],
+            [.. edges.Select(e => e with { InCycle = e.Waiter != e.Holder && reached[e.Holder].Contains(e.Waiter) })],
             leftOut);
     }
 
@@ -42,7 +42,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
     {
         var holders = wait.WaitsFor.Where(party => party.Holds).ToList();
         return (holders.Count > 0 ? holders : wait.WaitsFor)
-            .Select(holder => new Wait(Party.Of(wait.Waiter), Party.Of(holder), wait.Lock, wait.IsSemaphore, 1, InCircle: false));
+            .Select(holder => new Wait(Party.Of(wait.Waiter), Party.Of(holder), wait.Lock, wait.IsSemaphore, 1, InCycle: false));
     }
 
     /// <summary>Returns the transitive closure of the wait-for relation.</summary>
@@ -87,6 +87,6 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
     /// <param name="Lock">The name of the lock.</param>
     /// <param name="IsSemaphore">Whether it is a semaphore.</param>
     /// <param name="Count">The number of waiting callers in the party.</param>
-    /// <param name="InCircle">Whether the edge is in a cycle: the holder waits for the waiter, directly or indirectly.</param>
-    public sealed record Wait(Party Waiter, Party Holder, string Lock, bool IsSemaphore, int Count, bool InCircle);
+    /// <param name="InCycle">Whether the edge is in a cycle: the holder waits for the waiter, directly or indirectly.</param>
+    public sealed record Wait(Party Waiter, Party Holder, string Lock, bool IsSemaphore, int Count, bool InCycle);
 }

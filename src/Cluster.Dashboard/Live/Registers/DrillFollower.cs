@@ -11,24 +11,24 @@ internal sealed class DrillFollower
     /// <summary>Fetches only the new samples, and returns the whole drill.</summary>
     public async Task<PartitionDrill?> ReadAsync(ClusterRegisters registers, CancellationToken cancellationToken)
     {
-        var told = await registers.PartitionDrillAsync(_samples.Count, cancellationToken);
-        if (told is not null && _drill is not null && told.StartedAt != _drill.StartedAt)
+        var update = await registers.PartitionDrillAsync(_samples.Count, cancellationToken);
+        if (update is not null && _drill is not null && update.StartedAt != _drill.StartedAt)
         {
             // A new drill has started, so the skipped samples are needed too.
             _samples.Clear();
-            told = await registers.PartitionDrillAsync(0, cancellationToken);
+            update = await registers.PartitionDrillAsync(0, cancellationToken);
         }
 
-        if (told is null)
+        if (update is null)
         {
             _samples.Clear();
             return _drill = null;
         }
 
-        if (told.Samples.Count > 0 || _drill is null || told.Phase != _drill.Phase || told.Phase != PartitionPhase.Ended)
+        if (update.Samples.Count > 0 || _drill is null || update.Phase != _drill.Phase || update.Phase != PartitionPhase.Ended)
         {
-            _samples.AddRange(told.Samples);
-            _drill = told with { Samples = [.. _samples] };
+            _samples.AddRange(update.Samples);
+            _drill = update with { Samples = [.. _samples] };
         }
 
         return _drill;

@@ -12,7 +12,7 @@ internal sealed class ClusterHealthCheck(LiveState live, ClusterConnection clust
         Task.FromResult(live.Silos.Current switch
         {
             { Value: null } when cluster.IsNew || configuration["CLUSTER_CONTROL_URL"] is { Length: > 0 } =>
-                new HealthCheckResult(context.Registration.FailureStatus, "Looking for a first silo."),
+                new HealthCheckResult(context.Registration.FailureStatus, "Connecting to the cluster."),
             { Problem: { } problem } => HealthCheckResult.Degraded($"The cluster cannot be reached. {problem}"),
             { Value: null } => HealthCheckResult.Degraded("The cluster has not been reached yet."),
             { Value: { } silos } => HealthCheckResult.Healthy($"{silos.Count(silo => silo.IsActive())} silos are active."),

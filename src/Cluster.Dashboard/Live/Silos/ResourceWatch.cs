@@ -46,6 +46,6 @@ internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, 
         live.Resources.Fail(problem);
     }
 
-    [LoggerMessage(LogLevel.Warning, "Resources cannot be watched: {Problem} Trying again each second.")]
+    [LoggerMessage(LogLevel.Warning, "Could not watch the resources: {Problem} Retrying every second.")]
     private partial void LogLost(string problem);
 }

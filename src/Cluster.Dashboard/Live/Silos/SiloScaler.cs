@@ -11,7 +11,7 @@ internal sealed partial class SiloScaler : BackgroundService
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
-    private readonly (int Fewest, int Most)? _range;
+    private readonly (int Min, int Max)? _range;
     private readonly LocalEngine _engine;
     private readonly ClusterConnection _cluster;
     private readonly TimeProvider _time;
@@ -27,10 +27,10 @@ internal sealed partial class SiloScaler : BackgroundService
             return;
         }
 
-        _range = text.Split("..") is [var from, var to] && int.TryParse(from, out var fewest) && int.TryParse(to, out var most)
-            && fewest >= 1 && fewest <= most
-            ? (fewest, most)
-            : throw new ClusterException($"{Key} is '{text}'. It must be the fewest and the most silos, such as 3..6.");
+        _range = text.Split("..") is [var from, var to] && int.TryParse(from, out var min) && int.TryParse(to, out var max)
+            && min >= 1 && min <= max
+            ? (min, max)
+            : throw new ClusterException($"{Key} is '{text}'. It must be the minimum and maximum number of silos, such as 3..6.");
         if (engine.Control is null)
         {
             throw new ClusterException(
@@ -41,7 +41,7 @@ internal sealed partial class SiloScaler : BackgroundService
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (_range is not var (fewest, most))
+        if (_range is not var (min, max))
         {
             return;
         }
@@ -53,7 +53,7 @@ internal sealed partial class SiloScaler : BackgroundService
             try
             {
                 var advice = await _cluster.Client.Silos.AdviseScalingAsync(stoppingToken);
-                var wanted = Math.Clamp(advice.WantedSilos, fewest, most);
+                var wanted = Math.Clamp(advice.WantedSilos, min, max);
                 var running = (await _engine.Control!.GetResourcesAsync(stoppingToken))
                     .Count(resource => resource.Group == Group && resource.State != ResourceState.Exited);
                 if (wanted != running)
@@ -73,6 +73,6 @@ internal sealed partial class SiloScaler : BackgroundService
     [LoggerMessage(LogLevel.Information, "Scaling from {Running} to {Wanted} silos. {Reason}")]
     private partial void LogScales(int running, int wanted, string reason);
 
-    [LoggerMessage(LogLevel.Warning, "The number of silos stays as it is: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Could not scale the silos: {Reason}")]
     private partial void LogLeft(string reason);
 }
