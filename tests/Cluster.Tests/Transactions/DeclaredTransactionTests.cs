@@ -97,6 +97,32 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
         Assert.Equal([toParticipant], left);
     }
 
+    [Theory]
+    [InlineData("unreadable")]
+    [InlineData("no such state")]
+    public async Task Retry_OfACommittedTransactionThatCanNoLongerRun_GetsItsResult(string cause)
+    {
+        var (runner, other) = (Runner(0), Runner(1));
+        var transfer = Transfer($"{cause}/a", $"{cause}/b", 1);
+        var broken = cause == "unreadable" ? [1] : Encode(transfer with { Oddity = cause });
+        await OpenAsync($"{cause}/a", 10);
+        var first = await runner.Declared.Begin(broken).Answer.WaitAsync(Token);
+        Assert.Equal(DeclaredResultKind.Impossible, first.Kind);
+
+        // The session's next number commits, but its result goes to another process and is lost.
+        await cluster.Client.Grains.GetGrain<IDeclaredSequencer>(0).SubmitAsync(
+            other.Messenger.Route, new DeclaredSubmission(first.Session, 0, first.Number, [], [new(first.Number + 1, Encode(transfer))]));
+        await Eventually.TrueAsync(
+            async () => await Transactions.ReadAsync(_ => Account($"{cause}/b").BalanceAsync(), Patient, Token) == 1, "it commits");
+        var retry = await runner.Declared.Begin(broken).Answer.WaitAsync(Token);
+
+        Assert.Equal(DeclaredResultKind.Returned, retry.Kind);
+        await HoldAsync([9, 1], $"{cause}/a", $"{cause}/b");
+
+        TransactionRunner Runner(int silo) => cluster.Silos[silo].Services.GetRequiredService<TransactionRunner>();
+        byte[] Encode(DeclaredTransfer code) => runner.Registers.Serializer.SerializeToArray<DeclaredCode>(new DeclaredCode<long>(code));
+    }
+
     [Fact]
     public async Task RunDeclaredAsync_StateThatIsNotThere_IsToldSo_AndOthersGoOn()
     {

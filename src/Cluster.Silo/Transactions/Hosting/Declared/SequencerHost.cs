@@ -69,7 +69,7 @@ internal sealed class SequencerHost : IDisposable
                 var why = DeclaredProcedure.Text(
                     $"The silo {_services.Silo} can't read this declared transaction: "
                     + $"{failure.Message} Silos run the declared transactions of assemblies that they have loaded.");
-                _services.Answer(route, [new DeclaredAnswer(submission.Session, call.Number, DeclaredResultKind.Impossible, why)]);
+                requests.Add(new DeclaredRequest(submission.Session, call.Number, new ImpossibleTransaction(why)));
             }
         }
 

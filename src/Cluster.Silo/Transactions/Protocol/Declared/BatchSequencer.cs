@@ -86,9 +86,7 @@ internal sealed class BatchSequencer(
         if (run.Batch.IsReturn)
             _borrowing.Refuse(item);
         else
-            _answers.AddRange(
-                refused.Select(request => new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Impossible, why)));
-        _known.ExceptWith(refused.Select(request => request.Key));
+            _waiting.AddRange(refused.Select(request => request with { Transaction = new ImpossibleTransaction(why) }));
         Without(run, refused, now);
         Continue(now);
     }

@@ -107,7 +107,8 @@ internal sealed class DeclaredBatch(
         DeclaredResult result;
         try
         {
-            result = new DeclaredResult(request.Session, request.Number, DeclaredResultKind.Returned, request.Transaction.Run(own));
+            var kind = request.Transaction is ImpossibleTransaction ? DeclaredResultKind.Impossible : DeclaredResultKind.Returned;
+            result = new DeclaredResult(request.Session, request.Number, kind, request.Transaction.Run(own));
         }
         catch (Exception failure)
         {

@@ -15,3 +15,16 @@ internal abstract class DeclaredTransaction
     /// <summary>Serializes an exception for the caller.</summary>
     public abstract byte[]? Describe(Exception failure);
 }
+
+/// <summary>
+/// Replaces a transaction that cannot run here. It goes through a batch like any other, because another sequencer may have committed the
+/// same request, or may still try to. The first stored result decides.
+/// </summary>
+internal sealed class ImpossibleTransaction(byte[] reason) : DeclaredTransaction
+{
+    public override IReadOnlyCollection<DeclaredItem> Items => [];
+
+    public override byte[]? Run(DeclaredItems state) => reason;
+
+    public override byte[]? Describe(Exception failure) => null;
+}
