@@ -26,13 +26,16 @@ internal sealed class RegisterInspector(
         // A lagging replica lists deleted registers. They must not crowd out existing ones.
         for (var asked = limit; ; asked = (int)Math.Min(2L * asked, int.MaxValue))
         {
-            var keys = await NamesAsync(prefix, asked);
-            if (keys.Length == 0)
+            var listed = await NamesAsync(prefix, asked);
+            if (listed.Length == 0)
                 return [];
+
+            // Earlier releases also list some reserved names.
+            var keys = Array.FindAll(listed, key => !ReservedNames.Has(RegisterKeys.NameOf(key)));
             var (found, _, deleting) = Compare(keys, await AskEveryShardAsync(host => host.LookAsync(keys)));
             var deleted = await FindDeletedAsync(deleting);
             var existing = found.Where(status => status.Exists && !deleted.Contains(status)).Take(limit).ToArray();
-            if (existing.Length == limit || keys.Length < asked)
+            if (existing.Length == limit || listed.Length < asked)
                 return existing;
         }
     }
@@ -71,9 +74,7 @@ internal sealed class RegisterInspector(
         var (names, answers) = (new FirstNames(limit), await AskEveryShardAsync(host => host.NamesAsync(prefix, limit)));
         foreach (var key in answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
         {
-            // Earlier releases also list some reserved names.
-            if (!ReservedNames.Has(RegisterKeys.NameOf(key)))
-                names.Add(key);
+            names.Add(key);
         }
 
         return names.Take();
