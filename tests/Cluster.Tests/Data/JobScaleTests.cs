@@ -45,6 +45,19 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
     }
 
     [Fact]
+    public async Task Job_SubmittedAgainAfterItsIndexWriteFailed_Runs()
+    {
+        var options = new WordCountOptions { Paths = [Numbers(10)] };
+        silos.Filter = call => call.Grain is IJobIndexGrain ? Task.FromException(new TimeoutException()) : call.Invoke();
+        await Assert.ThrowsAsync<TimeoutException>(() => silos.Data.StartAsync("unlisted", options, Token));
+        silos.Filter = call => call.Invoke();
+
+        var job = await silos.Data.StartAsync("unlisted", options, Token);
+
+        await Eventually.TrueAsync(async () => (await job.GetStatusAsync(Token)).State == JobState.Succeeded, "the job succeeds");
+    }
+
+    [Fact]
     public async Task SmallJob_WhoseSiloFailsItsMap_MakesTheSecondAttemptElsewhere()
     {
         GrainId? broken = null;
@@ -143,7 +156,7 @@ public sealed class JobScaleTests(JobScaleTests.WatchedSilos silos) : IClassFixt
             var builder = new InProcessTestClusterBuilder(3);
             builder.ConfigureSilo((_, silo) => silo.WithSmallCaches().AddMemoryGrainStorage("Default")
                 .AddClusterData(options => (options.BytesPerSilo, options.TableBytes) = (10_000, 1 << 20))
-                .AddIncomingGrainCallFilter(call => call.Grain is IPartitionHost ? Filter(call) : call.Invoke()));
+                .AddIncomingGrainCallFilter(call => call.Grain is IPartitionHost or IJobIndexGrain ? Filter(call) : call.Invoke()));
             _cluster = builder.Build();
             await _cluster.DeployAsync();
             Data = new ClusterClient(_cluster.Client).Data;

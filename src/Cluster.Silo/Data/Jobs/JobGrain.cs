@@ -108,8 +108,16 @@ internal sealed partial class JobGrain(
                     SubmittedAt = time.GetUtcNow(),
                     TraceParent = Activity.Current?.Id,
                 });
-                await RecordAsync(cancellationToken);
-                _running = RunAsync(claim: false);
+                try
+                {
+                    await RecordAsync(cancellationToken);
+                }
+                finally
+                {
+                    // The job is stored, and a retry only updates the index.
+                    _running = RunAsync(claim: false);
+                }
+
                 return;
             }
 
