@@ -139,6 +139,17 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
     }
 
     [Fact]
+    public async Task Step_ThatBlocksItsThread_TimesOut()
+    {
+        var (id, script) = New();
+        script.On("slow", _ => SpinWait.SpinUntil(() => script.Count("undo slow") > 0, TimeSpan.FromSeconds(30)));
+
+        var status = await (await Sagas.StartAsync("impatient", id, new Play { Script = id }, Token)).WaitAsync(Token);
+
+        Assert.Equal(SagaState.Compensated, status.State);
+    }
+
+    [Fact]
     public async Task Compensation_ThatFails_IsShownAndSkippedWithAReason()
     {
         var (id, script) = New();

@@ -13,6 +13,6 @@ public sealed class ScriptedSagaTwo : Saga<Play>
         {
             ScriptedSaga.Quick(options);
             options.Attempts = 2;
-            options.Timeout = TimeSpan.FromMilliseconds(50);
+            options.Timeout = TimeSpan.FromMilliseconds(500);
         });
 }

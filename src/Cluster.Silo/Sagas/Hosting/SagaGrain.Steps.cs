@@ -106,7 +106,11 @@ internal sealed partial class SagaGrain
         {
             var given = driver.Wanted;
             run.Given(given.LastRun());
-            var running = body(identity, run.Attempts, services.Provider, services.Serializer, given.Data, attempt.Token);
+            var (number, token) = (run.Attempts, attempt.Token);
+
+            // The code may block before its first await.
+            var running = Task.Run(
+                () => body(identity, number, services.Provider, services.Serializer, given.Data, token), CancellationToken.None);
             using var noLonger = new CancellationTokenSource();
             var timeUp = Task.Delay(defined.Options.Timeout, services.Time, noLonger.Token);
             if (await Task.WhenAny(running, timeUp) == running)
@@ -234,7 +238,7 @@ internal sealed partial class SagaGrain
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
-            var handing = SendAsync(record, message, deadline.Token);
+            var handing = Task.Run(() => SendAsync(record, message, deadline.Token), deadline.Token);
             await handing.WaitAsync(DeliveryTimeout, services.Time, CancellationToken.None);
             services.Telemetry.Delivered(taken: true);
             return AttemptResult.Done;
