@@ -84,6 +84,28 @@ public sealed class SagaIndexTests
         }
     }
 
+    [LongFact]
+    public async Task Index_ThatIsFull_RejectsOnlyTheStartsOfABatch()
+    {
+        await using var cluster = new EmbeddedCluster();
+        await cluster.StartSiloAsync("silo-1", settings: new() { ["Cluster:Registers:Timeout"] = "00:01:00" });
+        var shard = (await cluster.StartClientAsync()).Grains.GetGrain<ISagaShardGrain>(SagaShards.Count);
+        foreach (var page in Enumerable.Range(0, SagaIndex.Pages * SagaIndex.PageEntries).Chunk(SagaIndex.PageEntries))
+        {
+            await Task.WhenAll(page.Select(number => RecordAsync($"{number}", isSettled: false)));
+        }
+
+        var calls = Enumerable.Range(0, 50).Select(number => (
+            Settlement: RecordAsync($"{number}", isSettled: true),
+            Starts: Task.WhenAll(RecordAsync($"a{number}", isSettled: false), RecordAsync($"b{number}", isSettled: false)))).ToList();
+
+        await Assert.ThrowsAsync<ClusterException>(() => Task.WhenAll(calls.Select(call => call.Starts)));
+        await Task.WhenAll(calls.Select(call => call.Settlement));
+        Assert.Equal(50, (await shard.ListAsync(int.MaxValue, Token)).Count(entry => entry.IsSettled));
+
+        Task RecordAsync(string id, bool isSettled) => shard.RecordAsync(Entry(id, 1, isSettled), Token);
+    }
+
     private static SagaEntry Entry(string id, int minute, bool isSettled) =>
         new(id, "kind", 1, isSettled ? SagaState.Completed : SagaState.Running, Time(minute), isSettled ? Time(minute) : null, isSettled);
 

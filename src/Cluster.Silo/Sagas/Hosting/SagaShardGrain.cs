@@ -100,7 +100,7 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         _waiting = [];
         try
         {
-            await WriteAsync([.. batch.Select(item => item.Entry)]);
+            await WriteAsync(batch);
             batch.ForEach(item => item.Done.TrySetResult());
         }
         catch (Exception e)
@@ -115,18 +115,30 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         }
     }
 
-    private async Task WriteAsync(IReadOnlyList<SagaEntry> entries)
+    private async Task WriteAsync(List<(SagaEntry Entry, TaskCompletionSource Done)> batch)
     {
         for (var i = 0; i < Tries; i++)
         {
             var index = await LoadAsync(_stopping.Token);
-            List<int> changed = [.. entries.SelectMany(index.Record).Distinct()];
+            List<int> changed = [];
+            foreach (var (entry, done) in batch.Where(item => !item.Done.Task.IsCompleted))
+            {
+                try
+                {
+                    changed.AddRange(index.Record(entry));
+                }
+                catch (ClusterException full)
+                {
+                    // Only this start fails. The batch's settlements make room.
+                    done.SetException(full);
+                }
+            }
 
             // Write a saga's new page before its old one, so that the saga is always on at least one page.
             changed.Sort(static (one, other) => other.CompareTo(one));
-            if (await WritePagesAsync(index, changed))
+            if (await WritePagesAsync(index, changed.Distinct()))
             {
-                foreach (var settled in entries.Where(entry => entry.IsSettled))
+                foreach (var (settled, _) in batch.Where(item => item.Entry.IsSettled))
                     _notes.Remove(settled.Id);
                 return;
             }
