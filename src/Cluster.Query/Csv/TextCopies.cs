@@ -39,6 +39,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
             return null;
         }
 
+        entry.UsedAt = Environment.TickCount64;
         if (entry.Copy is null && !entry.IsRefused && version.IsSettled)
         {
             entry.Copy = Path.Combine(folder, string.Create(CultureInfo.InvariantCulture, $"copy-{Guid.NewGuid():N}.parquet"));
@@ -56,7 +57,6 @@ internal sealed class TextCopies(string folder, long maxBytes)
             }
         }
 
-        entry.UsedAt = Environment.TickCount64;
         return Known.ContainsKey(path) ? entry.Copy : null;
     }
 

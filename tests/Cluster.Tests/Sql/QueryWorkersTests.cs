@@ -131,6 +131,24 @@ public sealed class QueryWorkersTests : IDisposable
     }
 
     [LongFact]
+    public async Task TextFile_CopiedWhenTheCacheIsFull_EvictsTheOlderCopy()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Files are copied only on Linux.");
+        using var workers = Workers(new ClusterSqlOptions { Queries = 1, CopyBytes = 5 << 20 });
+        await File.WriteAllLinesAsync(In("a.csv"), Enumerable.Range(0, 140_000).Select(_ => $"x{Guid.NewGuid():N}").Prepend("id"), Token);
+        File.Copy(In("a.csv"), In("b.csv"));
+
+        await Eventually.TrueAsync(() => IsCopiedAsync("a.csv"), "the first file is copied");
+        await Eventually.TrueAsync(() => IsCopiedAsync("b.csv"), "the second file is copied");
+
+        Assert.False(await IsCopiedAsync("a.csv"));
+
+        async Task<bool> IsCopiedAsync(string file) =>
+            SqlTable.Read((await AskAsync(workers, $"EXPLAIN FROM '{file}'")).Table!).Rows[0][1] is string plan
+                && plan.Contains("PARQUET", StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task TextFile_ThatIsReadAgain_IsCopied_AndNeverReadInAnOldVersion()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Other systems do not tell whether a file has certainly not changed.");
