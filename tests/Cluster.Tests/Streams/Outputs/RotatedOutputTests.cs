@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Cluster.Silo.Streams.Inputs.Files;
 using Cluster.Silo.Streams.Outputs;
 using Cluster.Streams;
 using Cluster.Tests.Streams.Inputs;
@@ -17,6 +18,16 @@ public sealed class RotatedOutputTests : IDisposable
     private string Path => _folder.File("out.csv");
 
     public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(1, false)]
+    public void IsCopyOf_AKeyFromOutsideLinux_ComparesTicks(int createdSecondsLater, bool isCopy)
+    {
+        var rotated = new RotatedOutput(Path, DateTime.UnixEpoch.AddYears(56), null);
+
+        Assert.Equal(isCopy, rotated.IsCopyOf(new FileKey(0, rotated.Modified.AddSeconds(createdSecondsLater).Ticks)));
+    }
 
     [Theory]
     [MemberData(nameof(Ways))]
