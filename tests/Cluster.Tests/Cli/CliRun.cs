@@ -19,9 +19,10 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         TimeProvider? time = null,
         CancellationToken? cancellationToken = null,
         LineWriter? error = null,
-        string input = "")
+        string input = "",
+        StringWriter? output = null)
     {
-        var output = new StringWriter();
+        output ??= new StringWriter();
         error ??= new LineWriter();
         var terminal = new Terminal
         {

@@ -7,6 +7,8 @@ internal sealed class LineWriter : StringWriter
     private readonly List<string> _lines = [];
     private TaskCompletionSource _written = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public int Count => _lines.Count;
+
     public override void WriteLine(string? value)
     {
         lock (_lock)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using Cluster.Cli;
 using Cluster.Cli.Resources;
 using Cluster.LocalHosting.Control;
@@ -44,15 +45,17 @@ public sealed class ResourceCommandTests
         await using var appHost = await FakeAppHost.StartAsync();
         appHost.Logs = TwoLines;
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var running = CliRun.RunAsync(appHost.Folder, ["logs", "silo", "--json", "--follow"], cancellationToken: cancel.Token);
-        await appHost.Watched.WaitAsync(TestContext.Current.CancellationToken);
+        var output = new LineWriter();
+        var running = CliRun.RunAsync(
+            appHost.Folder, ["logs", "silo", "--json", "--follow"], cancellationToken: cancel.Token, output: output);
+        await Eventually.TrueAsync(() => output.Count == TwoLines.Length, "both lines are printed");
 
         await cancel.CancelAsync();
         var run = await running;
 
         Assert.Equal(ExitCode.Cancelled, run.ExitCode);
         Assert.Empty(run.Error);
-        Assert.All(run.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries), line => System.Text.Json.JsonDocument.Parse(line));
+        Assert.Equal(TwoLines.Select(line => line.Text), run.Output.Trim().Split('\n').Select(line => $"{JsonNode.Parse(line)!["text"]}"));
     }
 
     [Fact]
