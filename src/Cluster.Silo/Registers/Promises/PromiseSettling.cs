@@ -9,41 +9,48 @@ namespace Cluster.Silo.Registers.Promises;
 /// <remarks>
 /// In a conflict, the older transaction aborts the younger immediately, and the younger waits for the older. This prevents deadlock.
 /// </remarks>
-internal sealed class PromiseSettling
+internal abstract class PromiseSettling(RegisterContent met, PromiseRules rules)
 {
-    private readonly TimeSpan _until;
-    private readonly PromiseRules _rules;
+    protected RegisterPromise Promise => met.Pending!.Promise;
 
-    /// <param name="met">The blocking promise.</param>
+    protected abstract TimeSpan Now { get; }
+
+    /// <summary>Runs until the promise is settled or the deadline passes. The blocked operation can then retry.</summary>
     /// <param name="own">The blocked operation's own promise; null outside a transaction.</param>
-    /// <param name="patience">How long to wait for a decision.</param>
-    /// <param name="now">The current time.</param>
-    /// <param name="rules">The rules; null for the standard ones.</param>
-    public PromiseSettling(RegisterPromise met, RegisterPromise? own, TimeSpan patience, TimeSpan now, PromiseRules? rules = null)
+    /// <param name="isRead">Whether the blocked operation is a read.</param>
+    /// <param name="timeout">How long to wait for a decision.</param>
+    /// <param name="deadline">The blocked operation's deadline.</param>
+    public async Task RunAsync(RegisterPromise? own, bool isRead, TimeSpan timeout, TimeSpan deadline)
     {
-        _rules = rules ?? PromiseRules.Standard;
-        _until = now + patience;
-        Step = own is not null && own.IsOlderThan(met) ? Breaking : SettlingStep.Ask;
+        var until = own?.IsOlderThan(Promise) == true ? Now : Now + timeout;
+        bool? decision = null;
+        while (Now < deadline)
+        {
+            if (decision is not { } isKept)
+            {
+                decision = Now < until ? await AskAsync(until - Now) : rules.DecidesBeforeItBreaks ? await BreakAsync() : false;
+            }
+            else if (isRead && !rules.SettlesBeforeItAnswers)
+            {
+                Answer(isKept ? new RegisterContent(met.Pending!.At, met.Pending.After, null) : met);
+                return;
+            }
+            else if (await SettleAsync(isKept))
+            {
+                return;
+            }
+        }
     }
 
-    public SettlingStep Step { get; private set; }
+    /// <summary>Looks up the decision, and may wait for it. True for commit, false for abort; null if undecided or unknown.</summary>
+    protected abstract Task<bool?> AskAsync(TimeSpan wait);
 
-    /// <summary>How long <see cref="SettlingStep.Ask"/> may wait for the decision.</summary>
-    public TimeSpan Left(TimeSpan now) => _until > now ? _until - now : TimeSpan.Zero;
+    /// <summary>Records an abort, unless a decision exists. Returns the decision, or null if it is unknown.</summary>
+    protected abstract Task<bool?> BreakAsync();
 
-    private SettlingStep Breaking => _rules.DecidesBeforeItBreaks ? SettlingStep.Break : SettlingStep.Undo;
+    /// <summary>Commits or aborts the promise if it is still pending. Returns false if the outcome is unknown.</summary>
+    protected abstract Task<bool> SettleAsync(bool isKept);
 
-    /// <summary>Handles the result of <see cref="SettlingStep.Ask"/> or <see cref="SettlingStep.Break"/>.</summary>
-    /// <param name="isKept">True for commit, false for abort; null if undecided or unknown.</param>
-    /// <param name="now">The time.</param>
-    public void Told(bool? isKept, TimeSpan now)
-    {
-        if (isKept is { } kept)
-            Step = kept ? SettlingStep.Keep : SettlingStep.Undo;
-        else if (Step == SettlingStep.Ask && now >= _until)
-            Step = Breaking;
-    }
-
-    /// <summary>Records that the register no longer holds the promise.</summary>
-    public void Settled() => Step = SettlingStep.Over;
+    /// <summary>Completes the blocked read. Only a planted fault does this.</summary>
+    protected abstract void Answer(RegisterContent content);
 }

@@ -38,16 +38,10 @@ internal sealed class PromisedRegister(PromiseRules rules)
     }
 
     /// <summary>Commits or rolls back the given promise if it is still pending.</summary>
-    public static RegisterChange? Settle(Versioned current, RegisterPromise promise, bool isKept)
+    public RegisterChange? Settle(Versioned current, RegisterPromise promise, bool isKept)
     {
         var content = RegisterContent.Of(current);
-        return content.Pending?.Promise == promise ? new RegisterChange(content.Settled(isKept)) : null;
+        var isPending = content.Pending is { } pending && (pending.Promise == promise || !rules.LooksBeforeItSettles);
+        return isPending ? new RegisterChange(content.Settled(isKept)) : null;
     }
-
-    /// <summary>Resolves a promise on behalf of an operation that it blocked.</summary>
-    /// <param name="current">The register's current value.</param>
-    /// <param name="met">The content that blocked the operation.</param>
-    /// <param name="isKept">True for commit, false for abort.</param>
-    public RegisterChange? SettleBlocking(Versioned current, RegisterContent met, bool isKept) =>
-        rules.LooksBeforeItSettles ? Settle(current, met.Pending!.Promise, isKept) : new RegisterChange(met.Settled(isKept));
 }

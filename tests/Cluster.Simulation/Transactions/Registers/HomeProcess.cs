@@ -32,91 +32,16 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
         public void Begin() => World.Store.Read(home.Node, call.Register, (held, eTag) =>
         {
             var current = RegisterTransactionWorld.Versioned(held, eTag);
-            if (call.Kind is not (RegisterCallKind.Settle or RegisterCallKind.Decide or RegisterCallKind.Forget))
-            {
-                var content = RegisterContent.Of(current);
-                if (home.IsInTheWay(content, call))
-                {
-                    World.Count("promises met");
-                    Settle(content);
-                    return;
-                }
-            }
-
             if (home.Change(current, call) is { } change)
                 World.Store.Write(
                     home.Node, call.Register, change.Value, eTag,
                     written => Answer(RegisterTransactionWorld.Versioned(change.Value, written), changed: true), Begin, Unknown);
+            else if (call.Kind is not (RegisterCallKind.Settle or RegisterCallKind.Decide or RegisterCallKind.Forget)
+                && home._rules.IsInTheWay(RegisterContent.Of(current), call.Kind == RegisterCallKind.Read, call.Promise))
+                new Settling(home, this, call, RegisterContent.Of(current)).Start();
             else
                 Answer(current, changed: false);
         }, Failed);
-
-        /// <summary>A read that rests on what it has learned without having seen to the promise: one of the planted faults.</summary>
-        private void AnswerUnseen(RegisterContent met, bool isKept)
-        {
-            var value = isKept ? met.Pending!.After : met.Stored;
-            Send(RegisterAnswer.Done, isKept ? met.Pending!.At : met.Version, value, null);
-        }
-
-        private void Settle(RegisterContent met)
-        {
-            var settling = new PromiseSettling(met.Pending!.Promise, call.Promise, World.Patience, home.Node.Clock.Now, World.PromiseRules);
-            Continue(met, settling);
-        }
-
-        private void Continue(RegisterContent met, PromiseSettling settling)
-        {
-            if (World.CrashesAt(home.Node, settling.Step.ToString()))
-                return;
-            var promise = met.Pending!.Promise;
-            switch (settling.Step)
-            {
-                case SettlingStep.Ask:
-                    World.Store.Read(
-                        home.Node, promise.DecisionRegister, (table, _) => Told(DecisionRegisters.Find((byte[]?)table, promise)), () =>
-                        Told(null));
-                    break;
-                case SettlingStep.Break:
-                    World.Count("promises broken by others");
-                    World.Decide(home.Node, promise, isKept: false, Told);
-                    break;
-                case SettlingStep.Over:
-                    Begin();
-                    break;
-                default:
-                    var isKept = settling.Step == SettlingStep.Keep;
-                    if (call.Kind == RegisterCallKind.Read && !World.PromiseRules.SettlesBeforeItAnswers)
-                        AnswerUnseen(met, isKept);
-                    else
-                        Change(met, isKept, settling);
-                    break;
-            }
-
-            void Told(bool? isKept)
-            {
-                settling.Told(isKept, home.Node.Clock.Now);
-                if (isKept is null && settling.Step == SettlingStep.Ask)
-                    home.Node.After(TimeSpan.FromMilliseconds(2), () => Continue(met, settling));
-                else
-                    Continue(met, settling);
-            }
-        }
-
-        private void Change(RegisterContent met, bool isKept, PromiseSettling settling) =>
-            World.Store.Read(home.Node, call.Register, (held, eTag) =>
-            {
-                if (home._rules.SettleBlocking(RegisterTransactionWorld.Versioned(held, eTag), met, isKept) is not { } change)
-                    Done();
-                else
-                    World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => Done(), () => Change(met, isKept, settling), () =>
-                        Change(met, isKept, settling));
-
-                void Done()
-                {
-                    settling.Settled();
-                    Continue(met, settling);
-                }
-            }, () => Change(met, isKept, settling));
 
         private void Answer(Versioned result, bool changed)
         {
@@ -142,19 +67,92 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
 
         private void Unknown() => Send(RegisterAnswer.Unknown, default, null, null);
 
-        private void Send(RegisterAnswer answer, Carstamp version, byte[]? value, bool? decision)
+        public void Send(RegisterAnswer answer, Carstamp version, byte[]? value, bool? decision)
         {
             if (!World.CrashesAt(home.Node, $"answer to {call.Kind}"))
                 World.World.Network.Send(home.Node, from, new RegisterAnswerMessage(call.Id, answer, version, value, decision));
         }
     }
 
-    private bool IsInTheWay(RegisterContent content, RegisterCallMessage call) => call.Kind switch
+    /// <summary>Runs the silo's loop in virtual time. Each simulated response resumes the loop inline, so runs are repeatable.</summary>
+    private sealed class Settling(HomeProcess home, Operation blocked, RegisterCallMessage call, RegisterContent met)
+        : PromiseSettling(met, home.World.PromiseRules)
     {
-        RegisterCallKind.Append => _rules.IsInTheWay(content, isRead: false, null) && world.PromiseRules.WritesWait,
-        RegisterCallKind.Promise => _rules.IsInTheWay(content, isRead: false, call.Promise) && world.PromiseRules.PromisesWait,
-        _ => _rules.IsInTheWay(content, call.Kind == RegisterCallKind.Read, call.Promise),
-    };
+        private Task? _loop;
+        private bool _isAnswered;
+
+        protected override TimeSpan Now => home.Node.Clock.Now;
+
+        private IPromiseWorld World => home.World;
+
+        public void Start()
+        {
+            World.Count("promises met");
+            _loop = RunAsync(call.Promise, call.Kind == RegisterCallKind.Read, World.Patience, TimeSpan.MaxValue);
+            RetryIfSettled();
+        }
+
+        protected override Task<bool?> AskAsync(TimeSpan wait) => StepAsync<bool?>("Ask", done =>
+        {
+            World.Store.Read(
+                home.Node, Promise.DecisionRegister, (table, _) => Found(DecisionRegisters.Find((byte[]?)table, Promise)),
+                () => Found(null));
+
+            void Found(bool? isKept) => home.Node.After(TimeSpan.FromMilliseconds(isKept is null ? 2 : 0), () => done(isKept));
+        });
+
+        protected override Task<bool?> BreakAsync() => StepAsync<bool?>("Break", done =>
+        {
+            World.Count("promises broken by others");
+            World.Decide(home.Node, Promise, isKept: false, done);
+        });
+
+        protected override Task<bool> SettleAsync(bool isKept) => StepAsync<bool>(isKept ? "Keep" : "Undo", done =>
+            World.Store.Read(home.Node, call.Register, (held, eTag) =>
+            {
+                if (home._rules.Settle(RegisterTransactionWorld.Versioned(held, eTag), Promise, isKept) is { } change)
+                {
+                    World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => done(true), () => done(false), () => done(false));
+                }
+                else
+                {
+                    done(true);
+                }
+            }, () => done(false)));
+
+        protected override void Answer(RegisterContent content)
+        {
+            _isAnswered = true;
+            blocked.Send(RegisterAnswer.Done, content.Version, content.Stored, null);
+        }
+
+        private Task<T> StepAsync<T>(string step, Action<Action<T>> start)
+        {
+            var response = new TaskCompletionSource<T>();
+            if (!World.CrashesAt(home.Node, step))
+            {
+                start(result =>
+                {
+                    response.SetResult(result);
+                    RetryIfSettled();
+                });
+            }
+
+            return response.Task;
+        }
+
+        private void RetryIfSettled()
+        {
+            if (_loop is { IsCompleted: true } && !_isAnswered)
+            {
+                _loop.GetAwaiter().GetResult();
+                if (!World.CrashesAt(home.Node, "Over"))
+                {
+                    blocked.Begin();
+                }
+            }
+        }
+    }
 
     private RegisterChange? Change(Versioned current, RegisterCallMessage call) => call.Kind switch
     {
@@ -163,7 +161,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
         RegisterCallKind.CompareAndSet => PromisedRegister.CompareAndSet(current, content => content.Version == call.Expected, call.Value),
         RegisterCallKind.Promise =>
             _rules.Promise(current, call.Promise!, content => call.Expected is null || content.Version == call.Expected, call.Value),
-        RegisterCallKind.Settle => PromisedRegister.Settle(current, call.Promise!, call.IsKept),
+        RegisterCallKind.Settle => _rules.Settle(current, call.Promise!, call.IsKept),
         RegisterCallKind.Decide => DecisionRegisters.Find(current.Value, call.Promise!) is null
             ? new RegisterChange(DecisionRegisters.With(current.Value, call.Promise!, call.IsKept))
             : null,

@@ -1,4 +1,3 @@
-using Cluster.Silo.Registers.Promises;
 using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Transactions.Registers;
@@ -17,7 +16,7 @@ public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
         {
             RegisterCallKind.Read, RegisterCallKind.Promise, RegisterCallKind.Settle, RegisterCallKind.Decide, RegisterCallKind.Forget,
         }.SelectMany(kind => new[] { $"{kind}", $"answer to {kind}" }),
-        nameof(SettlingStep.Ask), nameof(SettlingStep.Break), nameof(SettlingStep.Keep), nameof(SettlingStep.Undo),
+        "Ask", "Break", "Keep", "Undo",
     ];
 
     public static TheoryData<string> Faults => [.. RegisterTransactionFault.All.Keys];

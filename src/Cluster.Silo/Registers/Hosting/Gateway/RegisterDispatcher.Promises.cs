@@ -120,58 +120,8 @@ internal sealed partial class RegisterDispatcher
     }
 
     /// <summary>Settles a promise, or gives up at the operation's deadline.</summary>
-    private async Task SettleAsync(LocalOp op, RegisterContent met)
-    {
-        var promise = met.Pending!.Promise;
-        var settling = new PromiseSettling(promise, op.Op.Promise, PromiseTimeout, Now);
-        var known = RegisterVersion.None;
-        var isFirst = true;
-        while (settling.Step != SettlingStep.Over && Now < op.Deadline)
-        {
-            switch (settling.Step)
-            {
-                case SettlingStep.Ask:
-                    // Read the decision register once, then watch it. The watch may also return for another promise's decision.
-                    var question = PromiseOp(
-                        promise.DecisionRegister, isFirst ? RegisterOpKind.Read : RegisterOpKind.Watch, op, settling.Left(Now)) with
-                    {
-                        Expected = known,
-                    };
-                    var found = await RunAsync(question);
-                    isFirst = false;
-                    known = found.Kind == RegisterReplyKind.Done ? found.Version : known;
-                    await TellAsync(settling, found, promise);
-                    break;
-                case SettlingStep.Break:
-                    var decided = await RunAsync(
-                        PromiseOp(promise.DecisionRegister, RegisterOpKind.Decide, op, null) with { Promise = promise });
-                    await TellAsync(settling, decided, promise);
-                    break;
-                default:
-                    if (await SettleBlockingAsync(op, met, settling.Step == SettlingStep.Keep))
-                        settling.Settled();
-                    break;
-            }
-        }
-    }
-
-    private async Task TellAsync(PromiseSettling settling, RegisterReply reply, RegisterPromise promise)
-    {
-        if (reply.Kind != RegisterReplyKind.Done)
-            await Task.Delay(Pause, time);
-        settling.Told(reply.Kind == RegisterReplyKind.Done ? DecisionRegisters.Find(reply.Value, promise) : null, Now);
-    }
-
-    /// <summary>Commits or aborts the promise if it is still pending. Returns false if the outcome is unknown.</summary>
-    private async Task<bool> SettleBlockingAsync(LocalOp op, RegisterContent met, bool isKept)
-    {
-        var reply = await RunAsync(
-            PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = met.Pending!.Promise, IsKept = isKept });
-        if (reply.Kind is RegisterReplyKind.Done)
-            return true;
-        await Task.Delay(Pause, time);
-        return false;
-    }
+    private Task SettleAsync(LocalOp op, RegisterContent met) =>
+        new Settling(this, op, met, time).RunAsync(op.Op.Promise, op.Op.IsRead, PromiseTimeout, op.Deadline);
 
     private RegisterOp PromiseOp(string register, RegisterOpKind kind, LocalOp on, TimeSpan? timeout)
     {
@@ -205,4 +155,44 @@ internal sealed partial class RegisterDispatcher
 
     /// <summary>Runs an operation that this silo issued, locally or at the register's home.</summary>
     private Task<RegisterReply> RunAsync(RegisterOp op) => Begin([op], CurrentHomes()).All[0];
+
+    private sealed class Settling(RegisterDispatcher dispatcher, LocalOp op, RegisterContent met, TimeProvider time)
+        : PromiseSettling(met, PromiseRules.Standard)
+    {
+        private RegisterOpKind _lookup = RegisterOpKind.Read;
+        private RegisterVersion _known = RegisterVersion.None;
+
+        protected override TimeSpan Now => dispatcher.Now;
+
+        protected override async Task<bool?> AskAsync(TimeSpan wait)
+        {
+            // Read the decision register once, then watch it. The watch may also return for another promise's decision.
+            var found = await TryAsync(dispatcher.PromiseOp(Promise.DecisionRegister, _lookup, op, wait) with { Expected = _known });
+            (_lookup, _known) = (RegisterOpKind.Watch, found?.Version ?? _known);
+            return DecisionOf(found);
+        }
+
+        protected override async Task<bool?> BreakAsync() => DecisionOf(
+            await TryAsync(dispatcher.PromiseOp(Promise.DecisionRegister, RegisterOpKind.Decide, op, null) with { Promise = Promise }));
+
+        protected override async Task<bool> SettleAsync(bool isKept) => await TryAsync(
+            dispatcher.PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = Promise, IsKept = isKept }) is not null;
+
+        protected override void Answer(RegisterContent content) => op.End(new RegisterReply(
+            RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), "", TimeSpan.Zero));
+
+        private bool? DecisionOf(RegisterReply? reply) => reply is { } done ? DecisionRegisters.Find(done.Value, Promise) : null;
+
+        /// <summary>Returns null, after a pause, if the operation fails.</summary>
+        private async Task<RegisterReply?> TryAsync(RegisterOp request)
+        {
+            if (await dispatcher.RunAsync(request) is { Kind: RegisterReplyKind.Done } reply)
+            {
+                return reply;
+            }
+
+            await Task.Delay(Pause, time);
+            return null;
+        }
+    }
 }

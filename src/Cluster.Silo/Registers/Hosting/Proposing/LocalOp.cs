@@ -85,7 +85,8 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
             RegisterOpKind.Write => proposer.Update(Write(), Completed),
             RegisterOpKind.CompareAndSet => proposer.Update(CompareAndSet(), Completed),
             RegisterOpKind.Promise => proposer.Update(Promise(), Completed),
-            RegisterOpKind.Settle => proposer.Update(current => PromisedRegister.Settle(current, op.Promise!, op.IsKept), Completed),
+            RegisterOpKind.Settle =>
+                proposer.Update(current => PromisedRegister.Standard.Settle(current, op.Promise!, op.IsKept), Completed),
             RegisterOpKind.Decide => proposer.Update(Decide, Completed),
             RegisterOpKind.Forget => proposer.Update(Forget, Completed),
             _ => throw new InvalidOperationException($"There is no strong operation of kind {op.Kind}."),
