@@ -56,17 +56,6 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
         return operation;
     }
 
-    /// <summary>A linearizable plain write that never waits for other proposers, in two round trips.</summary>
-    /// <remarks>Not for shards that are swept: it could come between a version and a successor that is lifted to the origin.</remarks>
-    public RegisterOperation WriteWithoutLead(byte[]? value, Action<RegisterOperation>? completed = null)
-    {
-        // This write outdates the cached version, so the replicas would reject proposals based on it.
-        Lead = null;
-        var operation = new RegisterOperation(null, completed) { IsBegun = true };
-        new WriteRound(this, operation, value).Start();
-        return operation;
-    }
-
     /// <summary>Queues a linearizable write. It takes one round trip if this proposer is the leader.</summary>
     public RegisterOperation Write(byte[]? value, Action<RegisterOperation>? completed = null)
     {

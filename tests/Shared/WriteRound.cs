@@ -33,3 +33,19 @@ internal sealed class WriteRound(RegisterProposer proposer, RegisterOperation op
         }
     }
 }
+
+/// <summary>Lets tests leave a current value on a minority of replicas, which reads must repair.</summary>
+internal static class LeaderlessWrites
+{
+    /// <summary>A linearizable plain write that never waits for other proposers, in two round trips.</summary>
+    /// <remarks>Not for shards that are swept: it could come between a version and a successor that is lifted to the origin.</remarks>
+    public static RegisterOperation WriteWithoutLead(
+        this RegisterProposer proposer, byte[]? value, Action<RegisterOperation>? completed = null)
+    {
+        // This write outdates the cached version, so the replicas would reject proposals based on it.
+        proposer.Lead = null;
+        var operation = new RegisterOperation(null, completed) { IsBegun = true };
+        new WriteRound(proposer, operation, value).Start();
+        return operation;
+    }
+}
