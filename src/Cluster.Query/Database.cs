@@ -94,7 +94,7 @@ internal sealed class Database : IDisposable
     public static string Quoted(string text) => SqlText.Quoted(text);
 
     /// <summary>Formats a quoted SQL identifier.</summary>
-    public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    public static string Identifier(string name) => SqlText.Identifier(name);
 
     /// <summary>Opens a connection. Its temporary objects are dropped when it closes.</summary>
     public DuckDBConnection Connect()

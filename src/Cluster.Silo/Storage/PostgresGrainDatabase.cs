@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using Cluster.Shared;
 using Npgsql;
 
 namespace Cluster.Silo.Storage;
@@ -57,8 +58,7 @@ internal sealed class PostgresGrainDatabase(string name, string connectionString
         await connection.OpenAsync(cancellationToken);
         try
         {
-            await ExecuteAsync(
-                connection, null, $"CREATE DATABASE \"{database.Replace("\"", "\"\"", StringComparison.Ordinal)}\"", cancellationToken);
+            await ExecuteAsync(connection, null, $"CREATE DATABASE {DoubleQuotes.Around(database)}", cancellationToken);
         }
         catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateDatabase or PostgresErrorCodes.UniqueViolation)
         {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cluster.Formats;
+using Cluster.Shared;
 
 namespace Cluster.Silo.Tables;
 
@@ -72,7 +73,7 @@ internal static partial class TableTypes
 
         string Part(string name) => ToSql(TextOf(nested?[name]), column);
 
-        string Field(TableColumn field) => $"\"{field.Name.Replace("\"", "\"\"", StringComparison.Ordinal)}\" {ToSql(field.Type, column)}";
+        string Field(TableColumn field) => $"{DoubleQuotes.Around(field.Name)} {ToSql(field.Type, column)}";
     }
 
     private static JsonNode NodeOf(string type) => type.StartsWith('{') ? JsonNode.Parse(type)! : JsonValue.Create(type);

@@ -1,5 +1,6 @@
 using Cluster.Learning;
 using Cluster.Learning.Protocol;
+using Cluster.Shared;
 using Cluster.Sql;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -46,7 +47,7 @@ public sealed class ClusterGraphs
     public Task<Graph> ReadTableAsync(string name, GraphOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        var query = SqlQuery.FromText($"FROM \"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+        var query = SqlQuery.FromText($"FROM {DoubleQuotes.Around(name)}");
         return ReadQueryAsync(query, options, cancellationToken);
     }
 

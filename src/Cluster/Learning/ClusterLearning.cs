@@ -1,4 +1,5 @@
 using Cluster.Learning.Protocol;
+using Cluster.Shared;
 using Cluster.Sql;
 
 namespace Cluster.Learning;
@@ -75,7 +76,7 @@ public sealed class ClusterLearning
     public Task<LearningTable> ReadTableAsync(string name, TableOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        var query = SqlQuery.FromText($"FROM \"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"");
+        var query = SqlQuery.FromText($"FROM {DoubleQuotes.Around(name)}");
         return ReadRowsAsync(query, name, options, cancellationToken);
     }
 

@@ -33,6 +33,6 @@ internal sealed class SqlCsv(bool forSpreadsheet)
         }
 
         var isPlain = text.Length > 0 && text.AsSpan().Trim().Length == text.Length && !text.AsSpan().ContainsAny(_special);
-        return isPlain ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+        return isPlain ? text : DoubleQuotes.Around(text);
     }
 }

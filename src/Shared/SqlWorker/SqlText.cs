@@ -1,4 +1,5 @@
 using System.Text;
+using Cluster.Shared;
 
 namespace Cluster.Sql.Protocol;
 
@@ -7,7 +8,7 @@ internal static class SqlText
 {
     public static string Quoted(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
-    public static string Identifier(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    public static string Identifier(string name) => DoubleQuotes.Around(name);
 
     /// <summary>The glob that matches only this file.</summary>
     public static string WithoutWildcards(string file) => file.AsSpan().ContainsAny("*?[")

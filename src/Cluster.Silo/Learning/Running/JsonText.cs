@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Files;
 
 namespace Cluster.Learning.Running;
@@ -82,7 +83,7 @@ internal sealed class JsonText(Func<Stream> open, string path, string[] names) :
     {
         JsonValueKind.Null => "",
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
-        _ => $"\"{value.ToString().Replace("\"", "\"\"")}\"",
+        _ => DoubleQuotes.Around(value.ToString()),
     };
 
     private bool NextRow()

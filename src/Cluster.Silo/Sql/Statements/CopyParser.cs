@@ -44,16 +44,15 @@ internal static class CopyParser
     {
         if (!reader.Take("("))
         {
-            var table = Quoted(reader.TableName());
-            return reader.Query($"SELECT {(reader.Sees("(") ? string.Join(", ", reader.Names().Select(Quoted)) : "*")} FROM {table}");
+            var table = DoubleQuotes.Around(reader.TableName());
+            var columns = reader.Sees("(") ? string.Join(", ", reader.Names().Select(DoubleQuotes.Around)) : "*";
+            return reader.Query($"SELECT {columns} FROM {table}");
         }
 
         var query = reader.Query(reader.Until(() => reader.Sees(")")));
         reader.Expect(")");
         return query;
     }
-
-    private static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static string OptionName(StatementReader reader, string name) => name.ToUpperInvariant() switch
     {

@@ -5,6 +5,7 @@ using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cluster.Shared;
 
 namespace Cluster.Data.Pipelines;
 
@@ -212,6 +213,6 @@ internal sealed class CsvLine(bool escapeFormulas)
     /// <summary>Readers drop the spaces around a value unless it is quoted.</summary>
     private static string Quoted(string text) =>
         text.Length == 0 || char.IsWhiteSpace(text[0]) || char.IsWhiteSpace(text[^1]) || text.AsSpan().ContainsAny(NeedQuotes)
-            ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
+            ? DoubleQuotes.Around(text)
             : text;
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using Cluster.Data;
 using Cluster.Formats;
+using Cluster.Shared;
 using Cluster.Silo.Stores.Results;
 using Parquet;
 using Parquet.Schema;
@@ -113,7 +114,7 @@ internal sealed class TableOutput(TableFormat format, ResultFile file, bool esca
                     formulas += SpreadsheetText.IsFormula(cell) ? 1 : 0;
                 }
                 var isQuoted = cell is "" or [' ', ..] or [.., ' '] || cell.AsSpan().ContainsAny(special);
-                text.Write(isQuoted ? $"\"{cell!.Replace("\"", "\"\"")}\"" : cell);
+                text.Write(isQuoted ? DoubleQuotes.Around(cell!) : cell);
                 text.Write(column < columns.Length - 1 ? separator : '\n');
             }
         }

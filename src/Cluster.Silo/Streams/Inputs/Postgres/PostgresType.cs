@@ -1,5 +1,6 @@
 using System.Collections;
 using Cluster.Formats;
+using Cluster.Shared;
 using Npgsql;
 
 namespace Cluster.Silo.Streams.Inputs.Postgres;
@@ -68,5 +69,5 @@ internal sealed record PostgresType(string Name, char Category, PostgresType? El
 /// <summary>A field of a composite type.</summary>
 internal sealed record PostgresField(string Name, PostgresType Type)
 {
-    public string Quoted => $"\"{Name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    public string Quoted => DoubleQuotes.Around(Name);
 }
