@@ -200,8 +200,7 @@ public static class ClusterSiloBuilderExtensions
     private static void AddLinks(this ISiloBuilder builder)
     {
         builder.Services.TryAddSingleton<Links>();
-        builder.Services.AddSingleton<LinkListener>();
-        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LinkListener>());
+        builder.Services.AddLifecycleParticipant<LinkListener>();
     }
 
     private static void AddHealth(this ISiloBuilder builder)

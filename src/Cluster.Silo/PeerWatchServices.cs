@@ -11,8 +11,7 @@ internal static class PeerWatchServices
     public static void AddPeerWatch(this IServiceCollection services)
     {
         services.AddSingleton<ISiloPing, ReplicaPing>();
-        services.AddSingleton<PeerWatch>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<PeerWatch>());
+        services.AddLifecycleParticipant<PeerWatch>();
         services.AddSingleton<SiloConnections>();
         services.AddOptions<SiloConnectionOptions>().Configure<SiloConnections>((connections, open) =>
         {
@@ -27,9 +26,8 @@ internal static class PeerWatchServices
         services.AddDefaults<ConnectionOptions, IServiceProvider>(
             (connections, _) => connections.ConnectionRetryDelay = TimeSpan.FromMilliseconds(250));
         GuardedMembershipTable.AddTo(services);
-        services.AddSingleton<QuorumWatch>();
+        services.AddLifecycleParticipant<QuorumWatch>();
         services.AddSingleton<IQuorumStatus>(provider => provider.GetRequiredService<QuorumWatch>());
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<QuorumWatch>());
         services.AddHealthChecks().AddCheck<QuorumHealthCheck>("quorum", tags: ["ready"]);
     }
 }

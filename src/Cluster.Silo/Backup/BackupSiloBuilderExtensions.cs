@@ -15,8 +15,7 @@ internal static class BackupSiloBuilderExtensions
         services.AddSingleton<OmittedFiles>();
         services.AddSingleton<RestoreOrders>();
         services.AddSingleton<RestoreSeed>();
-        services.AddSingleton<RestoreAgent>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<RestoreAgent>());
+        services.AddLifecycleParticipant<RestoreAgent>();
         builder.AddGrainService<BackupHost>();
     }
 }

@@ -39,8 +39,7 @@ public static class ClusterLocksSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, LockShardBalancer>();
         services.AddSingleton<LockRecordPreference>();
         services.AddSingleton<IGrainPropertiesProvider>(provider => provider.GetRequiredService<LockRecordPreference>());
-        services.AddSingleton<LockRecordKeeper>();
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<LockRecordKeeper>());
+        services.AddLifecycleParticipant<LockRecordKeeper>();
 
         // The silo's own session, for grains that acquire locks or watch liveness locks.
         services.TryAddSingleton(

@@ -38,10 +38,8 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddClusterRegisters(builder.Configuration);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<Links>();
-        services.AddSingleton<ReplicaStorage>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ReplicaStorage>();
-        services.AddSingleton<RegisterHandOver>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterHandOver>();
+        services.AddLifecycleParticipant<ReplicaStorage>();
+        services.AddLifecycleParticipant<RegisterHandOver>();
         services.AddSingleton<DrillCuts>();
         services.AddSingleton<ReplicaHosts>();
         services.AddSingleton<ReplicaRanks>();
@@ -52,33 +50,22 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<RegisterConfigurations>();
         services.AddMetrics();
         services.AddSingleton<RegisterMetrics>();
-        services.AddSingleton<ConvergentReplicas>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ConvergentReplicas>();
+        services.AddLifecycleParticipant<ConvergentReplicas>();
         services.AddSingleton<RegisterSpace>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
-        services.AddSingleton<RegisterDispatcher>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterDispatcher>();
-        services.AddFromExisting<INearRegisters, RegisterDispatcher>();
-        services.AddSingleton<RegisterMaster>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, RegisterMaster>();
-        services.AddSingleton<MissedWrites>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, MissedWrites>();
-        services.AddSingleton<LogMarkKeeper>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, LogMarkKeeper>();
+        services.AddLifecycleParticipant<RegisterDispatcher>();
+        services.AddSingleton<INearRegisters>(provider => provider.GetRequiredService<RegisterDispatcher>());
+        services.AddLifecycleParticipant<RegisterMaster>();
+        services.AddLifecycleParticipant<MissedWrites>();
+        services.AddLifecycleParticipant<LogMarkKeeper>();
         services.AddSingleton<RegisterMeasures>();
         services.AddSingleton<RegisterCensus>();
         services.AddSingleton<PrefixFeeds>();
         services.AddSingleton<PrefixHosts>();
         builder.AddGrainService<PrefixHost>();
-        services.AddSingleton<ReplicaServices>();
-        services.AddFromExisting<ILifecycleParticipant<ISiloLifecycle>, ReplicaServices>();
+        services.AddLifecycleParticipant<ReplicaServices>();
         services.AddHealthChecks().AddCheck<RegisterHealthCheck>("registers", tags: ["ready"]);
         return builder.AddGrainService<ReplicaHost>();
     }
-
-    private static void AddFromExisting<TService, TImplementation>(this IServiceCollection services)
-        where TService : class
-        where TImplementation : class, TService =>
-        services.AddSingleton<TService>(provider => provider.GetRequiredService<TImplementation>());
 }

@@ -14,8 +14,7 @@ internal static class PushedEventsSiloBuilderExtensions
         }
 
         builder.Services.AddSingleton<EventHosts>();
-        builder.Services.AddSingleton<EventKeeper>();
-        builder.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provider => provider.GetRequiredService<EventKeeper>());
+        builder.Services.AddLifecycleParticipant<EventKeeper>();
         return builder.AddGrainService<EventHost>();
     }
 }
