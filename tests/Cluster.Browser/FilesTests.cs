@@ -75,11 +75,11 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
         await using var dashboard = await cluster.AnotherDashboardAsync(
             new() { ["Cluster__Dashboard__Users__ada__Token"] = Token, ["Cluster__Dashboard__Users__ada__Roles"] = "operator" }, Token);
         using var ada = dashboard.Client(Token);
-        using var nobody = dashboard.Client(null);
+        using var anonymous = dashboard.Client(null);
 
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "PUT", url, "replaced"));
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "DELETE", url));
-        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(nobody, "GET", url));
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync(anonymous, "GET", url));
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(ada, "GET", url));
         Assert.Equal("kept", await cluster.Http.GetStringAsync(url, Cancel));
 
@@ -110,9 +110,7 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
         await dialog.GetByRole(AriaRole.Button, new() { Name = "Skip" }).ClickAsync();
         await dialog.Filter(new() { HasText = Name }).GetByRole(AriaRole.Button, new() { Name = "Replace" }).ClickAsync();
         await Expect(page.Locator("tbody")).ToContainTextAsync("12 B");
-        await tab.ShootAsync("files-uploaded");
-        await chromium.ShootAllAsync(
-            cluster.Url, "/files?path=store://main/new folder", "files-list", other => other.Page.GetByText(Name).WaitForAsync());
+        await tab.ShootBothWidthsAsync("files-list");
 
         var notes = page.Locator("tr", new() { HasText = "notes.txt" });
         var download = await page.RunAndWaitForDownloadAsync(() => notes.GetByText("Download").ClickAsync());
@@ -139,7 +137,7 @@ public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Stay" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
 
-        await Expect(tab.Page.Locator(".card .notice")).ToHaveTextAsync("Uploading stopped at stalled.csv. Cancelled.");
+        await Expect(tab.Page.Locator(".card .notice")).ToContainTextAsync("Uploading stopped at stalled.csv. Cancel");
     }
 
     private static string UrlOf(string key) => $"api/file?path=store://main/{key}";

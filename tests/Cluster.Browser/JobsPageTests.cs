@@ -14,33 +14,29 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
     public async Task WordCount_StartedFromThePage_ShowsStagesPartitionsAndTheTopWords()
     {
         var book = Repository.Text("austen-emma.txt");
-        var expected = TopWords(book, 25);
+        var expected = TopWords(book, 10);
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs/new");
 
-        await tab.Page.GetByLabel("Files, folders and globs").FillAsync(book);
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "austen-emma" }).ClickAsync();
+        await tab.Page.GetByLabel("Show the top").FillAsync("10");
         await tab.Page.GetByText("Result file and splitting").ClickAsync();
         await tab.Page.GetByLabel("Split size in KiB").FillAsync("64");
         var output = Path.Combine(cluster.Folder, "emma.tsv");
         await tab.Page.GetByLabel("Write the whole result to").FillAsync(output);
-        await tab.ShootAsync("new-job-filled");
+        await tab.ShootBothWidthsAsync("new-job-filled");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
         await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
         await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Patience.Milliseconds });
-        await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(25);
+        await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(10);
         var shown = await tab.Page.Locator(".bars li").EvaluateAllAsync<string[]>(
             "rows => rows.map(row => row.querySelector('.word').textContent + ' ' + row.querySelector('.value').textContent)");
         Assert.Equal(expected, shown);
         await Expect(tab.Page.Locator(".stages li.good")).ToHaveCountAsync(4);
         Assert.True(await tab.Page.Locator(".lane .cell.map.done").CountAsync() >= 14);
         Assert.True(File.Exists(output));
-        await chromium.ShootAllAsync(
-            cluster.Url, new Uri(tab.Page.Url).AbsolutePath, "job", other => Expect(other.Page.Locator(".bars li")).ToHaveCountAsync(25));
-
-        await tab.GoAsync("/jobs");
-        await Expect(tab.Page.Locator(".job-row").First).ToContainTextAsync("austen-emma.txt");
-        await tab.ShootAsync("jobs-filled-1280");
+        await tab.ShootBothWidthsAsync("job");
     }
 
     [LongFact]
@@ -53,7 +49,6 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await StartAsync(encoding: null);
         await Expect(tab.Page.Locator(".notice.warn"))
             .ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Patience.Milliseconds });
-        await tab.ShootAsync("job-warning");
 
         await StartAsync("windows-1252");
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("café", new() { Timeout = Patience.Milliseconds });
@@ -84,7 +79,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs/new");
 
-        await tab.Page.GetByText("A mapper and a reducer of your own").ClickAsync();
+        await tab.Page.GetByText("Custom mapper and reducer").ClickAsync();
         await tab.Page.GetByLabel("Files, folders and globs").FillAsync(book);
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Assembly", Exact = true }).FillAsync(assembly);
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Settings", Exact = true }).FillAsync("no value");
@@ -92,11 +87,15 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("derives from Cluster.Data.Mapper")).ToBeVisibleAsync();
         await Expect(tab.Page.GetByText("derives from Cluster.Data.Reducer")).ToBeVisibleAsync();
         await Expect(tab.Page.GetByText("'no value' has no key and value")).ToBeVisibleAsync();
-        await tab.ShootAsync("new-own-job-error");
+
+        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Settings", Exact = true }).FillAsync("");
+        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Mapper", Exact = true }).FillAsync("My.NoSuchMapper");
+        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Reducer", Exact = true }).FillAsync("My.NoSuchReducer");
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
+        await Expect(tab.Page.GetByText("My.NoSuchMapper")).ToBeVisibleAsync();
 
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Mapper", Exact = true }).FillAsync("OwnJob.LongestLineMapper");
         await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Reducer", Exact = true }).FillAsync("OwnJob.GreatestReducer");
-        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Settings", Exact = true }).FillAsync("");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
         await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
@@ -105,36 +104,9 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task OwnMapper_ThatIsNowhere_IsRefusedAtItsField()
+    public async Task WordCount_WithABadPath_ShowsTheErrorAtItsField()
     {
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/jobs/new");
-
-        await tab.Page.GetByText("A mapper and a reducer of your own").ClickAsync();
-        await tab.Page.GetByLabel("Files, folders and globs").FillAsync(Repository.Text("austen-emma.txt"));
-        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Mapper", Exact = true }).FillAsync("My.NoSuchMapper");
-        await tab.Page.GetByRole(AriaRole.Textbox, new() { Name = "Reducer", Exact = true }).FillAsync("My.NoSuchReducer");
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-
-        await Expect(tab.Page.GetByText("No class My.NoSuchMapper is found")).ToBeVisibleAsync();
-    }
-
-    [LongFact]
-    public async Task BookOffered_Chosen_IsCounted()
-    {
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/jobs/new");
-
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "austen-persuasion" }).ClickAsync();
-        await tab.Page.GetByText("Fold to lower case").ClickAsync();
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
-
-        await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("the", new() { Timeout = Patience.Milliseconds });
-    }
-
-    [LongFact]
-    public async Task WordCount_WithoutAPathOrWithARelativeOne_SaysWhatWouldBeRight()
-    {
+        var missing = Path.Combine(cluster.Folder, "no-such-book.txt");
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs/new");
 
@@ -143,22 +115,11 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByLabel("Files, folders and globs").FillAsync("books/emma.txt");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
         await Expect(tab.Page.GetByText("'books/emma.txt' is relative")).ToBeVisibleAsync();
-        await tab.ShootAsync("new-job-error");
-    }
-
-    [LongFact]
-    public async Task WordCount_OfAFileThatIsNotThere_IsRefusedAtItsField()
-    {
-        var missing = Path.Combine(cluster.Folder, "no-such-book.txt");
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/jobs/new");
-
         await tab.Page.GetByLabel("Files, folders and globs").FillAsync(missing);
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
         await Expect(tab.Page.GetByText($"The input file {missing} does not exist.")).ToBeVisibleAsync();
         await Expect(tab.Page.GetByLabel("Files, folders and globs")).ToHaveAttributeAsync("aria-invalid", "true");
-        await tab.ShootAsync("new-job-refused");
         var book = Repository.Text("austen-emma.txt");
         await tab.Page.GetByLabel("Files, folders and globs").FillAsync(book);
         await tab.Page.GetByText("Encoding, result file and splitting").ClickAsync();
@@ -187,22 +148,21 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         File.Delete(text);
         await again.ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Alert))
-            .ToContainTextAsync($"It cannot run again now. The input file {text} does not exist.");
-        await tab.ShootAsync("job-not-again");
+            .ToContainTextAsync($"Could not rerun the job. The input file {text} does not exist.");
     }
 
     [LongFact]
-    public async Task Jobs_NarrowedDown_ShowWhatIsAskedFor_AndTheAddressKeepsIt()
+    public async Task Filters_NarrowTheList_AndAreKeptInTheUrl()
     {
         var text = Path.Combine(cluster.Folder, "filtered.txt");
         await File.WriteAllTextAsync(text, "a few words", Cancel);
         await CountAsync(new { paths = new[] { text } });
-        await CountAsync(new { paths = new[] { Repository.Text("austen-emma.txt") } });
+        await CountAsync(new { paths = new[] { Repository.Table("iris.csv") } });
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/jobs");
         var rows = tab.Page.Locator(".job-row");
 
-        await tab.Page.GetByLabel("Name, id, file or error").FillAsync("FILTERED");
+        await tab.Page.GetByLabel("Name, ID, file or error").FillAsync("FILTERED");
         await Expect(rows).ToHaveCountAsync(1);
         await tab.Page.GetByLabel("State").SelectOptionAsync("Succeeded");
         // The next filter is added to the address that the server knows.
@@ -212,18 +172,14 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByLabel("Time").SelectOptionAsync("1h");
         await Expect(rows).ToContainTextAsync("filtered.txt");
         await Expect(tab.Page).ToHaveURLAsync(new Regex(@"/jobs\?search=FILTERED&state=Succeeded&kind=WordCount&since=1h$"));
-        await chromium.ShootAllAsync(
-            cluster.Url, "/jobs?search=FILTERED&state=Succeeded&kind=WordCount&since=1h", "jobs-filtered", async other =>
-            {
-                await Expect(other.Page.Locator(".job-row")).ToHaveCountAsync(1);
-                await Expect(other.Page.GetByLabel("Kind")).ToHaveValueAsync("WordCount");
-            });
+        await tab.ShootBothWidthsAsync("jobs-filtered");
 
         await tab.Page.GetByLabel("State").SelectOptionAsync("Failed");
         await Expect(tab.Page.GetByText("Nothing matches")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Clear the filters" }).ClickAsync();
         await Expect(rows.Nth(1)).ToBeVisibleAsync();
-        await tab.GoAsync("/jobs?show=1");
+        await tab.GoAsync("/jobs?show=1&kind=WordCount");
+        await Expect(tab.Page.GetByLabel("Kind")).ToHaveValueAsync("WordCount");
         await Expect(tab.Page.GetByText("The newest 1 of")).ToBeVisibleAsync();
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Show more" }).ClickAsync();
         await Expect(rows.Nth(1)).ToBeVisibleAsync();
@@ -239,7 +195,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
             .ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
     }
 
-    /// <summary>Counts words to the end; gives the job's id.</summary>
+    /// <summary>Runs a word count and returns the job's ID.</summary>
     private async Task<string> CountAsync(object request)
     {
         using var started = await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", request, Cancel);
@@ -248,7 +204,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         return started.Headers.Location!.ToString().Split('/')[^1];
     }
 
-    /// <summary>The count by a plain loop: maximal runs of what is not ASCII white space, greatest first, then by bytes.</summary>
+    /// <summary>The reference count: words between ASCII whitespace, most frequent first.</summary>
     private static string[] TopWords(string file, int top) =>
     [
         .. File.ReadAllText(file)

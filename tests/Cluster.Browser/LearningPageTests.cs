@@ -4,39 +4,42 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>The page that trains models and asks them, and the same over HTTP.</summary>
+/// <summary>The page that trains models and gets predictions, and the same over HTTP.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
 {
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Model_IsTrained_Published_AndAsked()
+    public async Task Model_IsTrainedOnATable_Published_AndPredicts()
     {
-        await chromium.ShootAllAsync(cluster.Url, "/learning", "learning-model", async tab =>
-        {
-            var training = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
-            await training.GetByLabel("CSV file").FillAsync(Repository.Table("penguins.csv"));
-            await training.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
-            await Expect(training).ToContainTextAsync("Biscoe, Dream, Torgersen");
-            await training.GetByLabel("Column to predict").SelectOptionAsync("species");
-            await training.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
-            await Expect(training.Locator(".confusion td").First).ToHaveTextAsync("41");
-            await Expect(training.Locator(".bars")).ToContainTextAsync("bill_length_mm");
-            await training.GetByLabel("Curves for the class").SelectOptionAsync("Adelie");
-            await Expect(training.GetByRole(AriaRole.Img, new() { Name = "precision by recall for Adelie" })).ToBeVisibleAsync();
-            await training.GetByLabel("Publish as").FillAsync("penguins");
-            await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
-            await Expect(training).ToContainTextAsync("of penguins answers");
+        var query = $"CREATE TABLE birds AS FROM '{Repository.Table("penguins.csv")}'";
+        (await cluster.Http.PostAsJsonAsync("api/sql", new { query, write = true }, Cancel)).EnsureSuccessStatusCode();
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/learning");
+        var training = tab.Region("New model");
+        await training.GetByLabel("Data source").SelectOptionAsync("birds");
+        await Expect(training).ToContainTextAsync("Biscoe, Dream, Torgersen");
+        await training.GetByLabel("Column to predict").SelectOptionAsync("species");
+        await training.GetByLabel("Settings").FillAsync("NEstimators=20");
+        await training.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+        await Expect(training.Locator(".confusion tbody th")).ToHaveTextAsync(["Adelie", "Chinstrap", "Gentoo"]);
+        await Expect(training.Locator(".bars")).ToContainTextAsync("bill_length_mm");
+        await training.GetByLabel("Curves for the class").SelectOptionAsync("Adelie");
+        await Expect(training.GetByRole(AriaRole.Img, new() { Name = "precision by recall for Adelie" })).ToBeVisibleAsync();
+        await training.GetByLabel("Publish as").FillAsync("penguins");
+        await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
+        await Expect(training).ToContainTextAsync("Published version 1 of penguins");
 
-            var models = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Models", Exact = true });
-            await models.GetByText("penguins").First.ClickAsync();
-            await models.GetByLabel("island").SelectOptionAsync("Torgersen");
-            await models.GetByLabel("bill_length_mm").FillAsync("39.1");
-            await models.GetByRole(AriaRole.Button, new() { Name = "Predict" }).ClickAsync();
-            await Expect(models.Locator(".learn-answer")).ToHaveTextAsync("Adelie");
-            await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Trainings" })).ToContainTextAsync("RandomForestClassifier");
-        });
+        var models = tab.Region("Models");
+        await models.GetByText("penguins").First.ClickAsync();
+        await models.GetByLabel("island").SelectOptionAsync("Torgersen");
+        await models.GetByLabel("bill_length_mm").FillAsync("39.1");
+        await models.GetByLabel("flipper_length_mm").FillAsync("181");
+        await models.GetByRole(AriaRole.Button, new() { Name = "Predict" }).ClickAsync();
+        await Expect(models.Locator(".learn-answer")).ToHaveTextAsync("Adelie");
+        await Expect(tab.Region("Training runs")).ToContainTextAsync("RandomForestClassifier");
+        await tab.ShootBothWidthsAsync("learning-model");
 
         using var answer = await cluster.Http.PostAsJsonAsync(
             "api/models/penguins/predict", new[] { new { island = "Torgersen", bill_length_mm = 39.1 } }, Cancel);
@@ -44,43 +47,42 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public Task Table_WithoutATarget_ShowsComponentsAndClusters() =>
-        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-clusters", async tab =>
-        {
-            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
-            await form.GetByLabel("CSV file").FillAsync(Repository.Table("wine.csv"));
-            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
-            await form.GetByLabel("Column to predict").SelectOptionAsync("");
-            await form.GetByRole(AriaRole.Checkbox, new() { Name = "target" }).UncheckAsync();
-            await form.GetByLabel("Same scale").CheckAsync();
-            foreach (var (model, answer) in new[] { ("pca", "of the variance"), ("kmeans", "Silhouette 0.28") })
-            {
-                await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync(model);
-                await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
-                await Expect(form.Locator(".learn-answer")).ToContainTextAsync(answer);
-            }
-
-            await Expect(form.Locator(".clusters svg > circle")).ToHaveCountAsync(178);
-            await Expect(form.Locator(".clusters text")).ToHaveTextAsync(["0", "1", "2"]);
-        });
-
-    [LongestFact]
-    public Task Texts_NeedNoChoices() =>
-        chromium.ShootAllAsync(cluster.Url, "/learning", "learning-texts", async tab =>
-        {
-            var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
-            await form.GetByLabel("CSV file").FillAsync(Repository.Table("books.csv"));
-            await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
-            await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
-            await Expect(form.Locator(".bars")).ToContainTextAsync("text=elizabeth");
-        });
-
-    [LongestFact]
-    public Task Auto_RanksTheModels_AndExplainsAFailure() => chromium.ShootAllAsync(cluster.Url, "/learning", "learning-auto", async tab =>
+    public async Task File_WithoutATarget_ShowsComponentsAndClusters()
     {
-        var form = tab.Page.GetByRole(AriaRole.Region, new() { Name = "New model" });
-        await form.GetByLabel("CSV file").FillAsync(Repository.Table("iris.csv"));
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/learning");
+        var form = tab.Region("New model");
+        await form.GetByLabel("File, folder or glob").FillAsync(Repository.Table("wine.csv"));
         await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+        await form.GetByLabel("Column to predict").SelectOptionAsync("");
+        await form.GetByRole(AriaRole.Checkbox, new() { Name = "target" }).UncheckAsync();
+        await form.GetByLabel("Standardize").CheckAsync();
+        foreach (var (model, answer) in new[] { ("pca", "of the variance"), ("kmeans", "Silhouette 0.28") })
+        {
+            await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync(model);
+            await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+            await Expect(form.Locator(".learn-answer")).ToContainTextAsync(answer);
+        }
+
+        await Expect(form.Locator(".clusters svg > circle")).ToHaveCountAsync(178);
+        await Expect(form.Locator(".clusters text")).ToHaveTextAsync(["0", "1", "2"]);
+        await tab.ShootBothWidthsAsync("learning-clusters");
+    }
+
+    [LongestFact]
+    public async Task Texts_NeedNoChoices_AndAutoRanksTheModels()
+    {
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/learning");
+        var form = tab.Region("New model");
+        await form.GetByLabel("File, folder or glob").FillAsync(Repository.Table("books.csv"));
+        await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+        await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
+        await Expect(form.Locator(".bars")).ToContainTextAsync("text=elizabeth");
+
+        await form.GetByLabel("File, folder or glob").FillAsync(Repository.Table("iris.csv"));
+        await form.GetByRole(AriaRole.Button, new() { Name = "Read" }).ClickAsync();
+        await Expect(form).ToContainTextAsync("150 rows");
         await form.GetByRole(AriaRole.Combobox, new() { Name = "Model" }).SelectOptionAsync("auto");
         await form.GetByLabel("Settings").FillAsync("NEstimators=0; MaxIter=5");
         await form.GetByRole(AriaRole.Button, new() { Name = "Train" }).ClickAsync();
@@ -88,7 +90,8 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         var ranking = form.GetByRole(AriaRole.Table, new() { Name = "Ranking" }).Locator("tbody tr");
         await Expect(ranking.First).ToContainTextAsync("(chosen)");
         await Expect(ranking.Last).ToContainTextAsync("a forest needs at least one tree");
-    });
+        await tab.ShootBothWidthsAsync("learning-auto");
+    }
 
     [LongestFact]
     public async Task LearningSample_HasScikitLearnsScores_AndWritesItsFile()
@@ -104,7 +107,7 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [Fact]
-    public async Task OnnxFile_IsPublishedOverHttp_AndWhatIsWrongIsSaid()
+    public async Task OnnxFile_IsPublishedOverHttp_AndErrorsAreExplained()
     {
         var file = await File.ReadAllBytesAsync(Repository.Table("onnx/torch_mlp_iris.onnx"), Cancel);
         using (var published = await cluster.Http.PutAsync(

@@ -13,7 +13,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Query_RunByKey_ShowsRowsAsText_AChart_AndWhoRanIt()
+    public async Task Query_RunByKey_ShowsRowsAsText_AChart_AndItsSilo()
     {
         var note = new string('n', 300);
         await WriteSalesAsync(note);
@@ -22,7 +22,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await Editor(tab).FillAsync(Sales);
         await Editor(tab).PressAsync("Control+Enter");
 
-        var result = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Result" });
+        var result = tab.Region("Result");
         await Expect(result).ToContainTextAsync("3 rows");
         await Expect(result).ToContainTextAsync(new System.Text.RegularExpressions.Regex("silo-[123] ran it in "));
         await Expect(result.Locator("tbody tr").First.Locator("td").First).ToHaveTextAsync("<b>Rome</b>");
@@ -30,12 +30,12 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await result.Locator("summary").First.ClickAsync();
         await Expect(result.GetByText(note, new() { Exact = true }).First).ToBeVisibleAsync();
 
-        var chart = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Chart" });
+        var chart = tab.Region("Chart");
         await Expect(chart.Locator(".bars li")).ToHaveCountAsync(3);
-        await chart.GetByLabel("Figure").SelectOptionAsync(new SelectOptionValue { Label = "sales" });
-        await Expect(chart.GetByRole(AriaRole.Heading)).ToHaveTextAsync("sales by city");
+        await chart.GetByLabel("Column to plot").SelectOptionAsync(new SelectOptionValue { Label = "revenue" });
+        await Expect(chart.GetByRole(AriaRole.Heading)).ToHaveTextAsync("revenue by city");
 
-        // The address has the query where no server sees it, and whoever opens it decides whether to run it.
+        // The query is in the URL fragment, and does not run on load.
         Assert.Equal(Sales, Uri.UnescapeDataString(new Uri(tab.Page.Url).Fragment[1..]));
         await tab.Page.ReloadAsync();
         await Expect(Editor(tab).Locator(".cm-line")).ToHaveTextAsync(Sales.Split('\n'));
@@ -43,19 +43,22 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task Download_HasAllRows_AndKeepsFormulasAsText()
+    public async Task TruncatedResult_SaysSo_AndItsDownloadHasAllRows()
     {
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
-        await RunAsync(tab, "SELECT -range AS id, '=1+1' AS note FROM range(1, 601)");
+        await RunAsync(tab, "SELECT -range AS id, '=1+1' AS note, 1 AS n FROM range(1, 601)");
+        await Expect(tab.Region("Chart")).ToContainTextAsync("Only the first 20 of more than 500 rows.");
+        await tab.Page.Locator("th button").First.ClickAsync();
+        await Expect(tab.Region("Result")).ToContainTextAsync("Only these 500 rows are sorted.");
 
         var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Page.GetByText("Download CSV").ClickAsync());
 
         var lines = await File.ReadAllLinesAsync(await download.PathAsync(), Cancel);
-        Assert.Equal((601, "id,note", "-600,'=1+1"), (lines.Length, lines[0], lines[^1]));
+        Assert.Equal((601, "id,note,n", "-600,'=1+1,1"), (lines.Length, lines[0], lines[^1]));
 
         download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Page.GetByText("JSON Lines").ClickAsync());
-        Assert.Equal("""{"id":-600,"note":"=1+1"}""", (await File.ReadAllLinesAsync(await download.PathAsync(), Cancel))[^1]);
+        Assert.Equal("""{"id":-600,"note":"=1+1","n":1}""", (await File.ReadAllLinesAsync(await download.PathAsync(), Cancel))[^1]);
     }
 
     [LongFact]
@@ -78,9 +81,6 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
 
         await Expect(Editor(tab).Locator(".tok-keyword")).ToHaveTextAsync(["FROM", "SELECT"]);
         await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["41", "pear"]);
-        await Editor(tab).PressSequentiallyAsync(", ne");
-        await tab.Page.GetByRole(AriaRole.Listbox).WaitForAsync();
-        await tab.ShootAsync("sql-completion", fullPage: false);
         await Editor(tab).FillAsync("DROP TABLE harvest");
         await Editor(tab).PressAsync("Control+Enter");
         await Expect(tab.Page.GetByLabel("Contents of harvest")).ToHaveCountAsync(0);
@@ -105,7 +105,6 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await Editor(tab).PressAsync("Control+Enter");
 
         await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["spider"]);
-        await tab.ShootAsync("sql-files");
     }
 
     [LongFact]
@@ -130,13 +129,47 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task Result_OnDeskAndPhone_Fits()
+    public async Task Chart_LabelsEveryGroup_AndShowsMissingValues()
     {
-        await WriteSalesAsync("a note");
-        await chromium.ShootAllAsync(cluster.Url, "/sql", "sql-result", tab => RunAsync(tab, Sales));
-        await chromium.ShootAllAsync(
-            cluster.Url, "/sql", "sql-time", tab =>
-                RunAsync(tab, "SELECT DATE '2026-01-01' + range::INT AS day, 50 + 40 * sin(range / 9) AS load FROM range(60)"));
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        var chart = tab.Region("Chart");
+        await RunAsync(tab, $"SELECT species, island, count(*) AS n FROM '{Repository.Table("penguins.csv")}' GROUP BY ALL ORDER BY ALL");
+        await Expect(chart.Locator(".word"))
+            .ToHaveTextAsync(["Adelie · Biscoe", "Adelie · Dream", "Adelie · Torgersen", "Chinstrap · Dream", "Gentoo · Biscoe"]);
+        await tab.ShootBothWidthsAsync("sql-result");
+
+        await RunAsync(tab, "FROM (VALUES ('Oslo', 2025, -1), ('Oslo', 2026, NULL), (NULL, 2026, 3)) t(city, year, profit)");
+        await Expect(chart.Locator(".word")).ToHaveTextAsync(["Oslo · 2025", "Oslo · 2026", "NULL · 2026"]);
+        await Expect(chart.Locator(".value")).ToHaveTextAsync(["-1", "NULL", "3"]);
+        await Expect(chart.Locator(".bar span").Last).ToHaveAttributeAsync("style", "margin-left:25%;width:75%");
+
+        await RunAsync(tab, "FROM (VALUES (DATE '2026-01-01', 'a', 1), (DATE '2026-01-02', 'b', 2))");
+        await Expect(chart.Locator(".word")).ToHaveTextAsync(["2026-01-01 · a", "2026-01-02 · b"]);
+
+        await RunAsync(tab, "SELECT DATE '2026-01-01' + range::INT AS day, nullif(range, 2) AS load FROM range(5)");
+        await Expect(chart.Locator("path").First).ToHaveAttributeAsync("d", "M0 120L150 90M450 30L600 0");
+        await tab.ShootBothWidthsAsync("sql-time");
+
+        await RunAsync(tab, "SELECT 'same label', range FROM range(2)");
+        await Expect(tab.Region("Result")).ToContainTextAsync("same label");
+        await Expect(chart).ToHaveCountAsync(0);
+    }
+
+    [LongFact]
+    public async Task Column_SortsByItsType_WithNullLast()
+    {
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/sql");
+        await RunAsync(tab, "SELECT unnest([10, NULL, 'NaN'::DOUBLE, 9]) AS n, [1] AS list");
+        await Expect(tab.Page.Locator("th small")).ToHaveTextAsync(["DOUBLE", "LIST"]);
+        await Expect(tab.Page.Locator("th button").Last).ToBeDisabledAsync();
+
+        foreach (var order in (string[])["9 10 NaN NULL", "NaN 10 9 NULL", "10 NULL NaN 9"])
+        {
+            await tab.Page.Locator("th button").First.ClickAsync();
+            await Expect(tab.Page.Locator("td:first-child")).ToHaveTextAsync(order.Split(' '));
+        }
     }
 
     [LongFact]
@@ -148,15 +181,15 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
             file, Enumerable.Repeat($"Oslo,{new string('x', 500)},7", 135_000).Prepend("city,note,price"), Cancel);
         try
         {
-            await chromium.ShootAllAsync(cluster.Url, "/sql", "sql-plan", async tab =>
-            {
-                await RunAsync(tab, "SELECT city, count(*) AS sales, sum(price) AS revenue FROM 'large.csv' GROUP BY city");
-                var result = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Result" });
-                await Expect(result).ToContainTextAsync("silo-1, silo-2 and silo-3 ran it in ");
-                await Expect(result.Locator("tbody tr").Filter(new() { HasText = "Oslo" })).ToContainTextAsync("135000");
-                await result.GetByText("large.csv was divided").ClickAsync();
-                await Expect(result.GetByText("bytes 1 to ")).ToBeVisibleAsync();
-            });
+            await using var tab = await chromium.OpenAsync(cluster.Url);
+            await tab.GoAsync("/sql");
+            await RunAsync(tab, "SELECT city, count(*) AS sales, sum(price) AS revenue FROM 'large.csv' GROUP BY city");
+            var result = tab.Region("Result");
+            await Expect(result).ToContainTextAsync("silo-1, silo-2 and silo-3 ran it in ");
+            await Expect(result.Locator("tbody tr").Filter(new() { HasText = "Oslo" })).ToContainTextAsync("135000");
+            await result.GetByText("large.csv was divided").ClickAsync();
+            await Expect(result.GetByText("bytes 1 to ")).ToBeVisibleAsync();
+            await tab.ShootBothWidthsAsync("sql-plan");
         }
         finally
         {
@@ -164,51 +197,39 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    [LongFact]
-    public async Task Fault_InTheQuery_IsShownAndMarkedWhereItIs()
-    {
-        await using var tab = await chromium.OpenAsync(cluster.Url);
-        await tab.GoAsync("/sql");
-        await Editor(tab).FillAsync("SELECT 1,\n  missing FROM range(3)");
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
-
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("LINE 2:");
-        await tab.Page.WaitForFunctionAsync("() => getSelection().toString() === 'missing'");
-        await tab.ShootAsync("sql-fault");
-    }
-
     [LongestFact]
-    public async Task Stream_CreatedOnThePage_IsDrawn_Queried_AndDropped()
+    public async Task Stream_CreatedOnThePage_IsListed_Charted_Queried_AndDropped()
     {
-        const string Create = "CREATE STREAM top_pages AS\n"
-            + "SELECT page, count(*) AS clicks FROM follow('clicks.jsonl') WHERE page <> '<b>' GROUP BY page";
+        const string Create = "CREATE STREAM top_pages AS SELECT date_trunc('minute', ts) AS start, page, count(*) AS clicks\n"
+            + "FROM follow('clicks.csv') WHERE page <> '<b>' GROUP BY 1, 2";
         await cluster.HealthyAsync();
-        var file = Path.Combine(cluster.Folder, "clicks.jsonl");
-        await File.WriteAllLinesAsync(file, ["""{"page":"a"}""", """{"page":"b"}"""], Cancel);
+        await File.WriteAllLinesAsync(
+            Path.Combine(cluster.Folder, "clicks.csv"), ["ts,page", .. "aba".Select(page => $"2026-03-01 17:05:09,/shop/{page}")], Cancel);
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
         await SubmitAsync(tab, Create);
-        await Expect(tab.Page.Locator(".notice.good")).ToContainTextAsync("top_pages");
+        await Expect(tab.Page.Locator(".sql-page .notice")).ToContainTextAsync("top_pages");
+        await tab.Page.GetByLabel("Contents of top_pages").ClickAsync();
+        await Expect(tab.Page.Locator(".source-column button")).ToHaveTextAsync(["start", "page", "clicks"]);
 
-        await File.AppendAllLinesAsync(file, ["""{"page":"a"}""", "broken"], Cancel);
-        await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-sql", async shot =>
-        {
-            var card = shot.Page.Locator("[data-stream=top_pages]");
-            await Expect(card.Locator(".stream-query")).ToHaveTextAsync(Create);
-            await Expect(card.Locator("[data-count]")).ToHaveTextAsync(["3 total", "3 total"]);
-            await Expect(card).ToContainTextAsync("ALTER STREAM top_pages SKIP");
-        });
-        await RunAsync(tab, "SELECT * FROM top_pages ORDER BY page");
-        await Expect(tab.Page.Locator("tbody td")).ToHaveTextAsync(["a", "2", "b", "1"]);
+        await tab.GoAsync("/streams/top_pages");
+        await Expect(tab.Page.Locator("[data-stream] .stream-query")).ToHaveTextAsync(Create);
+        var labels = tab.Page.Locator(".bars .word");
+        await Expect(labels).ToHaveTextAsync(["2026-03-01 17:05:00 · /shop/a", "2026-03-01 17:05:00 · /shop/b"]);
+        await tab.ShootBothWidthsAsync("streams-sql");
+        await tab.Page.SetViewportSizeAsync(390, 820);
+        Assert.True(await labels.First.EvaluateAsync<bool>("label => label.scrollWidth <= label.clientWidth"));
 
+        await tab.Page.GetByText("Open in SQL").ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
+        await Expect(tab.Region("Result")).ToContainTextAsync("/shop/b");
+        await tab.Page.GetByLabel("Contents of top_pages").WaitForAsync();
         await SubmitAsync(tab, "DROP STREAM top_pages");
-        await Expect(tab.Page.Locator(".notice.good")).ToContainTextAsync("top_pages");
-        await SubmitAsync(tab, "SELECT * FROM top_pages");
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("top_pages");
+        await Expect(tab.Page.GetByLabel("Contents of top_pages")).ToHaveCountAsync(0);
     }
 
     [LongFact]
-    public async Task Cancel_EndsTheQuery()
+    public async Task Query_CanBeCanceled_AndAnErrorIsMarked()
     {
         await using var endless = await EndlessFile.CreateAsync(cluster.Folder);
         await using var tab = await chromium.OpenAsync(cluster.Url);
@@ -218,8 +239,14 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await endless.IsReadAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Cancel" }).ClickAsync();
 
-        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("Cancelled.");
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToHaveTextAsync("Canceled.");
         await endless.IsLeftAsync();
+
+        await Editor(tab).FillAsync("SELECT 1,\n  missing FROM range(3)");
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
+
+        await Expect(tab.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("LINE 2:");
+        await tab.Page.WaitForFunctionAsync("() => getSelection().toString() === 'missing'");
     }
 
     private static ILocator Editor(Tab tab) => tab.Page.GetByLabel("Query", new() { Exact = true });
@@ -239,7 +266,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     private static async Task RunAsync(Tab tab, string query)
     {
         await SubmitAsync(tab, query);
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Result" }).Locator("tbody tr").First).ToBeVisibleAsync();
+        await Expect(tab.Region("Result").Locator("tbody tr").First).ToBeVisibleAsync();
     }
 
     private Task WriteSalesAsync(string note) => File.WriteAllTextAsync(

@@ -15,7 +15,7 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Stream_IsShownWhileItRuns_AndStoppedFromThePage()
+    public async Task Stream_IsFoundInTheList_AndStoppedOnItsPage()
     {
         await cluster.HealthyAsync();
         var folder = Directory.CreateTempSubdirectory("cluster-streams-page-");
@@ -31,13 +31,17 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             using var refused = await cluster.Http.PostAsJsonAsync("api/streams/page-lines/events", 4, Cancel);
             Assert.Equal((HttpStatusCode.NoContent, HttpStatusCode.BadRequest), (pushed.StatusCode, refused.StatusCode));
 
-            await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-running", tab =>
-                Expect(Card(tab).Locator("[data-view=lines] .word")).ToHaveTextAsync(["one", "<b>three", "two"]));
             await using var tab = await chromium.OpenAsync(cluster.Url);
-            await tab.GoAsync("/streams");
+            await tab.GoAsync("/streams?search=no-such");
+            await Expect(tab.Page.GetByText("No stream matches")).ToBeVisibleAsync();
+            await tab.Page.GetByLabel("Name, view, query or error").FillAsync("LINES");
+            await Card(tab).ClickAsync();
+            await Expect(tab.Page.Locator("[data-view=lines] .word")).ToHaveTextAsync(["one", "<b>three", "two"]);
             await Card(tab).GetByRole(AriaRole.Button, new() { Name = "Stop" }).ClickAsync();
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Stop the stream" }).ClickAsync();
             await Expect(Card(tab).Locator(".badge")).ToHaveTextAsync("Stopped");
+            await tab.Page.Locator("a.back").ClickAsync();
+            await Expect(Card(tab)).ToContainTextAsync("5 events");
 
             var seen = await cluster.Http.GetFromJsonAsync<JsonElement>("api/streams/page-lines", Cancel);
             Assert.Equal(("Stopped", 5), (seen.GetProperty("state").GetString(), seen.GetProperty("events").GetInt64()));
@@ -66,14 +70,15 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
                 .CountByKey().ToView("numbers").StartAsync("page-bad", Cancel);
             await using var tab = await chromium.OpenAsync(cluster.Url);
             await tab.GoAsync("/");
-            await Expect(tab.Page.Locator("[data-capability=streams] .badge")).ToHaveTextAsync("1 held up");
-            await tab.GoAsync("/streams");
+            await Expect(tab.Page.Locator("[data-capability=streams] .badge")).ToHaveTextAsync("1 blocked");
+            await tab.GoAsync("/streams?state=Blocked");
             await Expect(Card(tab, "page-bad")).ToContainTextAsync("The event: broken");
+            await tab.ShootBothWidthsAsync("streams-list");
+            await Card(tab, "page-bad").ClickAsync();
 
             using var skipped = await cluster.Http.PostAsync("api/streams/page-bad/skip", null, Cancel);
             Assert.Equal("broken", (await skipped.Content.ReadFromJsonAsync<DeadLetter>(Cancel))!.Event);
-            await chromium.ShootAllAsync(
-                cluster.Url, "/streams", "streams-held", shot => Expect(Card(shot, "page-bad")).ToContainTextAsync("<b>two"));
+            await Expect(Card(tab, "page-bad")).ToContainTextAsync("<b>two");
             await Card(tab, "page-bad").GetByRole(AriaRole.Button, new() { Name = "Skip this event" }).ClickAsync();
             await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Skip it" }).ClickAsync();
             await Expect(Card(tab, "page-bad")).ToContainTextAsync("Set aside: 2.");
@@ -102,22 +107,22 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             .SelectAsync(number => number < 0 ? throw new IOException("The service is down.") : Task.FromResult(number % 3));
         var stream = await called.CountByKey().ToView("rests")
             .And(called.Concat(numbers).To(new JsonOutput<long>(Path.Combine(cluster.Folder, "graph.json"))))
-            .WithDeadLetters(new JsonOutput<DeadLetter>(Path.Combine(cluster.Folder, "dead.json"))).StartAsync("page-graph", Cancel);
+            .WithDeadLetters(new JsonOutput<DeadLetter>(Path.Combine(cluster.Folder, "dead.json"))).StartAsync("page.graph", Cancel);
         await Patience.UntilAsync(() => stream.GetStatusAsync(Cancel), status => status.Events == 1200, "all numbers");
         await stream.PushAsync([-1L], cancellationToken: Cancel);
 
-        await chromium.ShootAllAsync(cluster.Url, "/streams", "streams-graph", async tab =>
-        {
-            var graph = Card(tab, "page-graph").GetByRole(AriaRole.Group, new() { Name = "Operators" });
-            await Expect(Card(tab, "page-graph")).ToContainTextAsync("The service is down.");
-            await Expect(graph.Locator("li.warn")).ToContainTextAsync(new Regex(@"SelectAsync[\s\S]*100%"));
-            await Expect(Card(tab, "page-graph").Locator("[data-label=Throughput]")).ToHaveTextAsync(["–", "–", "–"]);
-            await Expect(graph.Locator("[data-count]"))
-                .ToHaveTextAsync(["0 total", "1,200 total", "30 total", "30 total", "1,230 total", "0 total"]);
-        });
-        var call = (await cluster.Http.GetFromJsonAsync<JsonElement>("api/streams/page-graph", Cancel)).GetProperty("operators")[2];
+        await using var tab = await chromium.OpenAsync(cluster.Url);
+        await tab.GoAsync("/streams/page.graph");
+        var graph = Card(tab, "page.graph").GetByRole(AriaRole.Group, new() { Name = "Operators" });
+        await Expect(Card(tab, "page.graph")).ToContainTextAsync("The service is down.");
+        await Expect(graph.Locator("li.warn")).ToContainTextAsync(new Regex(@"SelectAsync[\s\S]*100%"));
+        await Expect(Card(tab, "page.graph").Locator("[data-label=Throughput]")).ToHaveTextAsync(["–", "–", "–"]);
+        await Expect(graph.Locator("[data-count]"))
+            .ToHaveTextAsync(["0 total", "1,200 total", "30 total", "30 total", "1,230 total", "0 total"]);
+        await tab.ShootBothWidthsAsync("streams-graph");
+        var call = (await cluster.Http.GetFromJsonAsync<JsonElement>("api/streams/page.graph", Cancel)).GetProperty("operators")[2];
         Assert.Equal("Stage [0,1] 1", $"{call.GetProperty("kind")} {call.GetProperty("inputs")} {call.GetProperty("backPressure")}");
-        await using var shown = cluster.Run("streams", "show", "page-graph");
+        await using var shown = cluster.Run("streams", "show", "page.graph");
         Assert.True(await shown.HasEndedAsync());
         Assert.Matches("2 +Stage +SelectAsync.* 0, 1 +30 +100 ?%", shown.Output);
 
@@ -150,5 +155,5 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
             ignoreLineEndingDifferences: true);
     }
 
-    private static ILocator Card(Tab tab, string name = "page-lines") => tab.Page.Locator($"[data-stream={name}]");
+    private static ILocator Card(Tab tab, string name = "page-lines") => tab.Page.Locator($"[data-stream='{name}']");
 }

@@ -6,7 +6,7 @@ namespace Cluster.Dashboard.Components;
 internal sealed class JobForm
 {
     /// <summary>The message to show when it is unknown whether the job started.</summary>
-    public const string MayHaveStarted = "The job may have started all the same: look at the list of jobs before you start it again.";
+    public const string MayHaveStarted = "The job may have started anyway. Check the job list before you retry.";
 
     private const int BytesPerKib = 1024;
 
@@ -50,12 +50,12 @@ internal sealed class JobForm
         [] => "Name at least one file, folder or glob.",
         var paths => paths.FirstOrDefault(path => !Path.IsPathFullyQualified(path) && !StorePaths.IsStorePath(path)) is { } relative
             ? $"'{relative}' is relative, and silos may run in another folder. "
-                + $"Give the whole path, such as /data/{relative.TrimStart('.', '/', '\\')}."
+                + $"Use an absolute path, such as /data/{relative.TrimStart('.', '/', '\\')}."
             : null,
     };
 
     public string? OutputProblem => OutputPath is { } output && !Path.IsPathFullyQualified(output) && !StorePaths.IsStorePath(output)
-        ? $"'{output}' is relative. Give the whole path, such as /data/{output.TrimStart('.', '/', '\\')}."
+        ? $"'{output}' is relative. Use an absolute path, such as /data/{output.TrimStart('.', '/', '\\')}."
         : null;
 
     public string? MapperProblem => ClassProblem(Mapper, "Mapper", "My.Jobs.LineMapper");
@@ -68,7 +68,7 @@ internal sealed class JobForm
         {
             if (SettingLines.FirstOrDefault(line => line.IndexOf('=', StringComparison.Ordinal) <= 0) is { } line)
             {
-                return $"'{line}' has no key and value: write KEY=VALUE, one a line.";
+                return $"'{line}' has no key and value: write KEY=VALUE, one per line.";
             }
 
             return SettingLines.Select(KeyOf).GroupBy(key => key, StringComparer.Ordinal)

@@ -19,18 +19,18 @@ const dialect = cm.SQLDialect.define({ keywords: keywords.join(' '), types: type
 
 const example = "SELECT city, count(*) AS sales\nFROM 'store://main/sales/*.csv'\nGROUP BY city ORDER BY sales DESC";
 
-// Chats and mail programs cut off longer addresses.
-const mostInAddress = 1000;
-const mostInHistory = 50;
-const longestInHistory = 20000;
+// Chat and email clients truncate longer URLs.
+const maxUrlQueryLength = 1000;
+const maxHistoryEntries = 50;
+const maxHistoryQueryLength = 20000;
 
 const quote = name => /^[a-z_]\w*$/i.test(name) && ![keywords, types].some(words => words.includes(name.toLowerCase()))
     ? name
     : `"${name.replaceAll('"', '""')}"`;
 const option = (name, detail) => ({ label: name, apply: quote(name), detail, boost: 1 });
 
-// The query follows the #, which browsers send to no server.
-function textInAddress() {
+// The query follows the #, so browsers do not send it to the server.
+function queryInUrl() {
     try {
         return decodeURIComponent(location.hash.slice(1));
     } catch {
@@ -69,10 +69,10 @@ export function create(parent, historyList) {
         return true;
     };
 
-    // A query from the address is shown but not run: the link's sender may mean harm.
+    // A query from the URL is shown but not run, because the link may be malicious.
     const view = new cm.EditorView({
         parent,
-        doc: textInAddress(),
+        doc: queryInUrl(),
         extensions: [
             cm.keymap.of([
                 { key: 'Ctrl-Enter', run }, { key: 'Mod-Enter', run }, { key: 'Tab', run: cm.acceptCompletion },
@@ -129,10 +129,10 @@ export function create(parent, historyList) {
         // Records the query, and returns it as a stream, because a message to the server holds only 32 kB. A stream cannot be empty.
         submit: () => {
             const text = view.state.doc.toString();
-            const hash = text && text.length <= mostInAddress ? `#${encodeURIComponent(text.toWellFormed())}` : '';
+            const hash = text && text.length <= maxUrlQueryLength ? `#${encodeURIComponent(text.toWellFormed())}` : '';
             history.replaceState(history.state, '', location.pathname + location.search + hash);
-            if (text.trim() && text.length <= longestInHistory) {
-                showHistory(entries => [text, ...entries.filter(entry => entry !== text)].slice(0, mostInHistory));
+            if (text.trim() && text.length <= maxHistoryQueryLength) {
+                showHistory(entries => [text, ...entries.filter(entry => entry !== text)].slice(0, maxHistoryEntries));
             }
 
             return new TextEncoder().encode(text || ' ');

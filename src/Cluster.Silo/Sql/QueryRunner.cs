@@ -89,7 +89,7 @@ internal sealed class QueryRunner(
             ?? await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
         if (frame.Kind != WorkerFrameKind.Analysis)
         {
-            return Answer(frame, $"{Whole}{undivided}.");
+            return Answer(frame, undivided is null ? "One silo ran the query." : $"{Whole}{undivided}.");
         }
 
         var query = QueryAnalysis.Read(frame.Content) with { IsWritten = write is not null };
@@ -181,11 +181,11 @@ internal sealed class QueryRunner(
     }
 
     /// <summary>The minimum size at which a table is split, and the reason to report for smaller ones.</summary>
-    private (long Bytes, string Reason) DivideFrom(IReadOnlyList<ClusterMember> silos, SqlQuestion question)
+    private (long Bytes, string? Reason) DivideFrom(IReadOnlyList<ClusterMember> silos, SqlQuestion question)
     {
         if (silos.Count < 2)
         {
-            return (long.MaxValue, "there is no other");
+            return (long.MaxValue, null);
         }
 
         if (options.Value.SplitBytes is null && silos.Select(member => member.SiloAddress.Endpoint.Address).Distinct().Count() == 1)
