@@ -1,5 +1,3 @@
-using Cluster.LocalHosting.Control;
-
 namespace Cluster.Dashboard.Live;
 
 internal static class ResourceStateExtensions
