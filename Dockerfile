@@ -2,7 +2,7 @@
 #   docker build --target silo -t cluster-silo .
 #   docker build --target dashboard -t cluster-dashboard .
 #   docker build --target command -t cluster-command .
-# docs/deploy.md describes how to run them.
+# docs/operations/deployment.md describes how to run them.
 ARG SDK_IMAGE=mcr.microsoft.com/dotnet/sdk:10.0
 ARG RUNTIME_IMAGE=mcr.microsoft.com/dotnet/aspnet:10.0
 

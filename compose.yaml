@@ -1,7 +1,7 @@
 # A cluster of three silos on one machine, with encrypted connections:
 #   for name in REDIS_PASSWORD POSTGRES_PASSWORD OBJECTS_KEY DASHBOARD_TOKEN; do echo "$name=$(openssl rand -hex 16)"; done > .env
 #   docker compose up --build
-# docs/deploy.md describes it, and clusters of several machines.
+# docs/operations/deployment.md describes it, and clusters of several machines.
 
 x-cluster: &cluster
   Orleans__ClusterId: ${CLUSTER_ID:-production}

@@ -1,4 +1,5 @@
-# kubectl apply -k deploy/kubernetes, after the steps in docs/deploy.md. To change something, write a kustomization of your own that has this folder as its resource.
+# kubectl apply -k deploy/kubernetes, after the steps in docs/operations/deployment.md. To change something, write a kustomization of your
+# own that has this folder as its resource.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: cluster

@@ -26,7 +26,7 @@ tests:
           - exp_labels: { severity: critical, job: j, instance: a, check: quorum }
             exp_annotations:
               summary: a misses silos that registers or locks need.
-              description: Its /health names them. See "There is no quorum" in docs/operations.md.
+              description: Its /health names them. See "There is no quorum" in docs/operations/troubleshooting.md.
   - interval: 1m
     input_series:
       - { series: 'cluster_health_status{check="storage", job="j", instance="a"}', values: 2 2 1x20 }
@@ -38,7 +38,7 @@ tests:
           - exp_labels: { severity: critical, job: j, instance: a, check: storage }
             exp_annotations:
               summary: a does not reach one of its stores.
-              description: Do not restart silos. See "The database is away" in docs/operations.md.
+              description: Do not restart silos. See "The database is away" in docs/operations/troubleshooting.md.
   - interval: 1m
     input_series:
       - { series: 'cluster_health_status{check="cluster", job="j", instance="a"}', values: 2 2 1x20 }

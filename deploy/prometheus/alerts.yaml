@@ -15,14 +15,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} misses silos that registers or locks need."
-          description: Its /health names them. See "There is no quorum" in docs/operations.md.
+          description: Its /health names them. See "There is no quorum" in docs/operations/troubleshooting.md.
       - alert: ClusterStoreAway
         expr: cluster_health_status{check=~"storage|membership-store"} < 2
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} does not reach one of its stores."
-          description: Do not restart silos. See "The database is away" in docs/operations.md.
+          description: Do not restart silos. See "The database is away" in docs/operations/troubleshooting.md.
       - alert: ClusterUnreachable
         expr: cluster_health_status{check="cluster"} < 2
         for: 2m

@@ -1,4 +1,5 @@
-# Scrapes the three machines of docs/deploy.md. Run Prometheus on the first one: the dashboard listens on its loopback address.
+# Scrapes the three machines of docs/operations/deployment.md. Run Prometheus on the first one: the dashboard listens on its loopback
+# address.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

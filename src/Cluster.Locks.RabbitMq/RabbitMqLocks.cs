@@ -14,7 +14,7 @@ namespace Cluster.Locks.RabbitMq;
 /// <remarks>
 /// <para>
 /// <b>The tokens of a name increase</b> under any failure, as long as the broker keeps the messages it has confirmed. See
-/// docs/lock-providers.md for the queue types that do.
+/// docs/coordination/lock-providers.md for the queue types that do.
 /// </para>
 /// <para>
 /// <b><see cref="IFencedLockHandle.IsHeld"/> is true for at most one holder</b> as long as clocks drift by less than 1%, the broker stays

@@ -5,7 +5,7 @@ using Cluster.Sql.Protocol;
 
 if (args is not [var spillFolder])
 {
-    await Console.Error.WriteLineAsync("Silos start this program by themselves when they get an SQL query; see docs/sql.md.");
+    await Console.Error.WriteLineAsync("Silos start this program by themselves when they get an SQL query; see docs/data/sql.md.");
     return 2;
 }
 

@@ -36,7 +36,7 @@ public static class ClusterSiloBuilderExtensions
         "This silo is in no cluster and has no storage. For silos of this machine add one line: "
         + "siloBuilder.AddCluster().UseSqlite(\"data\"), with a folder for the data. "
         + "To join a cluster that runs, start the program with its configuration: eval \"$(cluster env)\". "
-        + "For silos of several machines set Orleans:Clustering and Orleans:GrainStorage:Default, as docs/node.md describes.";
+        + "For silos of several machines set Orleans:Clustering and Orleans:GrainStorage:Default, as docs/hosting/silos.md describes.";
 
     /// <summary>Adds Cluster's grains, membership settings, storage providers and health checks to a silo that you host.</summary>
     /// <remarks>

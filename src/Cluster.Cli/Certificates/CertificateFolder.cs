@@ -35,7 +35,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             throw new CommandFailedException(
                 ExitCode.Failed,
                 $"The issuer in {IssuerFile} expired on {end:yyyy-MM-dd}. "
-                + "Create a new one in another folder; docs/security.md describes how to change a cluster's issuer.");
+                + "Create a new one in another folder; docs/operations/security.md describes how to change a cluster's issuer.");
         }
 
         end = now + validity < end ? now + validity : end;

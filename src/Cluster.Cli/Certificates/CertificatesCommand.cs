@@ -91,6 +91,6 @@ internal sealed class CertificatesCommand : CliCommand
             $"The certificates are valid until {document.ValidUntil:yyyy-MM-dd}. Run the command again to renew them: "
             + $"running programs take the new ones without a restart.");
         context.WriteLine("Keep issuer.key where no silo and no client can read it: whoever has it can make certificates for silos.");
-        context.WriteLine("To move a running cluster to TLS without an interruption, follow docs/security.md.");
+        context.WriteLine("To move a running cluster to TLS without an interruption, follow docs/operations/security.md.");
     }
 }

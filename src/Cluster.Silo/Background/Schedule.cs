@@ -1,6 +1,8 @@
 namespace Cluster.Silo;
 
-/// <summary>How often a silo does its periodic work. docs/background.md lists all of it, with the loops that wait for events.</summary>
+/// <summary>
+/// How often a silo does its periodic work. docs/internals/background-work.md lists all of it, with the loops that wait for events.
+/// </summary>
 /// <param name="Seconds">The interval while the silo is alert.</param>
 /// <param name="QuietSeconds">The interval while it is quiet.</param>
 /// <param name="IsPerSilo">Multiplies the quiet interval by the number of silos, for work that involves them all.</param>

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Files;
 
 /// <summary>
 /// The paths that are never users' data, in the form that <see cref="PathRules"/> takes. A data folder is protected entry by entry, since
-/// users also keep their own files in folders such as <c>data</c>. docs/security.md lists the same paths.
+/// users also keep their own files in folders such as <c>data</c>. docs/operations/security.md lists the same paths.
 /// </summary>
 internal static class ProtectedPaths
 {

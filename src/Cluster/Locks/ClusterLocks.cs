@@ -6,7 +6,8 @@ namespace Cluster.Locks;
 
 /// <summary>
 /// Provides cluster-wide locks, which silos keep in memory. Fencing tokens always increase, and leases renew automatically. This class also
-/// implements the provider interfaces of DistributedLock. See docs/guarantees.md for the behavior under crashes, pauses and partitions.
+/// implements the provider interfaces of DistributedLock. See docs/reference/guarantees.md for the behavior under crashes, pauses and
+/// partitions.
 /// </summary>
 public sealed partial class ClusterLocks
     : IFencedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider

@@ -11,7 +11,7 @@ public interface IFencedLockHandle : IDistributedSynchronizationHandle
     /// <summary>
     /// Gets the fencing token, which is greater than that of every earlier grant of this name. Pass it to the guarded resource, and have
     /// the resource reject tokens older than the newest it has seen. A holder that was replaced without noticing can then do no harm. See
-    /// docs/guarantees.md for the failures across which tokens increase.
+    /// docs/reference/guarantees.md for the failures across which tokens increase.
     /// </summary>
     long FencingToken { get; }
 

@@ -5,7 +5,7 @@ namespace Cluster.Locks;
 /// <summary>
 /// Provides exclusive locks with fencing tokens. The implementations use the cluster (<see cref="ClusterLocks"/>), one machine's memory
 /// (<see cref="SharedMemory.SharedMemoryLocks"/>), a folder (<see cref="FileSystem.FileSystemLocks"/>) or a RabbitMQ broker. See
-/// docs/lock-providers.md for a comparison.
+/// docs/coordination/lock-providers.md for a comparison.
 /// </summary>
 public interface IFencedLockProvider : IDistributedLockProvider
 {

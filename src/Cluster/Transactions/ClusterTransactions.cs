@@ -7,8 +7,8 @@ namespace Cluster.Transactions;
 
 /// <summary>
 /// Runs strictly serializable transactions over grains. A transaction takes effect entirely or not at all, for all clients, at one moment
-/// between its call and its return, regardless of crashes, pauses and partitions. See docs/guarantees.md for the guarantees and their
-/// assumptions. Thread-safe.
+/// between its call and its return, regardless of crashes, pauses and partitions. See docs/reference/guarantees.md for the guarantees and
+/// their assumptions. Thread-safe.
 /// </summary>
 public sealed partial class ClusterTransactions
 {

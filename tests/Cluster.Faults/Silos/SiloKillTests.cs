@@ -3,7 +3,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>Kills silos under callers. What they measure is written to the test's output; docs/guarantees.md quotes it.</summary>
+/// <summary>Kills silos under callers. What they measure is written to the test's output; docs/reference/guarantees.md quotes it.</summary>
 [Collection(ThreeSilos.Name)]
 public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {

@@ -71,7 +71,7 @@ public sealed partial class PackedTestingTests
         var packages = new PackedLibraries(folder.Path);
         await packages.PackAsync(
             "Cluster", "Cluster.Formats", "Cluster.Learning.Training", "Cluster.Silo", "Cluster.Query", "Cluster.Testing");
-        var examples = CSharp().Matches(File.ReadAllText(Path.Combine(ClusterCommand.Repository, "docs", "your-tests.md")))
+        var examples = CSharp().Matches(File.ReadAllText(Path.Combine(ClusterCommand.Repository, "docs", "hosting", "your-tests.md")))
             .Select(example => example.Groups[1].Value).ToList();
         var tests = Tests
             .Replace("FIRST_EXAMPLE", examples[0].Replace("using Cluster.Testing;", "", StringComparison.Ordinal), StringComparison.Ordinal)

@@ -21,7 +21,7 @@ internal sealed partial class RegisterWorld
 
     /// <summary>
     /// Whether a transfer may go on without a silent source. Not after a copy that is newer than the mark was put back: that a replica
-    /// which is down may then be the only one to know is the limit that docs/guarantees.md states.
+    /// which is down may then be the only one to know is the limit that docs/reference/guarantees.md states.
     /// </summary>
     public bool MayStopWaiting(ReplicaConfiguration joined) => joined.SourceEpoch > _recentCopyIn;
 

@@ -14,7 +14,7 @@ public sealed partial class BackgroundWorkTests
             where Loop().IsMatch(File.ReadAllText(file))
             select Path.GetFileName(file).Split('.')[0];
         var listed =
-            from line in File.ReadLines(Path.Combine(Repository.Root, "docs", "background.md"))
+            from line in File.ReadLines(Path.Combine(Repository.Root, "docs", "internals", "background-work.md"))
             where line.StartsWith("| `", StringComparison.Ordinal)
             from name in line.Split('|')[1].Split(',')
             select name.Trim(' ', '`');

@@ -31,7 +31,7 @@ public sealed class ManifestTests
     [Theory]
     [InlineData("compose.yaml")]
     [InlineData("deploy/kubernetes/silo.yaml")]
-    [InlineData("docs/deploy.md")]
+    [InlineData("docs/operations/deployment.md")]
     public void Deployment_SetsTheFoldersForReadingAndWriting(string file)
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, file));
@@ -45,7 +45,7 @@ public sealed class ManifestTests
     {
         var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
         var certificates = File.ReadAllText(Path.Combine(Folder, "cert-manager", "certificates.yaml"));
-        var docs = File.ReadAllText(Path.Combine(Repository.Root, "docs", "deploy.md"));
+        var docs = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations", "deployment.md"));
 
         Assert.Contains(
             $"secretName: {silo.Volumes.Single(volume => volume.Secret is not null).Secret.SecretName}",

@@ -11,8 +11,8 @@ using Cluster.Tests.Streams;
 namespace Cluster.Tests.Formats;
 
 /// <summary>
-/// The rules of docs/files.md as one table of cases for all readers: SQL, pipelines, streams and training. Each case is a file with the
-/// columns <c>id</c> and <c>v</c>, or a folder of files given as <c>name: text</c>. Expected values have bars between them.
+/// The rules of docs/data/file-rules.md as one table of cases for all readers: SQL, pipelines, streams and training. Each case is a file
+/// with the columns <c>id</c> and <c>v</c>, or a folder of files given as <c>name: text</c>. Expected values have bars between them.
 /// </summary>
 [Collection(nameof(StreamSilos))]
 public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable

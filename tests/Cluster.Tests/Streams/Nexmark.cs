@@ -5,8 +5,8 @@ using Cluster.Streams;
 namespace Cluster.Tests.Streams;
 
 /// <summary>
-/// The queries of the auction benchmark Nexmark, each as a stream and in SQL, and some as pipelines over a file. docs/nexmark.md says how
-/// they differ from the originals.
+/// The queries of the auction benchmark Nexmark, each as a stream and in SQL, and some as pipelines over a file. docs/streams/nexmark.md
+/// says how they differ from the originals.
 /// </summary>
 internal static partial class Nexmark
 {

@@ -8,8 +8,8 @@ namespace Cluster.Locks.FileSystem;
 
 /// <summary>
 /// Provides locks in a folder, for processes that share only a file system. A lock's state is the name of a file. The process that wins the
-/// rename gets the lock, and the same rename durably increases the fencing token. See docs/lock-providers.md for the requirements on
-/// network file systems.
+/// rename gets the lock, and the same rename durably increases the fencing token. See docs/coordination/lock-providers.md for the
+/// requirements on network file systems.
 /// </summary>
 /// <remarks>
 /// <para>A name's tokens increase across all process and machine crashes, as long as the folder is kept and the file system retains flushed

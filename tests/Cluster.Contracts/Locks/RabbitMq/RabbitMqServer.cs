@@ -119,7 +119,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
 
     /// <summary>
     /// Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and
-    /// docs/lock-providers.md says what a crash before then does.
+    /// docs/coordination/lock-providers.md says what a crash before then does.
     /// </summary>
     /// <remarks>
     /// RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two

@@ -127,7 +127,7 @@ public sealed partial class PostgresChangeTests
     public async Task EventTrigger_OfTheGuide_CoversAStoppedStream()
     {
         var guide = await File.ReadAllTextAsync(
-            Path.Combine(Repository.Root, "docs", "stream-sources.md"), TestContext.Current.CancellationToken);
+            Path.Combine(Repository.Root, "docs", "streams", "sources-and-sinks.md"), TestContext.Current.CancellationToken);
         await using var run = await StartAsync(Partitioned);
         await run.StopAsync();
         await ExecuteAsync(guide.Split("```").Single(block => block.Contains("CREATE EVENT TRIGGER", StringComparison.Ordinal))[3..]);

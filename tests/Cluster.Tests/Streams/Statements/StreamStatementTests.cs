@@ -233,7 +233,8 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         using var folder = new TemporaryFolder();
         folder.Write("a.jsonl", """{"page":"a","ts":"2026-01-01T00:00:00Z","shop":"b","price":2}""" + "\n");
         await Sql.RunAsync("CREATE VIEW shops AS SELECT 'b' AS shop, 'north' AS region");
-        var manual = new StringBuilder(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "stream-sql.md"), Token))
+        var manual = new StringBuilder(
+                await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "streams", "continuous-sql.md"), Token))
             .Replace("clicks/*", "a").Replace("sales/*", "a").Replace("/data", folder.Path).ToString();
 
         foreach (var statement in manual.Split("```sql").Skip(1).SelectMany(block => block.Split("```")[0].Split(';').SkipLast(1)))
