@@ -2,6 +2,6 @@ namespace Cluster.Shared;
 
 internal static class DoubleQuotes
 {
-    /// <summary>Quotes a CSV field or a SQL identifier. Both escape a quote by doubling it.</summary>
+    // Quotes a CSV field or a SQL identifier. No doc comment: the OpenAPI generator fails on one that two assemblies contain.
     public static string Around(string text) => $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 }
