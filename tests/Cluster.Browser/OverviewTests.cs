@@ -135,11 +135,11 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
                 $"{path} to report the lost disks");
         }
 
-        await chromium.ShootAllAsync(own.Url, "/", "lost-quorum", async tab =>
-        {
-            await Expect(tab.Page.Locator(".banner")).ToContainTextAsync(Remedy);
-            await Expect(tab.Page.Locator("[data-capability=registers]")).ToContainTextAsync("Unavailable");
-        });
+        await using var tab = await chromium.OpenAsync(own.Url);
+        await tab.GoAsync("/");
+        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync(Remedy);
+        await Expect(tab.Page.Locator("[data-capability=registers]")).ToContainTextAsync("Unavailable");
+        await tab.ShootBothWidthsAsync("lost-quorum");
         await using var recovery = own.Run("recover", "--yes");
         await own.HealthyAsync();
 

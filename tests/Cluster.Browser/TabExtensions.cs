@@ -7,8 +7,9 @@ internal static class TabExtensions
     /// <summary>Takes a phone and a desktop screenshot of the open page, without loading it again.</summary>
     public static async Task ShootBothWidthsAsync(this Tab tab, string name)
     {
-        foreach (var width in (int[])[390, 1280])
+        foreach (var (width, theme) in new[] { (390, ColorScheme.Dark), (1280, ColorScheme.Light) })
         {
+            await tab.Page.EmulateMediaAsync(new() { ColorScheme = theme });
             await tab.Page.SetViewportSizeAsync(width, 820);
             await tab.Page.EvaluateAsync("scrollTo(0, 0)");
             await tab.ShootAsync($"{name}-{width}");

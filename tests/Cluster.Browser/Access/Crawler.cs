@@ -41,15 +41,15 @@ internal static partial class Crawler
         return found;
     }
 
-    /// <summary>Visits every page, and the page of each job.</summary>
-    public static async Task<List<(string Source, string Text)>> PagesAsync(Tab tab, string[] jobs)
+    /// <summary>Visits every page, and the page of each job and stream.</summary>
+    public static async Task<List<(string Source, string Text)>> PagesAsync(Tab tab, string[] jobs, string[] streams)
     {
         var routes = Directory.GetFiles(Repository.File("src", "Cluster.Dashboard", "Components"), "*.razor", SearchOption.AllDirectories)
             .SelectMany(file => PageRoute().Matches(File.ReadAllText(file))).Select(route => route.Groups[1].Value);
         var found = new List<(string, string)>();
         foreach (var route in routes.Except(["/sign-in", "/error", "/not-found"]))
         {
-            foreach (var url in Fill(route, route.StartsWith("/jobs/", StringComparison.Ordinal) ? jobs : ["none"]))
+            foreach (var url in Fill(route, route.Split('/')[1] switch { "jobs" => jobs, "streams" => streams, _ => ["none"] }))
             {
                 await tab.GoAsync(url);
                 await Expect(tab.Page.GetByText(new Regex("^(Loading|Connecting|Asking|Looking).*…"))).ToHaveCountAsync(0);

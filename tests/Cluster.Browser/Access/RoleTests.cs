@@ -50,7 +50,7 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
         await tab.Page.GetByLabel("Token").FillAsync(LoneDashboard.ViewersToken);
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
         await Expect(tab.Page.GetByText("No job that the cluster remembers")).ToBeVisibleAsync();
-        Assert.Empty(Marked(await Crawler.PagesAsync(tab, jobs)));
+        Assert.Empty(Marked(await Crawler.PagesAsync(tab, jobs, ["payroll", "blocked"])));
 
         await tab.GoAsync("/streams");
         await Expect(tab.Page.Locator("[data-stream=blocked]")).ToContainTextAsync("operator or developer");

@@ -16,14 +16,9 @@ public sealed class Chromium : IAsyncLifetime
         "--no-sandbox", "--disable-gpu", "--disable-background-networking", "--disable-component-update", "--disable-sync",
         "--no-first-run",
     ];
-    private static readonly (int Width, int Height, ColorScheme Prefers)[] AllWays =
-        [(390, 844, ColorScheme.Dark), (390, 844, ColorScheme.Light), (1280, 820, ColorScheme.Light), (1280, 820, ColorScheme.Dark)];
 
     private IPlaywright? _playwright;
     private IBrowser? _browser;
-
-    private static IEnumerable<(int Width, int Height, ColorScheme Prefers)> Ways =>
-        AllWays.Take(Environment.GetEnvironmentVariable("CLUSTER_PAGES") == "all" ? AllWays.Length : 1);
 
     public async ValueTask InitializeAsync()
     {
@@ -75,27 +70,6 @@ public sealed class Chromium : IAsyncLifetime
         });
         context.SetDefaultTimeout(Patience.Milliseconds);
         return new Tab(context, await context.NewPageAsync(), url);
-    }
-
-    /// <summary>
-    /// Visits a page on a phone by night, where it has least room and most to get wrong, and with <c>CLUSTER_PAGES=all</c>, as
-    /// <c>.ci/full</c> has it, on a phone and on a desk, by day and by night each, and shoots it each time. Each visit has a tab of its
-    /// own: one that was shown by day does not always turn dark for the next.
-    /// </summary>
-    /// <param name="url">The site.</param>
-    /// <param name="path">The page.</param>
-    /// <param name="name">What the pictures' names begin with.</param>
-    /// <param name="isDrawn">Waits until the page shows what it should.</param>
-    /// <param name="isLive">Whether the page is waited for until it is live, not only painted.</param>
-    public async Task ShootAllAsync(string url, string path, string name, Func<Tab, Task> isDrawn, bool isLive = true)
-    {
-        foreach (var (width, height, prefers) in Ways)
-        {
-            await using var tab = await OpenAsync(url, width, height, prefers);
-            await (isLive ? tab.GoAsync(path) : tab.Page.GotoAsync(path));
-            await isDrawn(tab);
-            await tab.ShootAsync($"{name}-{width}-{prefers.ToString().ToLowerInvariant()}");
-        }
     }
 
     private static string? Find() =>

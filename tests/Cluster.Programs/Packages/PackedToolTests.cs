@@ -80,7 +80,10 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         var dashboard = up.GetProperty("resources").EnumerateArray()
             .Single(resource => resource.GetProperty("name").GetString() == "dashboard");
         using var http = new HttpClient { BaseAddress = new Uri(dashboard.GetProperty("endpoints")[0].GetString()!) };
-        var styles = Style().Matches(await http.GetStringAsync("", Cancelled)).Select(match => match.Groups[1].Value).ToList();
+        var page = await http.GetStringAsync("", Cancelled);
+        Assert.Contains(">sqlite<", page);
+        Assert.DoesNotContain(">redis<", page);
+        var styles = Style().Matches(page).Select(match => match.Groups[1].Value).ToList();
         Assert.NotEmpty(styles);
         foreach (var style in styles)
         {
