@@ -13,7 +13,7 @@ internal sealed class LockMemory : ILockShardHost
 
     private readonly LockShard _shard;
     private readonly Guid _session = Guid.NewGuid();
-    private LockReply? _heard;
+    private LockReply? _received;
     private long _ops;
     private long _claims;
 
@@ -52,7 +52,7 @@ internal sealed class LockMemory : ILockShardHost
             + $"{Held:N0} held ones take {held / (double)Held:F0} B each, name included.");
     }
 
-    void ILockShardHost.Send(string route, LockReply reply) => _heard = reply;
+    void ILockShardHost.Send(string route, LockReply reply) => _received = reply;
 
     void ILockShardHost.Check()
     {
@@ -82,10 +82,10 @@ internal sealed class LockMemory : ILockShardHost
         _shard.Receive(
             Request() with
             {
-                Key = _heard!.Key,
+                Key = _received!.Key,
                 FirstOp = _ops + 1,
                 Ops = ops,
-                EventsThrough = _heard.FirstEvent + _heard.Events.Length - 1,
+                EventsThrough = _received.FirstEvent + _received.Events.Length - 1,
             },
             TimeSpan.Zero);
         _ops += ops.Length;

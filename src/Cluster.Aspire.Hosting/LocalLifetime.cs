@@ -20,7 +20,7 @@ internal sealed class LocalLifetime(
     : IHostedLifecycleService, IDisposable
 {
     /// <summary>Allows 30 s for silos to drain, plus Aspire's own cleanup.</summary>
-    public static readonly TimeSpan LongestStop = TimeSpan.FromSeconds(90);
+    public static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(90);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _lock = new();
@@ -88,14 +88,14 @@ internal sealed class LocalLifetime(
             throw ClusterApplication.Exit(2, $"--logs: {e.Message}");
         }
 
-        _signals = new StopSignals(application.RequestShutdown, () => _ = EndAtOnceAsync());
+        _signals = new StopSignals(application.RequestShutdown, () => _ = ForceStopAsync());
     }
 
     private async Task DrainAsync(CancellationToken cancellationToken)
     {
         if (_feed is not null)
         {
-            await _feed.ExpectNothingAsync();
+            await _feed.CancelAnnouncementAsync();
             _console!.WriteLine("Stopping; silos drain first. Press Ctrl+C again to stop immediately.");
         }
 
@@ -134,11 +134,11 @@ internal sealed class LocalLifetime(
         }
 
         await StoppingAsync(CancellationToken.None);
-        await EndAtOnceAsync();
+        await ForceStopAsync();
     }
 
     /// <summary>Kills the run's processes and exits. Aspire's orchestrator monitors this process and exits too.</summary>
-    private async Task EndAtOnceAsync()
+    private async Task ForceStopAsync()
     {
         try
         {

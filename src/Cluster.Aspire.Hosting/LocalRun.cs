@@ -39,8 +39,8 @@ internal sealed class LocalRun
             .AddSingleton(run)
             .AddSingleton<LocalApplication>()
             .AddHostedService<LocalLifetime>()
-            .AddPatientHealthChecks(builder.Resources)
-            .Configure<HostOptions>(host => host.ShutdownTimeout = LocalLifetime.LongestStop);
+            .AddRetryingHealthChecks(builder.Resources)
+            .Configure<HostOptions>(host => host.ShutdownTimeout = LocalLifetime.StopTimeout);
         return run;
     }
 

@@ -77,19 +77,19 @@ internal sealed class ShownResource
         }
 
         _wasHealthy &= !IsDown;
-        var (told, reason) = Tell(state, snapshot);
+        var (mapped, reason) = MapState(state, snapshot);
         var processId = snapshot.Properties.FirstOrDefault(property => property.Name == "executable.pid")?.Value as int?;
         _isLaunched = processId is not null;
         Status = Status with
         {
-            State = told,
+            State = mapped,
             Reason = reason,
             Endpoints = snapshot.Urls.Length == 0
                 ? Status.Endpoints
                 : [.. snapshot.Urls.Where(url => !url.IsInternal && !url.Name!.StartsWith("orleans-", StringComparison.Ordinal))
                     .Select(url => url.Url)],
             // Until the process runs, Aspire reports 0 or the ID of the previous process. Neither is safe to pass to kill.
-            ProcessId = processId > 0 && (state == KnownResourceStates.Running || told == ResourceState.Stopping) ? processId : null,
+            ProcessId = processId > 0 && (state == KnownResourceStates.Running || mapped == ResourceState.Stopping) ? processId : null,
             StartedAt = snapshot.StartTimeStamp is { } started ? new DateTimeOffset(started.ToUniversalTime()) : null,
             Restarts = Restarts,
             ExitCode = IsDown ? snapshot.ExitCode : null,
@@ -132,7 +132,7 @@ internal sealed class ShownResource
             return null;
         }
 
-        var pause = Supervisor.PauseAfter(_deaths);
+        var pause = Supervisor.RestartDelay(_deaths);
         Set(ResourceState.Waiting, string.Create(CultureInfo.InvariantCulture, $"{reason}; starts again after {pause.TotalSeconds:0.#} s"));
         return pause;
 
@@ -140,7 +140,7 @@ internal sealed class ShownResource
             Status = Status with { State = state, Reason = why, ProcessId = null, ExitCode = snapshot.ExitCode };
     }
 
-    private (ResourceState State, string? Reason) Tell(string? state, CustomResourceSnapshot snapshot)
+    private (ResourceState State, string? Reason) MapState(string? state, CustomResourceSnapshot snapshot)
     {
         if (state == KnownResourceStates.Running)
         {

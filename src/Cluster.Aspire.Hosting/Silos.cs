@@ -14,7 +14,7 @@ namespace Cluster.AspireHosting;
 internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(GroupName)
 {
     public const string GroupName = "silo";
-    public const int Most = 32;
+    public const int MaxSilos = 32;
 
     private readonly Lock _lock = new();
     private Task _scaling = Task.CompletedTask;
@@ -29,8 +29,8 @@ internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(Gro
 
     /// <summary>Returns the error for an invalid count, or null.</summary>
     public string? Refuse(int count) =>
-        count is < 1 or > Most
-            ? string.Create(CultureInfo.InvariantCulture, $"'{Name}' cannot have {count} replicas. Use 1 to {Most}.")
+        count is < 1 or > MaxSilos
+            ? string.Create(CultureInfo.InvariantCulture, $"'{Name}' cannot have {count} replicas. Use 1 to {MaxSilos}.")
             : null;
 
     /// <summary>Starts more silos, or drains and stops the last ones. Completes after this request and all earlier ones.</summary>
@@ -62,7 +62,7 @@ internal static class SiloExtensions
         where T : IResourceWithEnvironment, IResourceWithArgs, IResourceWithEndpoints
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, SiloGroup.Most);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, SiloGroup.MaxSilos);
         var (builder, silos) = (cluster.ApplicationBuilder, cluster.Resource.Silos);
         if (silos.Count > 0)
         {
@@ -71,7 +71,7 @@ internal static class SiloExtensions
 
         var run = LocalRun.Of(builder);
         var group = run is null ? null : AddGroup(cluster, count);
-        for (var number = 1; number <= (run is null ? count : SiloGroup.Most); number++)
+        for (var number = 1; number <= (run is null ? count : SiloGroup.MaxSilos); number++)
         {
             var name = string.Create(CultureInfo.InvariantCulture, $"{SiloGroup.GroupName}-{number}");
             var silo = add(name).WithEnvironment("Orleans__Name", name);

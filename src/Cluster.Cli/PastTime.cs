@@ -11,7 +11,7 @@ internal static partial class PastTime
     /// <summary>The accepted formats, for error messages.</summary>
     public const string Forms = "an age such as 15m, 2h or 7d, or a time such as 2026-01-31T12:00Z";
 
-    private const double LongestDays = 36_500;
+    private const double MaxDays = 36_500;
 
     /// <summary>Returns null if the text is not valid.</summary>
     public static DateTimeOffset? Parse(string text, DateTimeOffset now)
@@ -26,7 +26,7 @@ internal static partial class PastTime
                 "h" => number / 24,
                 _ => number,
             };
-            return now - TimeSpan.FromDays(Math.Min(days, LongestDays));
+            return now - TimeSpan.FromDays(Math.Min(days, MaxDays));
         }
 
         return Date().IsMatch(text)

@@ -34,7 +34,7 @@ internal sealed class Terminal
     public IConsole? PromptConsole { get; init; }
 
     /// <summary>Whether both input and output are interactive, as a prompt requires.</summary>
-    public bool HasPerson => IsInputInteractive && IsOutputInteractive;
+    public bool CanPrompt => IsInputInteractive && IsOutputInteractive;
 
     public required string WorkingDirectory { get; init; }
 

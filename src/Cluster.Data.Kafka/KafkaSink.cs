@@ -16,7 +16,7 @@ namespace Cluster.Data.Kafka;
 internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, KafkaClients clients) : IStreamSink<T>
 {
     /// <summary>librdkafka queues 100,000 messages at most.</summary>
-    private const int AtOnce = 10_000;
+    private const int BatchSize = 10_000;
 
     private const string IdHeader = "cluster-id";
 
@@ -61,7 +61,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         _failure = null;
         for (var due = messages.FindAll(message => message.Turn == 0); due.Count > 0; due = Overtaken(messages))
         {
-            foreach (var some in due.Chunk(AtOnce))
+            foreach (var some in due.Chunk(BatchSize))
             {
                 await SendAsync(some, cancellationToken).ConfigureAwait(false);
             }

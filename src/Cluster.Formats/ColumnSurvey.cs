@@ -8,7 +8,7 @@ namespace Cluster.Formats;
 internal sealed class ColumnSurvey
 {
     /// <summary>The maximum length of a number or date, in bytes.</summary>
-    public const int LongestValue = 128;
+    public const int MaxValueLength = 128;
 
     /// <summary>A double represents every integer with this many digits exactly.</summary>
     private const int SafeDigits = 15;
@@ -165,7 +165,7 @@ internal sealed class ColumnSurvey
     private static Example? First(Example? one, Example? other) => one is null || other?.Line < one.Line ? other : one;
 
     private static Example At(ReadOnlySpan<byte> field, long line) =>
-        new(line, Encoding.UTF8.GetString(field[..Math.Min(field.Length, LongestValue)]));
+        new(line, Encoding.UTF8.GetString(field[..Math.Min(field.Length, MaxValueLength)]));
 
     // Fast path: most fields look like -12.5 and can be classified without parsing.
     private bool SeeShortNumber(ReadOnlySpan<byte> field, long line)
@@ -182,7 +182,7 @@ internal sealed class ColumnSurvey
         }
 
         var whole = point < 0 ? digits.Length : point;
-        if (whole is 0 or > SafeDigits || digits.Length > LongestValue || Unit == '%')
+        if (whole is 0 or > SafeDigits || digits.Length > MaxValueLength || Unit == '%')
             return false;
         if (digits[0] == '0' && whole > 1)
             Seen |= Traits.Code;
@@ -221,8 +221,8 @@ internal sealed class ColumnSurvey
             return;
         }
 
-        Span<char> buffer = stackalloc char[LongestValue];
-        var hasDigit = field.Length <= LongestValue && field.ContainsAnyInRange((byte)'0', (byte)'9');
+        Span<char> buffer = stackalloc char[MaxValueLength];
+        var hasDigit = field.Length <= MaxValueLength && field.ContainsAnyInRange((byte)'0', (byte)'9');
         var text = buffer[..(hasDigit ? Encoding.UTF8.GetChars(field, buffer) : 0)];
         if (hasDigit && text.ContainsAnyExceptInRange('0', '9') && SeeDate(text, field, line))
         {

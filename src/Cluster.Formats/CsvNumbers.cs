@@ -11,7 +11,7 @@ namespace Cluster.Formats;
 /// <param name="separator">The field separator. Spreadsheets that write a semicolon write decimal commas.</param>
 internal readonly struct CsvNumbers(bool? decimalComma, char separator)
 {
-    private const int LongestNumber = 128;
+    private const int MaxNumberLength = 128;
     private const int GroupDigits = 3;
 
     /// <summary>The typographic minus sign.</summary>
@@ -68,12 +68,12 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
     {
         (value, unit) = (default, default);
         var (first, last) = (text.IndexOfAnyInRange('0', '9'), text.LastIndexOfAnyInRange('0', '9'));
-        if (first < 0 || text.Length > LongestNumber)
+        if (first < 0 || text.Length > MaxNumberLength)
         {
             return false;
         }
 
-        Span<char> bare = stackalloc char[LongestNumber];
+        Span<char> bare = stackalloc char[MaxNumberLength];
         var length = 0;
         for (var i = 0; i < text.Length; i++)
         {
@@ -99,14 +99,14 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         value = default;
         var isNegative = text is ['(', .., ')'] or [.., '-' or Minus];
         text = text is ['(', .., ')'] ? text[1..^1] : isNegative ? text[..^1] : text;
-        Span<char> plain = stackalloc char[LongestNumber + 3];
+        Span<char> plain = stackalloc char[MaxNumberLength + 3];
         var length = 0;
         var point = DecimalMark(text);
         var space = text.IndexOfAny(Spaces);
         var group = space >= 0 ? text[space] : point == ',' ? '.' : ',';
         var end = text.LastIndexOf(point);
         var whole = end < 0 ? text : text[..end];
-        if (text.Length > LongestNumber || (whole.Contains(group) && !IsGrouped(whole, group))
+        if (text.Length > MaxNumberLength || (whole.Contains(group) && !IsGrouped(whole, group))
             || (end >= 0 && (text[(end + 1)..].Contains(group) || whole.Contains(point))))
         {
             return false;

@@ -18,7 +18,7 @@ internal sealed partial class CsvTokenizer(
     Stream text, byte separator, long firstLine = 1, string path = "the file", RowSyntax syntax = RowSyntax.None)
 {
     /// <summary>The maximum row length, in bytes. A longer row most likely has an unclosed quote.</summary>
-    public const int LongestRow = 16 << 20;
+    public const int MaxRowLength = 16 << 20;
 
     private const byte Quote = (byte)'"';
     private readonly List<Field> _fields = [];
@@ -130,8 +130,9 @@ internal sealed partial class CsvTokenizer(
     private void Fill()
     {
         var rest = _length - _next;
-        if (rest >= LongestRow)
-            throw new TableException($"Line {Line} of {path} is longer than {LongestRow >> 20} MiB. Look for a quote that is not closed.");
+        if (rest >= MaxRowLength)
+            throw new TableException(
+                $"Line {Line} of {path} is longer than {MaxRowLength >> 20} MiB. Look for a quote that is not closed.");
         var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
         _buffer.AsSpan(_next, rest).CopyTo(buffer);
         _buffer = buffer;

@@ -9,8 +9,8 @@ namespace Cluster.Formats;
 /// <param name="HasTime">Whether a time is written.</param>
 internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool HasTime)
 {
-    private const int Shortest = 6;
-    private const int Longest = 48;
+    private const int MinLength = 6;
+    private const int MaxLength = 48;
 
     private static readonly string[] NamedMonths =
     [
@@ -29,7 +29,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
     /// <param name="dayFirst">Whether the day comes before the month where the year comes last; null if unknown.</param>
     public static DateText? Parse(ReadOnlySpan<char> text, bool? dayFirst)
     {
-        if (text.Length is < Shortest or > Longest)
+        if (text.Length is < MinLength or > MaxLength)
             return null;
         var colon = text.IndexOf(':');
         var end = colon < 0 ? text.Length : text[..colon].LastIndexOfAny(' ', 'T');

@@ -7,7 +7,7 @@ namespace Cluster.Formats;
 /// <summary>Common markers for a missing number, date or boolean. In a text column they are ordinary values.</summary>
 internal static class MissingValues
 {
-    private const int Longest = 9;
+    private const int MaxLength = 9;
 
     private static readonly FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> Markers = Lookup(
         "-", "?", "NA", "N/A", "<NA>", "NULL", "None", "\\N", "NaN", "-NaN", "1.#IND", "-1.#IND", "1.#QNAN", "-1.#QNAN",
@@ -32,8 +32,8 @@ internal static class MissingValues
 
     private static bool Has(FrozenSet<string>.AlternateLookup<ReadOnlySpan<char>> set, ReadOnlySpan<byte> field)
     {
-        Span<char> text = stackalloc char[Longest];
-        return field.Length <= Longest
+        Span<char> text = stackalloc char[MaxLength];
+        return field.Length <= MaxLength
             && Ascii.ToUtf16(field, text, out var length) == OperationStatus.Done && set.Contains(text[..length]);
     }
 

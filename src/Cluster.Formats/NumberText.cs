@@ -8,10 +8,10 @@ namespace Cluster.Formats;
 /// <summary>Parses UTF-8 numbers with a decimal point or comma. Uncommon formats fall back to <see cref="CsvNumbers"/>.</summary>
 internal static class NumberText
 {
-    private const int Longest = 64;
+    private const int MaxLength = 64;
 
     private const int MaxDigits = 19;
-    private const long LargestWhole = 1L << 53;
+    private const long MaxExactInteger = 1L << 53;
 
     // All of these are exact.
     private static readonly double[] Powers =
@@ -29,9 +29,9 @@ internal static class NumberText
     {
         if (TryParseShort(text, (byte)'.', out _))
             return true;
-        if (text.Length > Longest || !text.ContainsAnyInRange((byte)'0', (byte)'9'))
+        if (text.Length > MaxLength || !text.ContainsAnyInRange((byte)'0', (byte)'9'))
             return false;
-        Span<char> letters = stackalloc char[Longest];
+        Span<char> letters = stackalloc char[MaxLength];
         letters = letters[..Encoding.UTF8.GetChars(text, letters)];
         return new CsvNumbers(false, ';').TryParse(letters, out double _, out _)
             || new CsvNumbers(true, ';').TryParse(letters, out double _, out _);
@@ -41,12 +41,12 @@ internal static class NumberText
     {
         number = 0;
         // Text that starts with a letter is not a number: "Infinity" may be a name.
-        if (text.IsEmpty || text.Length > Longest || char.IsAsciiLetter((char)text[0]))
+        if (text.IsEmpty || text.Length > MaxLength || char.IsAsciiLetter((char)text[0]))
             return false;
         if (!decimalComma && double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out number))
             return double.IsFinite(number);
 
-        Span<char> letters = stackalloc char[Longest];
+        Span<char> letters = stackalloc char[MaxLength];
         return Utf8.ToUtf16(text, letters, out _, out var length, replaceInvalidSequences: false) == OperationStatus.Done
             && new CsvNumbers(decimalComma, ';').TryParse(letters[..length], out number) && double.IsFinite(number);
     }
@@ -73,7 +73,7 @@ internal static class NumberText
                 return false;
         }
         var count = point < 0 ? text.Length : text.Length - 1;
-        if (count is 0 or > MaxDigits || digits > LargestWhole)
+        if (count is 0 or > MaxDigits || digits > MaxExactInteger)
             return false;
         number = (long)digits / Powers[point < 0 ? 0 : count - point] * (1 - 2 * minus);
         return true;

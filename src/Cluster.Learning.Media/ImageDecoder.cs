@@ -8,7 +8,7 @@ namespace Cluster.Learning.Media;
 internal static class ImageDecoder
 {
     private const int MaxPixels = 100_000_000;
-    private const int LongestSide = 65_535;
+    private const int MaxSideLength = 65_535;
 
     /// <inheritdoc cref="MediaDecoders.Decode"/>
     public static float[] Decode(byte[] file, ImageFormat format, List<string> warnings)
@@ -17,9 +17,9 @@ internal static class ImageDecoder
         using var codec = Open(file, data);
         // Without a color space, Skia leaves the stored values as they are, as Pillow does.
         var info = new SKImageInfo(codec.Info.Width, codec.Info.Height, SKColorType.Rgba8888, SKAlphaType.Unpremul);
-        if ((long)info.Width * info.Height > MaxPixels || Math.Max(info.Width, info.Height) > LongestSide)
+        if ((long)info.Width * info.Height > MaxPixels || Math.Max(info.Width, info.Height) > MaxSideLength)
             throw new InvalidDataException(
-                $"has {info.Width:N0} by {info.Height:N0} pixels. The limit is {MaxPixels:N0} in all, and {LongestSide:N0} on a side.");
+                $"has {info.Width:N0} by {info.Height:N0} pixels. The limit is {MaxPixels:N0} in all, and {MaxSideLength:N0} on a side.");
         using var bitmap = new SKBitmap(info, SKBitmapAllocFlags.ZeroPixels);
         if (codec.GetPixels(info, bitmap.GetPixels()) != SKCodecResult.Success
             || (codec.EncodedFormat == SKEncodedImageFormat.Jpeg && !ImageHeaders.JpegEnds(file)))

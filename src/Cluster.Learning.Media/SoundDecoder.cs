@@ -52,11 +52,11 @@ internal static class SoundDecoder
         }
     }
 
-    private static float[] ReadMono(ISampleProvider sound, int most)
+    private static float[] ReadMono(ISampleProvider sound, int max)
     {
         var channels = sound.WaveFormat.Channels;
         var (mono, buffer) = (new List<float>(), new float[256 * channels]);
-        while (mono.Count < most && sound.Read(buffer) is > 0 and var read)
+        while (mono.Count < max && sound.Read(buffer) is > 0 and var read)
         {
             for (var first = 0; first + channels <= read; first += channels)
             {

@@ -52,7 +52,7 @@ internal static class EngineProgram
     private static async Task RunAsync(LocalEngine engine, AppHostOptions options)
     {
         using var stop = new CancellationTokenSource();
-        using var signals = new StopSignals(() => _ = stop.CancelAsync(), engine.Hurry);
+        using var signals = new StopSignals(() => _ = stop.CancelAsync(), engine.ForceStop);
         await using var console = AppHostConsole.Create(options.Plain, () => engine.Statuses);
         ConsoleFeed? feed = null;
         try
@@ -66,7 +66,7 @@ internal static class EngineProgram
         {
         }
 
-        await (feed?.ExpectNothingAsync() ?? Task.CompletedTask);
+        await (feed?.CancelAnnouncementAsync() ?? Task.CompletedTask);
         console.WriteLine("Stopping; press Ctrl+C again to stop immediately.");
         await engine.DisposeAsync();
         await (feed?.DisposeAsync() ?? ValueTask.CompletedTask);

@@ -42,10 +42,10 @@ internal sealed class Broker : IAsyncDisposable
 
     private async Task<IConnection> ConnectAsync()
     {
-        using var patience = new CancellationTokenSource(ConnectTimeout);
+        using var timeout = new CancellationTokenSource(ConnectTimeout);
         try
         {
-            return await _factory.CreateConnectionAsync(patience.Token).ConfigureAwait(false);
+            return await _factory.CreateConnectionAsync(timeout.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e)
         {

@@ -7,7 +7,7 @@ namespace Cluster.Locks.RabbitMq;
 internal sealed class Connections(Func<Task<IConnection>> connect) : IAsyncDisposable
 {
     private readonly Lock _gate = new();
-    private readonly List<Remade<IConnection>> _connections = [];
+    private readonly List<Reconnecting<IConnection>> _connections = [];
 
     /// <summary>Opens a channel on the first connection that has room for one more, or on a new one.</summary>
     public async Task<(IConnection Connection, IChannel Channel)> OpenChannelAsync(CreateChannelOptions? options = null)
@@ -28,18 +28,18 @@ internal sealed class Connections(Func<Task<IConnection>> connect) : IAsyncDispo
 
     public async ValueTask DisposeAsync()
     {
-        List<Remade<IConnection>> connections;
+        List<Reconnecting<IConnection>> connections;
         lock (_gate)
             connections = [.. _connections];
         await Task.WhenAll(connections.Select(connection => connection.DisposeAsync().AsTask())).ConfigureAwait(false);
     }
 
-    private Remade<IConnection> At(int index)
+    private Reconnecting<IConnection> At(int index)
     {
         lock (_gate)
         {
             if (index == _connections.Count)
-                _connections.Add(new Remade<IConnection>(connect, connection => connection.IsOpen));
+                _connections.Add(new Reconnecting<IConnection>(connect, connection => connection.IsOpen));
             return _connections[index];
         }
     }

@@ -10,10 +10,10 @@ namespace Cluster.Locks.RabbitMq;
 /// </summary>
 internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
 {
-    private const int CountsOfAQuorum = 5;
-    private static readonly TimeSpan BetweenCounts = TimeSpan.FromMilliseconds(20);
+    private const int QuorumQueueRecounts = 5;
+    private static readonly TimeSpan CountInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan KnockEvery = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan KnockInterval = TimeSpan.FromMinutes(1);
 
     private readonly Publisher _publisher;
     private readonly IChannel _channel;
@@ -50,9 +50,9 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         var consumers = _opened.Consumers;
 
         // A quorum queue still counts a consumer for a moment after its channel was closed.
-        for (var counts = 1; consumers > 0 && counts <= CountsOfAQuorum && _opened.Kind != QueueKind.Classic; counts++)
+        for (var counts = 1; consumers > 0 && counts <= QuorumQueueRecounts && _opened.Kind != QueueKind.Classic; counts++)
         {
-            await Task.Delay(BetweenCounts, time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(CountInterval, time, cancellationToken).ConfigureAwait(false);
             consumers = await CountConsumersAsync(cancellationToken).ConfigureAwait(false);
         }
 
@@ -205,8 +205,8 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
         while (true)
         {
             var left = Heartbeat - time.GetElapsedTime(sent);
-            using var patience = new CancellationTokenSource(!HasTurn ? KnockEvery : left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+            using var timeout = new CancellationTokenSource(!HasTurn ? KnockInterval : left > TimeSpan.Zero ? left : TimeSpan.Zero, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
             try
             {
                 return On(await _deliveries.Reader.ReadAsync(either.Token).ConfigureAwait(false));
@@ -216,7 +216,7 @@ internal sealed class LockChannel : IAsyncBasicConsumer, IAsyncDisposable
                 if (HasTurn)
                 {
                     lock (_gate)
-                        return _turn.LookAgain();
+                        return _turn.RestartDraining();
                 }
             }
 

@@ -7,16 +7,16 @@ namespace Cluster.Locks.RabbitMq;
 /// <summary>A lock kept by a broker. A waiter is a consumer of the lock's queue, and is served when its turn comes.</summary>
 internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns turns) : FencedLock(name, turns, locks.Time)
 {
-    private static readonly TimeSpan BeforeTheNextTry = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan BetweenCounts = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CountInterval = TimeSpan.FromMilliseconds(100);
 
     private string Queue => locks.Options.QueuePrefix + LockFileName.Of(Name);
 
     protected override async ValueTask<FencedLockHandle?> TakeAsync(LocalTurn turn, Deadline deadline, CancellationToken cancellationToken)
     {
         // An attempt with a zero timeout does not wait for other holders, but must still wait for the broker's responses.
-        using var patience = new CancellationTokenSource(deadline.IsNow ? locks.Options.AnswerTimeout : deadline.Left, Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using var timeout = new CancellationTokenSource(deadline.IsNow ? locks.Options.AnswerTimeout : deadline.Left, Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         Exception? failure = null;
         var isInLine = false;
         while (true)
@@ -30,7 +30,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
             {
                 throw new OperationCanceledException(cancellationToken);
             }
-            catch (OperationCanceledException) when (patience.IsCancellationRequested)
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
             {
                 // Null means that another client holds the lock, which would be misleading when the broker is failing.
                 var isSilent = Time.GetElapsedTime(began) >= locks.Options.AnswerTimeout;
@@ -55,7 +55,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
                 isInLine = false;
             }
 
-            await Task.Delay(deadline.AtMost(BeforeTheNextTry), Time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(deadline.AtMost(RetryDelay), Time, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -115,7 +115,7 @@ internal sealed class RabbitMqLock(RabbitMqLocks locks, string name, LocalTurns 
     /// <summary>Waits for the lock, which was free a moment ago. Returns false if another client was faster.</summary>
     private async Task<bool> WaitUnlessBusyAsync(LockChannel channel, Task taking, CancellationTokenSource busy)
     {
-        while (await Task.WhenAny(taking, Task.Delay(BetweenCounts, Time)).ConfigureAwait(false) != taking)
+        while (await Task.WhenAny(taking, Task.Delay(CountInterval, Time)).ConfigureAwait(false) != taking)
         {
             if (channel.HasTurn || await channel.CountConsumersAsync(busy.Token).ConfigureAwait(false) < 2)
                 continue;

@@ -8,7 +8,7 @@ namespace Cluster.Locks.RabbitMq;
 internal sealed class RabbitMqLockHandle : FencedLockHandle
 {
     /// <summary>Well below the 30 minutes for which a broker lets a message stay unacknowledged by default.</summary>
-    private static readonly TimeSpan RefreshEvery = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromMinutes(10);
 
     private readonly RabbitMqLocks _locks;
     private readonly LockChannel _channel;
@@ -24,8 +24,8 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
         _channel = channel;
         _lease = channel.Heartbeat;
         _served = served;
-        _leaseEnd = locks.Time.CreateTimer(_ => EndWithTheLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
+        _leaseEnd = locks.Time.CreateTimer(_ => CheckLeaseExpiry(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _leaseEnd.Change(UntilNextCheck, Timeout.InfiniteTimeSpan);
         _ = HoldAsync();
         _ = AskAsync();
     }
@@ -36,7 +36,7 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
 
     private TimeSpan SinceServed => _locks.Time.GetElapsedTime(Volatile.Read(ref _served));
 
-    private TimeSpan UntilNextLook => LeaseClock.NextLook(_lease - SinceServed);
+    private TimeSpan UntilNextCheck => LeaseClock.NextCheckDelay(_lease - SinceServed);
 
     protected override async ValueTask ReleaseAsync() => await StopAsync().ConfigureAwait(false);
 
@@ -63,12 +63,12 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
             await Task.Delay(_lease / 3, _locks.Time, _ended.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_ended.IsCancellationRequested)
                 return;
-            using var patience = new CancellationTokenSource(_lease / 3, _locks.Time);
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, _ended.Token);
+            using var timeout = new CancellationTokenSource(_lease / 3, _locks.Time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _ended.Token);
             try
             {
                 await _channel.AskAsync(_locks.Time, either.Token).ConfigureAwait(false);
-                if (_locks.Time.GetElapsedTime(refreshed) > RefreshEvery)
+                if (_locks.Time.GetElapsedTime(refreshed) > RefreshInterval)
                 {
                     await _channel.RefreshAsync(either.Token).ConfigureAwait(false);
                     refreshed = _locks.Time.GetTimestamp();
@@ -83,10 +83,10 @@ internal sealed class RabbitMqLockHandle : FencedLockHandle
         }
     }
 
-    private void EndWithTheLease()
+    private void CheckLeaseExpiry()
     {
         if (IsWithinLease)
-            _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
+            _leaseEnd.Change(UntilNextCheck, Timeout.InfiniteTimeSpan);
         else
             _ = LoseAsync("the broker did not confirm within the lease that this process still holds it");
     }

@@ -68,7 +68,7 @@ internal sealed class TokenTurn(Guid me)
     }
 
     /// <summary>Restarts draining. Called when a consumer that was active in between may have received the probe or the token.</summary>
-    public TurnStep LookAgain()
+    public TurnStep RestartDraining()
     {
         if (State is not (TurnState.Draining or TurnState.Raising))
             return TurnStep.None;
@@ -82,7 +82,7 @@ internal sealed class TokenTurn(Guid me)
         if (State == TurnState.Raising)
         {
             _isConfirmed |= message.Token == Token;
-            return HoldWhenSure();
+            return HoldIfConfirmed();
         }
 
         if (State != TurnState.Held)
@@ -145,7 +145,7 @@ internal sealed class TokenTurn(Guid me)
         if (message.Sender == me && message.Token == Token)
         {
             _copies[message.Copy] = tag;
-            return isRedelivered ? LookAgain() : HoldWhenSure(); // another consumer was served in between
+            return isRedelivered ? RestartDraining() : HoldIfConfirmed(); // another consumer was served in between
         }
 
         // Its sender had lost its turn before the token arrived.
@@ -191,7 +191,7 @@ internal sealed class TokenTurn(Guid me)
         return new TurnStep { Publish = new TurnMessage(TurnMessageKind.Token, me, Token) };
     }
 
-    private TurnStep HoldWhenSure()
+    private TurnStep HoldIfConfirmed()
     {
         if (!_isConfirmed || _copies.Count == 0)
             return TurnStep.None;

@@ -12,7 +12,7 @@ internal sealed class PgServer(
     /// <summary>Counted separately from sessions, so that cancel requests are accepted when all sessions are in use.</summary>
     public const int MaxPendingLogins = 256;
 
-    private static readonly TimeSpan Farewell = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<long, Session> _sessions = [];
@@ -37,7 +37,7 @@ internal sealed class PgServer(
         catch (Exception e)
         {
             // The session's state is unknown, so it ends. The details go only to the host's log: the client may not have logged in.
-            using var timeout = new CancellationTokenSource(Farewell, time);
+            using var timeout = new CancellationTokenSource(CloseTimeout, time);
             connection.Writer.Fatal(new PgException(
                 e is OutOfMemoryException ? SqlState.OutOfMemory : SqlState.InternalError,
                 $"The server failed with {e.GetType().Name}; see the dashboard's log. Writes of this request may have committed."));
@@ -83,7 +83,7 @@ internal sealed class PgServer(
         }
         catch (PgException e)
         {
-            using var timeout = new CancellationTokenSource(Farewell, time);
+            using var timeout = new CancellationTokenSource(CloseTimeout, time);
             await using var link = end.Token.Register(timeout.Cancel);
             connection.Writer.Fatal(e);
             await connection.Writer.FlushAsync(timeout.Token);

@@ -10,7 +10,7 @@ namespace Cluster.Query;
 internal static partial class Statement
 {
     private const int MaxKnown = 128;
-    private const int LongestKnown = 8 << 10;
+    private const int MaxCachedLength = 8 << 10;
 
     /// <summary>
     /// Caches checked queries. Programs repeat a query with different parameters, and parsing takes a fifth as long as a small query.
@@ -25,7 +25,7 @@ internal static partial class Statement
     /// <exception cref="QueryException">The text is not exactly one valid query.</exception>
     public static CheckedQuery Check(DuckDBConnection database, string text)
     {
-        if (text.Length > LongestKnown)
+        if (text.Length > MaxCachedLength)
         {
             return Parse(database, text);
         }

@@ -9,8 +9,8 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     /// <summary>A transaction-local setting that identifies the transaction on the server.</summary>
     private const string Marker = "cluster.transaction";
 
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
     private State _state;
 
     private enum State
@@ -94,7 +94,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
             await connection.DisposeAsync().ConfigureAwait(false);
         }
 
-        for (var pause = ShortestPause; _state == State.Preparing; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = MinDelay; _state == State.Preparing; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try
             {
@@ -119,7 +119,7 @@ internal sealed class PostgresBranch(NpgsqlDataSource source, NpgsqlConnection c
     }
 
     /// <summary>Whether another attempt may succeed where this one failed.</summary>
-    public static bool IsWorthAnotherAttempt(Exception failure) => failure switch
+    public static bool IsRetryable(Exception failure) => failure switch
     {
         PostgresException known => known.SqlState is PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected
             or PostgresErrorCodes.ConfigurationLimitExceeded

@@ -4,7 +4,7 @@ using Npgsql;
 namespace Cluster.Transactions.Postgres;
 
 /// <summary>Adapts a branch to the participant interface.</summary>
-internal sealed class PostgresParticipant(PostgresBranch branch, int number) : IInnerParticipant
+internal sealed class PostgresParticipant(PostgresBranch branch, int number) : IBuiltInParticipant
 {
     public string Name => $"PostgreSQL {number}";
 
@@ -12,7 +12,7 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
 
     public Exception? Refusal { get; private set; }
 
-    public Exception? Obstacle { get; private set; }
+    public Exception? RefusalCause { get; private set; }
 
     public async ValueTask<TransactionVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
@@ -23,8 +23,8 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
         }
         catch (Exception failure) when (failure is NpgsqlException or InvalidOperationException)
         {
-            if (PostgresBranch.IsWorthAnotherAttempt(failure))
-                Obstacle = failure;
+            if (PostgresBranch.IsRetryable(failure))
+                RefusalCause = failure;
             else
                 Refusal = failure;
             return TransactionVote.No;
@@ -40,5 +40,5 @@ internal sealed class PostgresParticipant(PostgresBranch branch, int number) : I
     /// <summary>Always succeeds: PostgreSQL's isolation level governs the reads, and no further validation is possible.</summary>
     public ValueTask<bool> ConfirmAsync(CancellationToken cancellationToken) => ValueTask.FromResult(true);
 
-    public bool IsConflict(Exception failure) => PostgresBranch.IsWorthAnotherAttempt(failure);
+    public bool IsConflict(Exception failure) => PostgresBranch.IsRetryable(failure);
 }

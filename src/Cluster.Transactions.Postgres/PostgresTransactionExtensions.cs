@@ -56,14 +56,14 @@ public static class PostgresTransactionExtensions
                 nameof(dataSource));
         }
 
-        var others = transaction.Outer.OfType<PostgresParticipant>();
+        var others = transaction.NonGrain.OfType<PostgresParticipant>();
         if (others.FirstOrDefault(other => other.Branch.Source == dataSource) is { } known)
             return new EnlistedDatabase(known);
 
-        var cluster = await transaction.Outer.GetIdentityAsync(cancellationToken).ConfigureAwait(false);
-        var number = transaction.Outer.NextNumber();
+        var cluster = await transaction.NonGrain.GetIdentityAsync(cancellationToken).ConfigureAwait(false);
+        var number = transaction.NonGrain.NextNumber();
         var name = new PreparedName(cluster, transaction.Promise, number);
-        var branch = await PostgresBranch.BeginAsync(dataSource, name, isolation, transaction.Outer.Time, cancellationToken)
+        var branch = await PostgresBranch.BeginAsync(dataSource, name, isolation, transaction.NonGrain.Time, cancellationToken)
             .ConfigureAwait(false);
         var participant = new PostgresParticipant(branch, number);
         try

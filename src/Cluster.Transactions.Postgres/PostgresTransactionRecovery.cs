@@ -27,7 +27,7 @@ internal sealed class PostgresTransactionRecovery(
         {
             try
             {
-                await LookAsync(stoppingToken).ConfigureAwait(false);
+                await PollAsync(stoppingToken).ConfigureAwait(false);
                 isWell = true;
             }
             catch (Exception failure)
@@ -45,7 +45,7 @@ internal sealed class PostgresTransactionRecovery(
     }
 
     /// <summary>Polls once, and completes the transactions that have been prepared for too long.</summary>
-    internal async Task LookAsync(CancellationToken cancellationToken)
+    internal async Task PollAsync(CancellationToken cancellationToken)
     {
         var prefix = PreparedName.Prefix(await _identity.GetAsync(cancellationToken).ConfigureAwait(false));
         var names = await PreparedTransactions.ListAsync(source, prefix, cancellationToken).ConfigureAwait(false);
@@ -62,13 +62,13 @@ internal sealed class PostgresTransactionRecovery(
     private async Task FinishAsync(PreparedName name, string prefix, CancellationToken cancellationToken)
     {
         var reading = await _decisions.ReadAsync(name.Transaction, cancellationToken).ConfigureAwait(false);
-        var isCommitted = reading.IsKept;
-        if (reading is { IsKnown: true, IsKept: null })
+        var isCommitted = reading.IsCommitted;
+        if (reading is { IsKnown: true, IsCommitted: null })
         {
             // A decision is deleted only after all participants finish. If the branch is still prepared, there was no decision.
             if (!(await PreparedTransactions.ListAsync(source, prefix, cancellationToken).ConfigureAwait(false)).Contains(name))
                 return;
-            isCommitted = await _decisions.DecideAsync(name.Transaction, isKept: false, cancellationToken).ConfigureAwait(false);
+            isCommitted = await _decisions.DecideAsync(name.Transaction, isCommitted: false, cancellationToken).ConfigureAwait(false);
         }
 
         if (isCommitted is not { } decided)

@@ -13,7 +13,7 @@ internal sealed partial class LeaseClock : TimeProvider
     private const int MonotonicRaw = 4;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private static readonly int Clock = OperatingSystem.IsMacOS() ? MonotonicRaw : BootTime;
     private static readonly LeaseClock Instance = new();
@@ -33,7 +33,8 @@ internal sealed partial class LeaseClock : TimeProvider
     /// Returns the delay until the next expiry check, given the remaining lease time. Timers pause while the machine is suspended, so the
     /// delay is at most a second.
     /// </summary>
-    public static TimeSpan NextLook(TimeSpan left) => left <= TimeSpan.Zero ? TimeSpan.Zero : left < LookEvery ? left : LookEvery;
+    public static TimeSpan NextCheckDelay(TimeSpan left) =>
+        left <= TimeSpan.Zero ? TimeSpan.Zero : left < CheckInterval ? left : CheckInterval;
 
     public override long GetTimestamp()
     {

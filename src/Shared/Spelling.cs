@@ -3,7 +3,7 @@ namespace Cluster;
 /// <summary>Suggests corrections for a misspelled word.</summary>
 internal static class Spelling
 {
-    private const int ShortestBeginning = 4;
+    private const int MinPrefixLength = 4;
 
     /// <summary><c>Did you mean 'silo'?</c>, or nothing when no known word is near.</summary>
     public static string Question(string word, IEnumerable<string> known, int? length = null) =>
@@ -27,7 +27,7 @@ internal static class Spelling
         var near = candidates
             .Where(one => WithoutNumber(one) != WithoutNumber(word) || one.Length != word.Length)
             .Select(
-                one => (Word: one, Distance: word.Length >= ShortestBeginning && one.StartsWith(word, StringComparison.OrdinalIgnoreCase)
+                one => (Word: one, Distance: word.Length >= MinPrefixLength && one.StartsWith(word, StringComparison.OrdinalIgnoreCase)
                     ? 1
                     : Distance(word.ToLowerInvariant(), one.ToLowerInvariant())))
             .Where(one => one.Distance <= Math.Max(1, Math.Min(length ?? word.Length, one.Word.Length) / 3))

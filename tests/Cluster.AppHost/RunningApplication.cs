@@ -7,7 +7,7 @@ namespace Cluster.AppHostTests;
 /// <summary>The whole application, started once for all tests, over a data folder of its own.</summary>
 public sealed class RunningApplication : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-apphost-").FullName;
 
     public DistributedApplication Application { get; private set; } = null!;
@@ -35,7 +35,7 @@ public sealed class RunningApplication : IAsyncLifetime
     public async Task<IReadOnlyList<ResourceStatus>> UntilAsync(Func<IReadOnlyList<ResourceStatus>, bool> condition)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(MaxWait);
         IReadOnlyList<ResourceStatus> last = [];
         try
         {

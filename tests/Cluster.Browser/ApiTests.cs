@@ -73,7 +73,7 @@ public sealed class ApiTests(RunningCluster cluster)
         string said;
         if (started.StatusCode == HttpStatusCode.Accepted)
         {
-            var status = await Patience.UntilAsync(
+            var status = await Polling.UntilAsync(
                 () => cluster.Http.GetFromJsonAsync<JsonElement>(started.Headers.Location!),
                 job => job.GetProperty("isFinal").GetBoolean(),
                 "the job to end");

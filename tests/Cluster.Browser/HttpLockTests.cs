@@ -38,7 +38,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Assert.Equal(HttpStatusCode.OK, await RenewAsync(cluster.Http, next));
 
         (await PostAsync(cluster.Http, name, "break", new { reason = "a test" })).EnsureSuccessStatusCode();
-        await Patience.UntilAsync(() => RenewAsync(cluster.Http, next), status => status == HttpStatusCode.Conflict, "the break");
+        await Polling.UntilAsync(() => RenewAsync(cluster.Http, next), status => status == HttpStatusCode.Conflict, "the break");
     }
 
     [Theory]
@@ -104,7 +104,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         try
         {
             // The holder renews to the last moment, however long the silo takes to stop.
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 async () =>
                 {
                     var sent = Stopwatch.GetTimestamp();
@@ -121,11 +121,11 @@ public sealed class HttpLockTests(RunningCluster cluster)
             if (stop is not null)
             {
                 (await stop).EnsureSuccessStatusCode();
-                await Patience.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "its end");
+                await Polling.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "its end");
                 (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
             }
 
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 () => cluster.ResourceAsync(silo),
                 found => found.State == ResourceState.Running && found.ProcessId != processId,
                 "its next start");
@@ -145,7 +145,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
     /// <summary>When a .NET program gets the lock, as a timestamp.</summary>
     private static async Task<long> GrantedAtAsync(ClusterClient client, string name)
     {
-        await using var held = await client.Locks.Lock(name).AcquireAsync(Patience.Limit, Cancel);
+        await using var held = await client.Locks.Lock(name).AcquireAsync(Polling.Limit, Cancel);
         return Stopwatch.GetTimestamp();
     }
 

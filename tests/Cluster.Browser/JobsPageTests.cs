@@ -28,7 +28,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
         await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
-        await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Polling.Milliseconds });
         await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(10);
         var shown = await tab.Page.Locator(".bars li").EvaluateAllAsync<string[]>(
             "rows => rows.map(row => row.querySelector('.word').textContent + ' ' + row.querySelector('.value').textContent)");
@@ -48,10 +48,10 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
 
         await StartAsync(encoding: null);
         await Expect(tab.Page.Locator(".notice.warn"))
-            .ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Patience.Milliseconds });
+            .ToContainTextAsync($"{text} is not valid UTF-8", new() { Timeout = Polling.Milliseconds });
 
         await StartAsync("windows-1252");
-        await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("café", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("café", new() { Timeout = Polling.Milliseconds });
         await Expect(tab.Page.Locator(".notice.warn")).ToHaveCountAsync(0);
 
         async Task StartAsync(string? encoding)
@@ -99,7 +99,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start", Exact = true }).ClickAsync();
 
         await Expect(tab.Page).ToHaveURLAsync(new Regex("/jobs/(?!new)[^/]+$"));
-        await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".page-header .badge")).ToHaveTextAsync("Succeeded", new() { Timeout = Polling.Milliseconds });
         Assert.True(await tab.Page.Locator(".bars li").CountAsync() > 0);
     }
 
@@ -192,7 +192,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync("/jobs/no-such-job");
 
         await Expect(tab.Page.GetByText("The cluster has no job no-such-job"))
-            .ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
+            .ToBeVisibleAsync(new() { Timeout = Polling.Milliseconds });
     }
 
     /// <summary>Runs a word count and returns the job's ID.</summary>

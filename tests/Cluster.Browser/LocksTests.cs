@@ -232,7 +232,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         return user;
     }
 
-    private async Task UsedAsync(ProgramRun user, string name, Func<JsonElement, bool> isRight) => await Patience.UntilAsync(
+    private async Task UsedAsync(ProgramRun user, string name, Func<JsonElement, bool> isRight) => await Polling.UntilAsync(
         () =>
         {
             user.ThrowIfEnded();

@@ -40,7 +40,7 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
     [Fact]
     public async Task Health_WithNoClusterToBeFound_BecomesDegraded_SinceTheDashboardServes()
     {
-        var answer = await Patience.UntilAsync(
+        var answer = await Polling.UntilAsync(
             () => dashboard.Http.GetAsync("/health", Cancel), answer => answer.StatusCode == HttpStatusCode.OK,
                 "the dashboard to give up waiting");
 

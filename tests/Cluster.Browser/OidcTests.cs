@@ -90,7 +90,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         Assert.Contains(cause, await answer.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
 
         Assert.Contains("has no role", await provider.SignInAsync(user), StringComparison.Ordinal);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             () => Task.FromResult(provider.Dashboard.Log), log => log.Contains(cause, StringComparison.Ordinal), cause);
     }
 

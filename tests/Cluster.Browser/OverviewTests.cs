@@ -118,7 +118,7 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
         foreach (var silo in silos)
         {
             var settled = new Uri(new Uri(silo.Endpoints.First(url => url.StartsWith("http", StringComparison.Ordinal))), "/settled");
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 () => own.Http.GetAsync(settled, Cancel), answer => answer.IsSuccessStatusCode, $"{silo.Name} to settle");
         }
 
@@ -128,7 +128,7 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
 
         foreach (var path in (string[])["api/health", "health"])
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 () => own.Http.GetFromJsonAsync<JsonElement>(path, Cancel),
                 health => health.GetProperty("status").GetString() == "Degraded"
                     && health.GetRawText().Contains("The registers on silo-2, silo-3 are gone", StringComparison.Ordinal),

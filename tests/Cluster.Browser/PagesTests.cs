@@ -183,7 +183,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         });
         await tab.Page.GotoAsync(path);
 
-        await Expect(tab.Page.GetByText(shows).First).ToBeVisibleAsync(new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.GetByText(shows).First).ToBeVisibleAsync(new() { Timeout = Polling.Milliseconds });
         shown.SetResult();
         await tab.ShootAsync(path.Trim('/'), fullPage: false);
         await Expect(tab.Page.Locator("body.dark-mode")).ToHaveCountAsync(0);

@@ -25,7 +25,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
         foreach (var target in (string[])[.. await SilosAsync(), cluster.Http.BaseAddress!.Authority])
         {
             // The first scrape has only what is observed; counters and histograms follow.
-            var metrics = await Patience.UntilAsync(
+            var metrics = await Polling.UntilAsync(
                 () => cluster.Http.GetStringAsync($"http://{target}/metrics", Cancel),
                 text => text.Contains("http_server_request_duration_seconds_bucket", StringComparison.Ordinal),
                 "a second scrape");
@@ -62,7 +62,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
         string[] queries = ["sum(up) == 4", "count(cluster_locks_held) == 3", "orleans_catalog_activations", .. selectors];
         foreach (var query in queries)
         {
-            await Patience.UntilAsync(
+            await Polling.UntilAsync(
                 () =>
                 {
                     prometheus.ThrowIfEnded();

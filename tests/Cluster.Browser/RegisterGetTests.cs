@@ -34,7 +34,7 @@ public sealed class RegisterGetTests(RunningCluster cluster)
         }
 
         // Repeated, because the command gives a dashboard only a second.
-        var output = await Patience.UntilAsync(
+        var output = await Polling.UntilAsync(
             async () =>
             {
                 await using var get = ProgramRun.Start(Repository.Cli, cluster.Folder, ["register", "get", name, "--json", "--data", data]);

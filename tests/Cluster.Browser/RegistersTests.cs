@@ -271,7 +271,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         await tab.ShootBothWidthsAsync("drill");
     }
 
-    private Task<JsonElement> AgreeAsync(string url, int count) => Patience.UntilAsync(
+    private Task<JsonElement> AgreeAsync(string url, int count) => Polling.UntilAsync(
         () => cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel),
         listed => listed.GetArrayLength() == count && listed.EnumerateArray().All(register => register.GetProperty("agrees").GetBoolean()),
         "all replicas to agree");

@@ -60,12 +60,12 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Log" })).ToHaveCountAsync(0);
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Add a silo" }).ClickAsync();
-        await Expect(Row(tab, "silo-4")).ToContainTextAsync("Running", new() { Timeout = Patience.Milliseconds });
+        await Expect(Row(tab, "silo-4")).ToContainTextAsync("Running", new() { Timeout = Polling.Milliseconds });
         await cluster.HealthyAsync(silos: 4);
         await tab.ShootAsync("resources-scaled");
 
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Remove a silo" }).ClickAsync();
-        await Expect(Row(tab, "silo-4")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
+        await Expect(Row(tab, "silo-4")).ToHaveCountAsync(0, new() { Timeout = Polling.Milliseconds });
         // A drained silo is not reported as a problem.
         await cluster.HealthyAsync(silos: 3);
     }
@@ -84,10 +84,10 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
             process.Kill();
         }
 
-        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("silo-2", new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("silo-2", new() { Timeout = Polling.Milliseconds });
         await tab.ShootAsync("silo-killed");
         await cluster.HealthyAsync();
-        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Patience.Milliseconds });
+        await Expect(tab.Page.Locator(".banner")).ToHaveCountAsync(0, new() { Timeout = Polling.Milliseconds });
         Assert.True((await cluster.ResourceAsync("silo-2")).Restarts > silo.Restarts);
     }
 
@@ -102,11 +102,11 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         ResourceStatus silo;
         do
         {
-            silo = await Patience.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId is not null, "silo-2 to start");
+            silo = await Polling.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId is not null, "silo-2 to start");
             Assert.InRange(silo.ProcessId!.Value, 1, int.MaxValue);
             using var process = Process.GetProcessById(silo.ProcessId.Value);
             process.Kill();
-            silo = await Patience.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId != process.Id, "silo-2 to end");
+            silo = await Polling.UntilAsync(() => cluster.ResourceAsync("silo-2"), now => now.ProcessId != process.Id, "silo-2 to end");
         }
         while (silo.Reason?.EndsWith("after 30 s", StringComparison.Ordinal) != true);
 

@@ -24,10 +24,10 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         var id = $"Away-{Guid.NewGuid():N}";
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync($"/sagas?search={id}");
-        await Patience.UntilAsync(RecentSearchesAsync, searches => searches > 0, "the page to look for sagas");
+        await Polling.UntilAsync(RecentSearchesAsync, searches => searches > 0, "the page to look for sagas");
 
         await tab.GoOfflineAsync();
-        await Patience.UntilAsync(RecentSearchesAsync, searches => searches == 0, "the page to stop looking");
+        await Polling.UntilAsync(RecentSearchesAsync, searches => searches == 0, "the page to stop looking");
         using (var started = await cluster.Http.PostAsJsonAsync(
             "api/sagas", new { kind = "TripSaga", id, state = new { traveller = "Ada", destination = "Rome", budget = 1000 } }, Cancel))
         {
@@ -250,7 +250,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
     }
 
     /// <summary>The page asks for its style sheet only when it draws the saga.</summary>
-    private static async Task StylesAreLoadedAsync(Tab tab) => await Patience.UntilAsync(
+    private static async Task StylesAreLoadedAsync(Tab tab) => await Polling.UntilAsync(
         () => tab.Page.EvaluateAsync<bool>("() => !!document.querySelector('link[rel=stylesheet][href*=sagas]')?.sheet"),
         isLoaded => isLoaded,
         "the styles of sagas");

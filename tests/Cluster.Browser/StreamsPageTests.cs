@@ -108,7 +108,7 @@ public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
         var stream = await called.CountByKey().ToView("rests")
             .And(called.Concat(numbers).To(new JsonOutput<long>(Path.Combine(cluster.Folder, "graph.json"))))
             .WithDeadLetters(new JsonOutput<DeadLetter>(Path.Combine(cluster.Folder, "dead.json"))).StartAsync("page.graph", Cancel);
-        await Patience.UntilAsync(() => stream.GetStatusAsync(Cancel), status => status.Events == 1200, "all numbers");
+        await Polling.UntilAsync(() => stream.GetStatusAsync(Cancel), status => status.Events == 1200, "all numbers");
         await stream.PushAsync([-1L], cancellationToken: Cancel);
 
         await using var tab = await chromium.OpenAsync(cluster.Url);

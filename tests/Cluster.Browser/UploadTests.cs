@@ -13,7 +13,7 @@ public sealed class UploadTests(LoneDashboard dashboard) : IClassFixture<LoneDas
         request.Headers.ExpectContinue = true;
 
         // By default a client sends the file after one second without an answer.
-        using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Patience.Limit };
+        using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Polling.Limit };
         using var http = new HttpClient(handler) { BaseAddress = dashboard.Http.BaseAddress };
         using var answer = await http.SendAsync(request, TestContext.Current.CancellationToken);
 

@@ -11,7 +11,7 @@ namespace Cluster.Load;
 /// </summary>
 internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions options) : BackgroundService
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -67,7 +67,7 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
     {
         try
         {
-            return await locks.CreateLock(name).TryAcquireAsync(Patience, stopping);
+            return await locks.CreateLock(name).TryAcquireAsync(MaxWait, stopping);
         }
         catch (ClusterUnreachableException)
         {

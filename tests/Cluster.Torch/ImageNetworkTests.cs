@@ -85,7 +85,7 @@ public sealed class ImageNetworkTests : IAsyncLifetime
     {
         await using var cluster = await Networks.StartAsync(silos, losesASilo: killsDriver is not null);
         var killing = killsDriver is null ? Task.CompletedTask : null;
-        var model = await Network.FitAsync(await ReadAsync(cluster), "label", new Told(now =>
+        var model = await Network.FitAsync(await ReadAsync(cluster), "label", new SynchronousProgress(now =>
         {
             if (now.Round >= 15)
                 killing ??= cluster.Silos.KillSiloAsync(cluster.Silos.Silos.First(silo => silo == cluster.Driver == killsDriver), Token);

@@ -116,7 +116,7 @@ public sealed class NeuralNetTests : IDisposable
         var expected = await HashAsync(await options.FitAsync(table, "target", null, Token));
         var (rounds, killing) = (new List<int>(), Task.CompletedTask);
 
-        var model = await options.FitAsync(table, "target", new Told(now =>
+        var model = await options.FitAsync(table, "target", new SynchronousProgress(now =>
         {
             if (rounds.Count == 0 && now.Round < 20)
                 return;

@@ -65,9 +65,9 @@ internal sealed class LearningCluster : IAsyncDisposable
 }
 
 /// <summary>Reports progress at once, on the caller's thread.</summary>
-internal sealed class Told(Action<TrainingProgress> tell) : IProgress<TrainingProgress>
+internal sealed class SynchronousProgress(Action<TrainingProgress> report) : IProgress<TrainingProgress>
 {
-    public void Report(TrainingProgress value) => tell(value);
+    public void Report(TrainingProgress value) => report(value);
 }
 
 /// <summary>Two silos that several tests share.</summary>

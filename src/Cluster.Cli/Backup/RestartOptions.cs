@@ -16,7 +16,7 @@ internal sealed class RestartOptions
         Description = "How long to wait for the restart. On timeout, the exit code is 4 and the restart continues.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 600,
-        CustomParser = WholeNumber.InRange("--timeout", 1, 86_400),
+        CustomParser = IntegerParser.InRange("--timeout", 1, 86_400),
     };
 
     private readonly Option<long> _tokensAbove = new("--tokens-above")
@@ -56,7 +56,7 @@ internal sealed class RestartOptions
         var seconds = context.Arguments.GetValue(_timeout);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds), context.Terminal.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        var told = "No silo has responded yet.";
+        var lastStatus = "No silo has responded yet.";
         try
         {
             while (true)
@@ -68,8 +68,8 @@ internal sealed class RestartOptions
                         return true;
                     case { Stage: RestoreStage.Abandoned } abandoned:
                         throw new CommandFailedException(ExitCode.Failed, $"The new state did not take effect. {abandoned.Reason}");
-                    case { Reason: { } reason } when reason != told:
-                        context.WriteNote(told = reason);
+                    case { Reason: { } reason } when reason != lastStatus:
+                        context.WriteNote(lastStatus = reason);
                         break;
                 }
             }
@@ -79,7 +79,7 @@ internal sealed class RestartOptions
             throw cancellationToken.IsCancellationRequested
                 ? new CommandFailedException(ExitCode.Cancelled, "Stopped waiting. The silos will still restart with the new state.")
                 : new CommandFailedException(
-                    ExitCode.Unknown, $"Timed out after {seconds} s; the restart continues. {told} See 'cluster logs silo'.");
+                    ExitCode.Unknown, $"Timed out after {seconds} s; the restart continues. {lastStatus} See 'cluster logs silo'.");
         }
     }
 

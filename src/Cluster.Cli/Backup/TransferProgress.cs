@@ -5,13 +5,13 @@ internal sealed class TransferProgress(CommandContext context, string verb) : IP
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    private long _toldAt = context.Terminal.Time.GetTimestamp();
+    private long _reportedAt = context.Terminal.Time.GetTimestamp();
 
     public void Report(long value)
     {
-        if (context.Terminal.Time.GetElapsedTime(_toldAt) >= ReportInterval)
+        if (context.Terminal.Time.GetElapsedTime(_reportedAt) >= ReportInterval)
         {
-            _toldAt = context.Terminal.Time.GetTimestamp();
+            _reportedAt = context.Terminal.Time.GetTimestamp();
             context.WriteNote($"{ByteSize.Format(value)} {verb}");
         }
     }

@@ -27,7 +27,7 @@ internal sealed class CertificatesCommand : CliCommand
         Description = "How long the certificates are valid, 1 to 3650 days.",
         HelpName = "N",
         DefaultValueFactory = _ => DefaultDays,
-        CustomParser = WholeNumber.InRange("--days", 1, 3650),
+        CustomParser = IntegerParser.InRange("--days", 1, 3650),
     };
 
     public CertificatesCommand()

@@ -27,7 +27,7 @@ internal abstract class AlgorithmCommand<T> : CliCommand
         Description = "How many rows to print.",
         HelpName = "N",
         DefaultValueFactory = _ => 10,
-        CustomParser = WholeNumber.InRange("--top", 0, 100_000),
+        CustomParser = IntegerParser.InRange("--top", 0, 100_000),
     };
 
     private readonly Option<string?> _out = new("--out", "--output")

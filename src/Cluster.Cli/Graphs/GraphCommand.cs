@@ -38,7 +38,7 @@ internal sealed class PageRankCommand : AlgorithmCommand<double>
     {
         Description = "The exact number of rounds. Default: until the ranks converge.",
         HelpName = "N",
-        CustomParser = WholeNumber.OptionalInRange("--rounds", 1, int.MaxValue),
+        CustomParser = IntegerParser.OptionalInRange("--rounds", 1, int.MaxValue),
     };
 
     public PageRankCommand() : base("pagerank", "Ranks the vertices by PageRank.", "VERTEX", "RANK")

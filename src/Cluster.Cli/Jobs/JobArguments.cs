@@ -27,7 +27,7 @@ internal sealed class JobArguments
         Description = "How many top entries to show, 0 to 10000.",
         HelpName = "N",
         DefaultValueFactory = _ => 10,
-        CustomParser = WholeNumber.InRange("--top", 0, 10_000),
+        CustomParser = IntegerParser.InRange("--top", 0, 10_000),
     };
 
     private readonly Option<string?> _out = new("--out", "-o")
@@ -52,7 +52,7 @@ internal sealed class JobArguments
     {
         Description = "The number of reduce partitions, 1 to 1024. Default: two per silo.",
         HelpName = "N",
-        CustomParser = WholeNumber.OptionalInRange("--partitions", 1, 1024),
+        CustomParser = IntegerParser.OptionalInRange("--partitions", 1, 1024),
     };
 
     public JobArguments()

@@ -14,7 +14,7 @@ internal sealed class JobsCommand : CliCommand
         Description = "The maximum number of jobs to list, 1 to 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 20,
-        CustomParser = WholeNumber.InRange("--limit", 1, 1000),
+        CustomParser = IntegerParser.InRange("--limit", 1, 1000),
     };
 
     public JobsCommand() : base("jobs", "Lists recent jobs, newest first.")

@@ -38,7 +38,7 @@ internal sealed class FitCommand : CliCommand
     {
         Description = "Also cross-validate on the training rows, in this many folds. Default for auto: 5.",
         HelpName = "N",
-        CustomParser = WholeNumber.InRange("--folds", 2, 100),
+        CustomParser = IntegerParser.InRange("--folds", 2, 100),
     };
 
     private readonly Option<bool> _stratify = new("--stratify")
@@ -59,7 +59,7 @@ internal sealed class FitCommand : CliCommand
         Description = "The random seed. The same seed gives the same test rows and the same trees as in scikit-learn.",
         HelpName = "N",
         DefaultValueFactory = _ => 0,
-        CustomParser = WholeNumber.InRange("--random-state", 0, int.MaxValue),
+        CustomParser = IntegerParser.InRange("--random-state", 0, int.MaxValue),
     };
 
     public FitCommand() : base("fit", "Trains a model on a table and scores it on held-out rows.")

@@ -22,11 +22,11 @@ internal static class FitProgress
         if (terminal.IsErrorInteractive)
         {
             return await terminal.ErrorConsole().Status()
-                .StartAsync(title, status => fit(new Told(now => status.Status = $"{title}: {Markup.Escape(Text(now))}")));
+                .StartAsync(title, status => fit(new SynchronousProgress(now => status.Status = $"{title}: {Markup.Escape(Text(now))}")));
         }
 
         var step = "";
-        return await fit(new Told(now =>
+        return await fit(new SynchronousProgress(now =>
         {
             // A count after the comma, as in "boosting, 7 of 100", does not begin another step.
             var name = now.Step.Split(',')[0];
@@ -41,8 +41,8 @@ internal static class FitProgress
     private static string Text(TrainingProgress progress) => $"{progress.Step}, round {progress.Round}";
 
     /// <summary>Reports synchronously and in order, unlike <see cref="Progress{T}"/>.</summary>
-    private sealed class Told(Action<TrainingProgress> tell) : IProgress<TrainingProgress>
+    private sealed class SynchronousProgress(Action<TrainingProgress> report) : IProgress<TrainingProgress>
     {
-        public void Report(TrainingProgress value) => tell(value);
+        public void Report(TrainingProgress value) => report(value);
     }
 }

@@ -57,7 +57,7 @@ internal sealed class KMeansCommand : UnsupervisedCommand
         Description = "The number of clusters.",
         HelpName = "N",
         DefaultValueFactory = _ => new KMeans().NClusters,
-        CustomParser = WholeNumber.InRange("--clusters", 1, 1000),
+        CustomParser = IntegerParser.InRange("--clusters", 1, 1000),
     };
 
     private readonly Option<int> _randomState = new("--random-state")
@@ -65,7 +65,7 @@ internal sealed class KMeansCommand : UnsupervisedCommand
         Description = "The random seed. The same seed gives the same clusters as in scikit-learn.",
         HelpName = "N",
         DefaultValueFactory = _ => 0,
-        CustomParser = WholeNumber.InRange("--random-state", 0, int.MaxValue),
+        CustomParser = IntegerParser.InRange("--random-state", 0, int.MaxValue),
     };
 
     public KMeansCommand() : base("kmeans", "Groups the rows of a table into clusters.", "NInit=10, MaxIter=1000")

@@ -12,7 +12,7 @@ internal sealed class GuardedProcess : IDisposable
 {
     private const int NotFound = 2;
     private const string Mark = "CLUSTER_LOCK_RUN";
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Process _process;
     private readonly string _mark;
@@ -103,7 +103,7 @@ internal sealed class GuardedProcess : IDisposable
             var asked = Stopwatch.GetTimestamp();
             while (Running().Any() && Stopwatch.GetElapsedTime(asked) < killAfter)
             {
-                await Task.Delay(LookAgainAfter);
+                await Task.Delay(PollInterval);
             }
         }
 

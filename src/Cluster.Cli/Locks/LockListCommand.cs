@@ -22,7 +22,7 @@ internal sealed class LockListCommand : CliCommand
         Description = "The maximum number of locks to list, 1 to 100000. Default: 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 1000,
-        CustomParser = WholeNumber.InRange("--limit", 1, 100_000),
+        CustomParser = IntegerParser.InRange("--limit", 1, 100_000),
     };
 
     public LockListCommand() : base("list", "Lists the locks and semaphores in use, sorted by name.")

@@ -5,16 +5,16 @@ namespace Cluster.Cli.Locks;
 /// <summary>The name of a lock or semaphore on the command line.</summary>
 internal sealed class LockNameArgument : Argument<string>
 {
-    private const int LongestName = 512;
+    private const int MaxNameLength = 512;
 
     public LockNameArgument() : base("NAME")
     {
-        Description = $"The name of the lock, 1 to {LongestName} characters.";
+        Description = $"The name of the lock, 1 to {MaxNameLength} characters.";
         Validators.Add(result =>
         {
-            if (result.Tokens is [var name] && name.Value.Length is 0 or > LongestName)
+            if (result.Tokens is [var name] && name.Value.Length is 0 or > MaxNameLength)
             {
-                result.AddError($"NAME must be 1 to {LongestName} characters long, but has {name.Value.Length}.");
+                result.AddError($"NAME must be 1 to {MaxNameLength} characters long, but has {name.Value.Length}.");
             }
         });
     }

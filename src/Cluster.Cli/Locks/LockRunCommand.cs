@@ -23,7 +23,7 @@ internal sealed class LockRunCommand : CliCommand
     {
         Description = "How long to wait for the lock, 0 to 86400; 0 acquires it only if it is free. Default: no limit.",
         HelpName = "SECONDS",
-        CustomParser = WholeNumber.OptionalInRange("--timeout", 0, 86_400),
+        CustomParser = IntegerParser.OptionalInRange("--timeout", 0, 86_400),
     };
 
     private readonly Option<bool> _shared = new("--shared") { Description = "Acquire a shared (read) lock instead of an exclusive one." };
@@ -32,14 +32,14 @@ internal sealed class LockRunCommand : CliCommand
     {
         Description = "Treat NAME as a semaphore with N permits in total. All its users must specify the same N.",
         HelpName = "N",
-        CustomParser = WholeNumber.OptionalInRange("--limit", 1, 1_000_000),
+        CustomParser = IntegerParser.OptionalInRange("--limit", 1, 1_000_000),
     };
 
     private readonly Option<int?> _permits = new("--permits")
     {
         Description = "How many of the semaphore's permits to acquire. Default: 1.",
         HelpName = "N",
-        CustomParser = WholeNumber.OptionalInRange("--permits", 1, 1_000_000),
+        CustomParser = IntegerParser.OptionalInRange("--permits", 1, 1_000_000),
     };
 
     private readonly Option<int> _killAfter = new("--kill-after")
@@ -47,7 +47,7 @@ internal sealed class LockRunCommand : CliCommand
         Description = "The time between SIGTERM and SIGKILL for a COMMAND that has lost its lock, 0 to 3600. Default: 5.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 5,
-        CustomParser = WholeNumber.InRange("--kill-after", 0, 3600),
+        CustomParser = IntegerParser.InRange("--kill-after", 0, 3600),
     };
 
     public LockRunCommand() : base("run", "Runs a command under a lock, and stops it if the lock is lost.")

@@ -16,21 +16,21 @@ internal sealed class RegisterAdviseCommand : CliCommand
         Description = "How many milliseconds a read may lag behind an acknowledged write; 0 allows no stale reads.",
         HelpName = "MILLISECONDS",
         Required = true,
-        CustomParser = WholeNumber.InRange("--staleness", 0, MaxMilliseconds),
+        CustomParser = IntegerParser.InRange("--staleness", 0, MaxMilliseconds),
     };
 
     private readonly Option<int?> _read = new("--read-latency")
     {
         Description = "How many milliseconds a read may take. Default: no limit.",
         HelpName = "MILLISECONDS",
-        CustomParser = WholeNumber.OptionalInRange("--read-latency", 1, MaxMilliseconds),
+        CustomParser = IntegerParser.OptionalInRange("--read-latency", 1, MaxMilliseconds),
     };
 
     private readonly Option<int?> _write = new("--write-latency")
     {
         Description = "How many milliseconds a write may take. Default: no limit.",
         HelpName = "MILLISECONDS",
-        CustomParser = WholeNumber.OptionalInRange("--write-latency", 1, MaxMilliseconds),
+        CustomParser = IntegerParser.OptionalInRange("--write-latency", 1, MaxMilliseconds),
     };
 
     private readonly Option<bool> _mayLose = new("--may-lose-writes")

@@ -17,7 +17,7 @@ internal sealed class RegisterHoldCommand : CliCommand
     {
         Description = "How long the register survives if this process is killed, 1 to 3600. Default: 10.",
         HelpName = "SECONDS",
-        CustomParser = WholeNumber.OptionalInRange("--lease", 1, 3600),
+        CustomParser = IntegerParser.OptionalInRange("--lease", 1, 3600),
     };
 
     public RegisterHoldCommand()

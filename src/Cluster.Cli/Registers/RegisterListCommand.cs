@@ -22,7 +22,7 @@ internal sealed class RegisterListCommand : CliCommand
         Description = "The maximum number of registers to list, 1 to 100000. Default: 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 1000,
-        CustomParser = WholeNumber.InRange("--limit", 1, 100_000),
+        CustomParser = IntegerParser.InRange("--limit", 1, 100_000),
     };
 
     public RegisterListCommand() : base("list", "Lists the registers, sorted by name, with the silos that hold them.")

@@ -15,7 +15,7 @@ internal sealed class RegisterSetCommand : CliCommand
     {
         Description = "The number of seconds until the value expires. Default: never.",
         HelpName = "SECONDS",
-        CustomParser = WholeNumber.OptionalInRange("--ttl", 1, 1_000_000_000),
+        CustomParser = IntegerParser.OptionalInRange("--ttl", 1, 1_000_000_000),
     };
 
     public RegisterSetCommand() : base("set", "Writes a string to a register, replacing its value.")

@@ -55,7 +55,7 @@ internal sealed class RegisterShowCommand : CliCommand
         {
             table.AddRow(
                 new Text(replica.Silo),
-                new Text(RegisterText.Standing(replica)),
+                new Text(RegisterText.State(replica)),
                 new Text(RegisterText.Version(replica.Version)),
                 new Text(RegisterText.Version(replica.StrongVersion)),
                 new Text(replica.Since is { } since ? Duration.Format(since) : "-"),

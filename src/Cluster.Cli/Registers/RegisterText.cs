@@ -64,7 +64,7 @@ internal static class RegisterText
         };
     }
 
-    public static string Standing(RegisterReplicaStatus replica) => replica switch
+    public static string State(RegisterReplicaStatus replica) => replica switch
     {
         { IsReachable: false } => "not reached",
         { Votes: false } => "catching up",

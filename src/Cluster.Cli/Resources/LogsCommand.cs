@@ -16,7 +16,7 @@ internal sealed class LogsCommand : CliCommand
         Description = "How many lines to show from the end of the log.",
         HelpName = "N",
         DefaultValueFactory = _ => 200,
-        CustomParser = WholeNumber.InRange("--tail", 0, 1_000_000),
+        CustomParser = IntegerParser.InRange("--tail", 0, 1_000_000),
     };
 
     public LogsCommand() : base("logs", "Shows the log of a resource or of a group.")

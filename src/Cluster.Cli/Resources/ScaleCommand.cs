@@ -11,7 +11,7 @@ internal sealed class ScaleCommand : CliCommand
     private readonly Argument<int> _count = new("N")
     {
         Description = "The desired number of replicas.",
-        CustomParser = WholeNumber.InRange("N", 0, 1000),
+        CustomParser = IntegerParser.InRange("N", 0, 1000),
     };
 
     private readonly WaitOptions _wait = new();

@@ -12,7 +12,7 @@ internal sealed class WaitOptions
         Description = "How long to wait. On timeout, the exit code is 4 and the operation continues.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => ResourceWatch.DefaultTimeoutSeconds,
-        CustomParser = WholeNumber.InRange("--timeout", 1, 86_400),
+        CustomParser = IntegerParser.InRange("--timeout", 1, 86_400),
     };
 
     public void AddTo(Command command, bool noWait = true)

@@ -14,7 +14,7 @@ internal sealed class SagaListCommand : CliCommand
         Description = "The maximum number of sagas to list, 1 to 1000.",
         HelpName = "N",
         DefaultValueFactory = _ => 20,
-        CustomParser = WholeNumber.InRange("--limit", 1, 1000),
+        CustomParser = IntegerParser.InRange("--limit", 1, 1000),
     };
 
     private readonly Option<bool> _attention = new("--attention") { Description = "Only sagas that need an operator's attention." };

@@ -17,7 +17,7 @@ internal sealed class SagaWatchCommand : CliCommand
     {
         await using var connection = await context.ConnectAsync(cancellationToken);
         var state = SagaState.Running;
-        Dictionary<string, SagaStepState> told = [];
+        Dictionary<string, SagaStepState> reported = [];
         await foreach (var saga in connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id)).WatchAsync(cancellationToken))
         {
             state = saga.State;
@@ -27,9 +27,9 @@ internal sealed class SagaWatchCommand : CliCommand
                 continue;
             }
 
-            foreach (var step in saga.Steps.Where(step => told.GetValueOrDefault(step.Name) != step.State))
+            foreach (var step in saga.Steps.Where(step => reported.GetValueOrDefault(step.Name) != step.State))
             {
-                told[step.Name] = step.State;
+                reported[step.Name] = step.State;
                 var detail = step.Error ?? SagaText.Wait(step);
                 context.WriteLine($"{step.Name}: {step.State.ToString().ToLowerInvariant()}{(detail is null ? "" : $" ({detail})")}");
             }

@@ -32,7 +32,7 @@ internal sealed class SqlCommand : CliCommand
     {
         Description = $"The maximum number of rows to write. Default: {ShownRows} in a table, all with --csv and --json.",
         HelpName = "ROWS",
-        CustomParser = WholeNumber.OptionalInRange("--limit", 1, int.MaxValue),
+        CustomParser = IntegerParser.OptionalInRange("--limit", 1, int.MaxValue),
     };
 
     private readonly Option<bool> _plan = new("--plan")
@@ -68,7 +68,7 @@ internal sealed class SqlCommand : CliCommand
 
     /// <summary>At the prompt Ctrl+C cancels a query and not the command.</summary>
     public override TimeSpan? TerminationTimeoutOf(CommandContext context) =>
-        context.Arguments.GetValue(_query) is null && context.Terminal.HasPerson ? null : TerminationTimeout;
+        context.Arguments.GetValue(_query) is null && context.Terminal.CanPrompt ? null : TerminationTimeout;
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
@@ -91,7 +91,7 @@ internal sealed class SqlCommand : CliCommand
         var session = new SqlSession(context.Terminal, async (query, token) =>
         {
             var table = await RunAsync(context, connection.Client, query, token);
-            if (table is not null && context.Terminal.HasPerson)
+            if (table is not null && context.Terminal.CanPrompt)
             {
                 context.WriteNote(string.Create(CultureInfo.InvariantCulture,
                     $"{table.Rows.Count:N0} {(table.Rows.Count == 1 ? "row" : "rows")} in "
@@ -99,7 +99,7 @@ internal sealed class SqlCommand : CliCommand
             }
         });
         await (text is not null ? RunAsync(context, connection.Client, text, cancellationToken)
-            : context.Terminal.HasPerson ? session.RunPromptAsync()
+            : context.Terminal.CanPrompt ? session.RunPromptAsync()
             : session.RunInputAsync(cancellationToken));
         return ExitCode.Ok;
     }

@@ -36,7 +36,7 @@ internal sealed class TransactionListCommand : CliCommand
         Description = "The maximum number of attempts to list, 1 to 10000. Default: 50.",
         HelpName = "N",
         DefaultValueFactory = _ => 50,
-        CustomParser = WholeNumber.InRange("--limit", 1, 10_000),
+        CustomParser = IntegerParser.InRange("--limit", 1, 10_000),
     };
 
     public TransactionListCommand()

@@ -13,7 +13,7 @@ internal sealed class TransactionResolveCommand : CliCommand
         Description = "How many seconds to wait for the outcome, 1 to 600. Default: 10.",
         HelpName = "SECONDS",
         DefaultValueFactory = _ => 10,
-        CustomParser = WholeNumber.InRange("--timeout", 1, 600),
+        CustomParser = IntegerParser.InRange("--timeout", 1, 600),
     };
 
     public TransactionResolveCommand()
@@ -31,9 +31,9 @@ internal sealed class TransactionResolveCommand : CliCommand
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var name = context.Arguments.GetRequiredValue(_name);
-        var patience = TimeSpan.FromSeconds(context.Arguments.GetValue(_timeout));
+        var timeout = TimeSpan.FromSeconds(context.Arguments.GetValue(_timeout));
         await using var connection = await context.ConnectAsync(cancellationToken);
-        var status = await connection.Client.Transactions.FinishAsync(name, patience, cancellationToken)
+        var status = await connection.Client.Transactions.FinishAsync(name, timeout, cancellationToken)
             ?? throw TransactionShowCommand.NotRemembered(name);
         if (status.State == TransactionState.Active)
         {
@@ -45,7 +45,7 @@ internal sealed class TransactionResolveCommand : CliCommand
         {
             throw new CommandFailedException(
                 ExitCode.Failed,
-                $"Transaction {name} is still undecided after {patience.TotalSeconds:0} s. "
+                $"Transaction {name} is still undecided after {timeout.TotalSeconds:0} s. "
                 + "It will be decided as soon as a majority of silos is reachable. See 'cluster status'.");
         }
 

@@ -7,7 +7,7 @@ namespace Cluster.Cli.Up;
 /// <summary>Declares the AppHost's options for <c>--help</c> and completion. Other options are passed through unchanged.</summary>
 internal sealed class UpArguments
 {
-    private static readonly Func<ArgumentResult, int?> Number = WholeNumber.OptionalInRange("--silos", 1, 32);
+    private static readonly Func<ArgumentResult, int?> Number = IntegerParser.OptionalInRange("--silos", 1, 32);
 
     private readonly Option<string?> _silos = new("--silos")
     {
@@ -24,14 +24,14 @@ internal sealed class UpArguments
     {
         Description = "The dashboard's port. Default: a free one.",
         HelpName = "PORT",
-        CustomParser = WholeNumber.OptionalInRange("--port", 1, 65_535),
+        CustomParser = IntegerParser.OptionalInRange("--port", 1, 65_535),
     };
 
     private readonly Option<int?> _sqlPort = new("--sql-port")
     {
         Description = "The port for PostgreSQL clients such as psql. Default: off.",
         HelpName = "PORT",
-        CustomParser = WholeNumber.OptionalInRange("--sql-port", 1, 65_535),
+        CustomParser = IntegerParser.OptionalInRange("--sql-port", 1, 65_535),
     };
 
     private readonly Option<bool> _noTour = new("--no-tour") { Description = "Do not start the tour." };

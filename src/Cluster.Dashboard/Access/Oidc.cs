@@ -22,7 +22,7 @@ internal static partial class Oidc
     private const string EntraVersion = "With Microsoft Entra, set requestedAccessTokenVersion to 2 in the API's app registration.";
 
     /// <summary>Roles are not refreshed from the provider, so a revoked role can last this long.</summary>
-    private static readonly TimeSpan SignInLasts = TimeSpan.FromHours(8);
+    private static readonly TimeSpan SignInLifetime = TimeSpan.FromHours(8);
 
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
 
@@ -144,7 +144,7 @@ internal static partial class Oidc
         {
             var services = ticket.HttpContext.RequestServices;
             ticket.Principal = services.GetRequiredService<AccessUsers>().OfProvider(ticket.Principal!, AccessScheme.Cookie);
-            ticket.Properties!.ExpiresUtc = services.GetRequiredService<TimeProvider>().GetUtcNow() + SignInLasts;
+            ticket.Properties!.ExpiresUtc = services.GetRequiredService<TimeProvider>().GetUtcNow() + SignInLifetime;
             (ticket.Properties.IsPersistent, ticket.Properties.AllowRefresh) = (true, false);
             if (!ticket.Principal.IsInRole(AccessRoles.Viewer))
             {

@@ -23,7 +23,7 @@ public abstract class FindingComponent<T> : FilteredComponent
     internal Reading<T> Found { get; private set; } = new(null, null, null);
 
     /// <summary>The search criteria, or null if the shared reading is sufficient.</summary>
-    protected abstract object? Sought { get; }
+    protected abstract object? Criteria { get; }
 
     /// <summary>Runs the search.</summary>
     protected abstract Task<T> FindAsync(CancellationToken cancellationToken);
@@ -31,7 +31,7 @@ public abstract class FindingComponent<T> : FilteredComponent
     protected override void OnParametersSet()
     {
         _changed.TrySetResult();
-        if (Sought is null)
+        if (Criteria is null)
         {
             Found = new(null, null, null);
         }
@@ -58,10 +58,10 @@ public abstract class FindingComponent<T> : FilteredComponent
         while (!ended.IsCancellationRequested)
         {
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            if (Sought is { } sought)
+            if (Criteria is { } sought)
             {
                 var found = await ReadAsync(sought, ended);
-                if (ended.IsCancellationRequested || !sought.Equals(Sought))
+                if (ended.IsCancellationRequested || !sought.Equals(Criteria))
                 {
                     continue;
                 }

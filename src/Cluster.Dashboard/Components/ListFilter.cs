@@ -9,7 +9,7 @@ namespace Cluster.Dashboard.Components;
 /// <param name="Since">How far back to look, as a number with m, h or d; null for any time.</param>
 public sealed record ListFilter(string? Search, string? State, string? Kind, string? Since)
 {
-    private const double LongestDays = 36_500;
+    private const double MaxDays = 36_500;
 
     /// <summary>Whether no filter is set.</summary>
     public bool IsEmpty => this is { Search: null, State: null, Kind: null, Since: null };
@@ -51,6 +51,6 @@ public sealed record ListFilter(string? Search, string? State, string? Kind, str
             'd' => number,
             _ => null,
         };
-        return days is null ? null : TimeSpan.FromDays(Math.Min(days.Value, LongestDays));
+        return days is null ? null : TimeSpan.FromDays(Math.Min(days.Value, MaxDays));
     }
 }

@@ -11,22 +11,22 @@ namespace Cluster.Dashboard.Live;
 internal sealed record Capability(string Href, TimeSpan Period, Func<ClusterClient, CancellationToken, Task<Capability.State>> ReadAsync)
 {
     private const int NewestJobs = 100;
-    private static readonly TimeSpan Often = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
     public static IReadOnlyList<Capability> All { get; } =
     [
-        new("locks", Often, LocksAsync),
-        new("registers", Often, RegistersAsync),
-        new("transactions", Often, TransactionsAsync),
+        new("locks", RefreshInterval, LocksAsync),
+        new("registers", RefreshInterval, RegistersAsync),
+        new("transactions", RefreshInterval, TransactionsAsync),
 
         // Each count of sagas asks all 64 shards.
         new("sagas", TimeSpan.FromSeconds(5), SagasAsync),
-        new("jobs", Often, JobsAsync),
-        new("streams", Often, StreamsAsync),
+        new("jobs", RefreshInterval, JobsAsync),
+        new("streams", RefreshInterval, StreamsAsync),
 
         // Silos keep no record of queries, so the tile runs one, which may start a worker process.
         new("sql", TimeSpan.FromMinutes(5), SqlAsync),
-        new("learning", Often, LearningAsync),
+        new("learning", RefreshInterval, LearningAsync),
     ];
 
     /// <summary>Whether its calls need a quorum of replicas. Its statistics do not, so they cannot show that one is lost.</summary>

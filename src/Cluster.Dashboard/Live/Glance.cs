@@ -59,7 +59,7 @@ internal sealed record Glance(
             {
                 yield return $"{resource.Name} died and is waiting for its restart{because}";
             }
-            else if (restarts.IsComingBack(resource))
+            else if (restarts.IsRestarting(resource))
             {
                 yield return $"{resource.Name} died and is starting again.";
             }

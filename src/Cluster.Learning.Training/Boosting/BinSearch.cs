@@ -13,7 +13,7 @@ internal sealed record BinSplit(BoostedNode Node, BinSums Left);
 internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] features, GradientUnits units, Histogram root)
 {
     /// <summary>The minimum sum of hessians in a leaf.</summary>
-    public const double LeastHessian = 1e-3;
+    public const double MinHessian = 1e-3;
 
     /// <summary>A category that weighs less than this many average rows always goes right. Also smooths the others' sort keys.</summary>
     private const double CategorySupport = 10;
@@ -101,7 +101,7 @@ internal sealed class BinSearch(BoostingSettings settings, FeatureBins[] feature
             var (rightGradient, rightHessian) = (right.Gradient * units.Gradient, right.Hessian * units.Hessian);
             var gain = best.Loss - leftGradient * Step(leftGradient, leftHessian, penalty)
                 - rightGradient * Step(rightGradient, rightHessian, penalty);
-            if (gain > best.Gain && leftHessian >= LeastHessian && rightHessian >= LeastHessian)
+            if (gain > best.Gain && leftHessian >= MinHessian && rightHessian >= MinHessian)
                 (best.Gain, best.Left, found) = (gain, left, i);
         }
         return found;

@@ -18,7 +18,7 @@ internal readonly record struct BoostedNode(double Value, int Left = 0, int Feat
 /// <summary>Trees whose scores add up. With more than two classes, the trees belong to the classes in turn.</summary>
 internal sealed record BoostedModel(BoostingLoss Loss, BoostedNode[][] Trees)
 {
-    private const int RowsAtOnce = 2048;
+    private const int RowsPerBatch = 2048;
 
     /// <summary>Predicts the value or class of each row.</summary>
     public double[] Predict(FeatureBlock block) => Decide(Scores(block));
@@ -28,14 +28,14 @@ internal sealed record BoostedModel(BoostingLoss Loss, BoostedNode[][] Trees)
     {
         0 => scores[0],
         2 => Array.ConvertAll(scores[0], score => (double)Loss.Classes[score > 0 ? 1 : 0]),
-        _ => Array.ConvertAll(TreeClassifier.MostProbable(scores, scores[0].Length), place => (double)Loss.Classes[place]),
+        _ => Array.ConvertAll(TreeClassifier.LikeliestClasses(scores, scores[0].Length), place => (double)Loss.Classes[place]),
     };
 
     public double[][] Scores(FeatureBlock block)
     {
         var scores = Loss.Start(block.Rows);
-        var (spare, open) = (new int[Math.Min(block.Rows, RowsAtOnce)], new Stack<(int Node, int Start, int Count)>());
-        foreach (var rows in Enumerable.Range(0, block.Rows).Chunk(RowsAtOnce))
+        var (spare, open) = (new int[Math.Min(block.Rows, RowsPerBatch)], new Stack<(int Node, int Start, int Count)>());
+        foreach (var rows in Enumerable.Range(0, block.Rows).Chunk(RowsPerBatch))
         {
             for (var tree = 0; tree < Trees.Length; tree++)
             {

@@ -13,7 +13,7 @@ internal sealed record BoostingIteration(BoostedNode[][] Trees, RowGradient[] La
 /// <param name="ahead">The fraction of a tree's remaining splits to speculate on. More saves requests but wastes histograms.</param>
 internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func<ShardOrder, Task<Partial>> ask, double ahead = 1.0 / 3)
 {
-    private const int NodesAnOrder = 50_000;
+    private const int NodesPerOrder = 50_000;
 
     private readonly List<BoostedNode[]> _trees = [];
     private readonly List<double> _losses = [];
@@ -67,7 +67,7 @@ internal sealed class Booster(BoostingSettings settings, BoostingPlan plan, Func
         // The trees may not fit in one message. Shards that already have them ignore these requests.
         BoostedNode[][] all = [.. _trees, .. grown];
         var finished = 0;
-        foreach (var trees in all.Chunk(Math.Max(1, NodesAnOrder / all.Max(tree => tree.Length))))
+        foreach (var trees in all.Chunk(Math.Max(1, NodesPerOrder / all.Max(tree => tree.Length))))
             await ask(new ShardOrder(finished += trees.Length, trees, null)).ConfigureAwait(false);
         answer = await ask(order).ConfigureAwait(false);
 

@@ -13,7 +13,7 @@ internal sealed record BoostingLoss(int[] Classes, double[] Baseline)
     /// <summary>The distance from 1 to the next double.</summary>
     public const double Epsilon = 1.0 / (1L << 52);
 
-    private const int RowsAtOnce = 512;
+    private const int RowsPerBatch = 512;
 
     /// <summary>Finds the classes, and the best constant scores for some rows.</summary>
     public static BoostingLoss Fit(bool isClassifier, double[] target, double[]? weights, int[] rows)
@@ -42,11 +42,11 @@ internal sealed record BoostingLoss(int[] Classes, double[] Baseline)
     /// <summary>Computes the derivatives of each row's loss with respect to each of its scores.</summary>
     public void Derive(double[][] scores, double[] target, double[]? weights, RowGradient[][] results)
     {
-        var powers = Array.ConvertAll(scores, _ => new double[RowsAtOnce]);
-        var ones = Enumerable.Repeat(1.0, RowsAtOnce).ToArray();
-        for (var start = 0; start < target.Length; start += RowsAtOnce)
+        var powers = Array.ConvertAll(scores, _ => new double[RowsPerBatch]);
+        var ones = Enumerable.Repeat(1.0, RowsPerBatch).ToArray();
+        for (var start = 0; start < target.Length; start += RowsPerBatch)
         {
-            var truth = target.AsSpan(start, Math.Min(RowsAtOnce, target.Length - start));
+            var truth = target.AsSpan(start, Math.Min(RowsPerBatch, target.Length - start));
             var factors = weights is null ? ones : weights.AsSpan(start);
             if (Classes.Length == 0)
             {

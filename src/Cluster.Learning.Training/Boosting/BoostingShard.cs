@@ -9,7 +9,7 @@ namespace Cluster.Learning.Training;
 /// </summary>
 internal sealed class BoostingShard
 {
-    private const int ValidatedAtOnce = 2048;
+    private const int ValidationBatchSize = 2048;
 
     private readonly Lock _gate = new();
     private readonly BoostingLoss _loss;
@@ -107,7 +107,7 @@ internal sealed class BoostingShard
     private ShardSummary Summarize()
     {
         var summary = new ShardSummary(Array.ConvertAll(_gradients, Largest), new ExactTotal(), new ExactTotal());
-        foreach (var rows in _validation.Rows.Chunk(ValidatedAtOnce))
+        foreach (var rows in _validation.Rows.Chunk(ValidationBatchSize))
         {
             var losses = _loss.Of(Array.ConvertAll(_scores, Take), Take(_target));
             for (var i = 0; i < rows.Length; i++)

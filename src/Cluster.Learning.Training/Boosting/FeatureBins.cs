@@ -19,7 +19,7 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
         new([.. Enumerable.Range(0, count).SkipLast(1).Select(code => (double)code)], IsCategory: true);
 
     /// <summary>One bin for each value if there are few, and quantiles otherwise. Overwrites <paramref name="sample"/>.</summary>
-    public static FeatureBins OfNumbers(double[] sample, double[]? weights, int most)
+    public static FeatureBins OfNumbers(double[] sample, double[]? weights, int max)
     {
         if (weights is null)
         {
@@ -34,9 +34,9 @@ internal sealed record FeatureBins(double[] Edges, bool IsCategory = false)
 
         var missing = sample.TakeWhile(double.IsNaN).Count();
         var values = missing == 0 ? sample : sample[missing..];
-        double[] distinct = [.. values.Distinct().Take(most + 1)];
-        var shares = Enumerable.Range(1, most - 1).Select(bin => bin * (100.0 / most) / 100);
-        var edges = distinct.Length <= most ? distinct.Zip(distinct.Skip(1), Middle)
+        double[] distinct = [.. values.Distinct().Take(max + 1)];
+        var shares = Enumerable.Range(1, max - 1).Select(bin => bin * (100.0 / max) / 100);
+        var edges = distinct.Length <= max ? distinct.Zip(distinct.Skip(1), Middle)
             : weights is null ? shares.Select(share => Quantile(values, share))
             : Quantiles(values, weights[missing..], shares);
         return new FeatureBins([.. edges.Distinct()]);

@@ -24,7 +24,7 @@ internal readonly record struct ColumnRange(
     public static ColumnRange One { get; } = new(1, 1, 0, 0, long.MaxValue, long.MaxValue);
 
     /// <summary>Whether the column holds only integers.</summary>
-    public bool IsWhole => LowestBit >= 0;
+    public bool IsInteger => LowestBit >= 0;
 
     /// <summary>The range from minus to plus a bound, for values computed during training.</summary>
     public static ColumnRange Within(double bound) => new(-bound, bound, int.MinValue, 0, long.MaxValue, long.MaxValue);

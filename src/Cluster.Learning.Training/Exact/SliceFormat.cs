@@ -21,8 +21,8 @@ internal readonly record struct SliceFormat(int Exponent, int Slices)
     /// <summary>A value is its integer times two to this power.</summary>
     public int Unit => Exponent - FirstBits - FurtherBits * (Slices - 1);
 
-    /// <summary>The format with as many slices as the column's numbers need, up to <paramref name="most"/>.</summary>
-    public static SliceFormat For(ColumnRange range, int most = 3)
+    /// <summary>The format with as many slices as the column's numbers need, up to <paramref name="max"/>.</summary>
+    public static SliceFormat For(ColumnRange range, int max = 3)
     {
         var magnitude = Math.Max(Math.Abs(range.Smallest), Math.Abs(range.Largest));
         if (magnitude == 0 || !double.IsFinite(magnitude))
@@ -31,7 +31,7 @@ internal readonly record struct SliceFormat(int Exponent, int Slices)
         // The factor that brings a value to its first slice would overflow for smaller bounds; numbers far below 2^-960 count as zero.
         var exponent = Math.Max(Math.ILogB(magnitude) + 1, -960);
         var slices = 1;
-        while (slices < most && range.LowestBit < new SliceFormat(exponent, slices).Unit)
+        while (slices < max && range.LowestBit < new SliceFormat(exponent, slices).Unit)
             slices++;
         return new SliceFormat(exponent, slices);
     }

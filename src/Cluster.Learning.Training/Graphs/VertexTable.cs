@@ -46,8 +46,8 @@ internal sealed record VertexTable(long[]? Integers, string[]? Strings, int[] Ou
 
     private VertexTable Union<T>(T[] left, T[] right, VertexTable other, IComparer<T> comparer)
     {
-        var (most, count) = (left.Length + right.Length, 0);
-        var (ids, outgoing, incoming) = (new T[most], new int[most], new int[most]);
+        var (max, count) = (left.Length + right.Length, 0);
+        var (ids, outgoing, incoming) = (new T[max], new int[max], new int[max]);
         for (int i = 0, j = 0; i < left.Length || j < right.Length; count++)
         {
             var order = i == left.Length ? 1 : j == right.Length ? -1 : comparer.Compare(left[i], right[j]);

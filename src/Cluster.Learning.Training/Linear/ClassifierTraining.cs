@@ -69,7 +69,7 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
         protected override TrainingStep<LinearClassifier> Next(WeightedRange merged)
         {
             merged.Check();
-            if (merged.All.Target is not { IsWhole: true, Smallest: >= 0, Largest: <= HighestClass })
+            if (merged.All.Target is not { IsInteger: true, Smallest: >= 0, Largest: <= HighestClass })
                 throw new InvalidOperationException(
                     $"The target of a classifier must hold class numbers: integers from 0 to {HighestClass}.");
             return new MomentPass(Options, merged);

@@ -27,9 +27,9 @@ internal readonly record struct ProductGrid(double Offset)
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public long Sum(ReadOnlySpan<double> values, double ceiling)
     {
-        var (lanes, offset, most) = (Vector<long>.Zero, Vector.Create(Offset), Vector.Create(ceiling));
+        var (lanes, offset, max) = (Vector<long>.Zero, Vector.Create(Offset), Vector.Create(ceiling));
         foreach (var some in MemoryMarshal.Cast<double, Vector<double>>(values))
-            lanes += Vector.AsVectorInt64(Vector.MinNative(some, most) + offset) - Vector.AsVectorInt64(offset);
+            lanes += Vector.AsVectorInt64(Vector.MinNative(some, max) + offset) - Vector.AsVectorInt64(offset);
         var sum = Vector.Sum(lanes);
         foreach (var value in values[(values.Length & -Vector<double>.Count)..])
             sum += Round(Math.Min(value, ceiling), 1);

@@ -11,7 +11,7 @@ namespace Cluster.Learning.Onnx;
 internal static class BoostingGraph
 {
     /// <summary>A lower bound on the average size of a tree's nodes in a file.</summary>
-    public const int FewestNodeBytes = 28;
+    public const int MinNodeBytes = 28;
 
     /// <summary>Adds the trees. The output is each row's predicted value, or its score for each class.</summary>
     public static string Add(OnnxGraph graph, string features, BoostedModel model)

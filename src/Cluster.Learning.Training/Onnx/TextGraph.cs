@@ -48,20 +48,20 @@ internal static class TextGraph
     private static string Sublinear(OnnxGraph graph, string counts, Vocabulary vocabulary)
     {
         double[] table = [0, .. Enumerable.Range(1, ExactCounts).Select(vocabulary.Frequency)];
-        var most = graph.AddConstant([(double)ExactCounts]);
-        var places = graph.Cast(graph.Add("Min", [counts, most]), OnnxType.Int64);
-        var excess = graph.Add("Log", [graph.Add("Div", [graph.Add("Max", [counts, most]), most])]);
+        var max = graph.AddConstant([(double)ExactCounts]);
+        var places = graph.Cast(graph.Add("Min", [counts, max]), OnnxType.Int64);
+        var excess = graph.Add("Log", [graph.Add("Div", [graph.Add("Max", [counts, max]), max])]);
         return graph.Add("Add", [graph.Add("Gather", [graph.AddConstant(table, table.Length), places]), excess]);
     }
 
     private static string Count(OnnxGraph graph, string words, string[][] terms, TermRules rules)
     {
         int[] order = [.. Enumerable.Range(0, terms.Length).OrderBy(term => terms[term].Length)];
-        var most = terms[order[^1]].Length;
-        var starts = Enumerable.Range(1, most).Select(length => terms.Sum(term => term.Length < length ? term.Length : 0L));
+        var max = terms[order[^1]].Length;
+        var starts = Enumerable.Range(1, max).Select(length => terms.Sum(term => term.Length < length ? term.Length : 0L));
         return graph.Add(
             "TfIdfVectorizer", [words], OnnxAttribute.Of("mode", "TF"), OnnxAttribute.Of("max_skip_count", 0),
-            OnnxAttribute.Of("min_gram_length", rules.FewestWords), OnnxAttribute.Of("max_gram_length", most),
+            OnnxAttribute.Of("min_gram_length", rules.FewestWords), OnnxAttribute.Of("max_gram_length", max),
             OnnxAttribute.Of("pool_strings", order.SelectMany(term => terms[term])), OnnxAttribute.Of("ngram_counts", starts),
             OnnxAttribute.Of("ngram_indexes", order.Select(term => (long)term)));
     }

@@ -6,7 +6,7 @@ namespace Cluster.Learning.Onnx;
 internal static class TreeGraph
 {
     /// <summary>The minimum size of a node in a file: two doubles, its mode, and five integers.</summary>
-    public const int FewestNodeBytes = 32;
+    public const int MinNodeBytes = 32;
 
     /// <summary>Adds the trees. The output is their mean prediction for each row: class probabilities, or a value.</summary>
     public static string Add(OnnxGraph graph, string features, TreeModel model)

@@ -12,7 +12,7 @@ internal enum ImputerStrategy
     /// <summary>
     /// The most frequent value, or the smallest on a tie. Meant for columns with few distinct values, because silos send all of them.
     /// </summary>
-    MostFrequent,
+    Mode,
 
     /// <summary><see cref="ImputerTrainer.FillValue"/>.</summary>
     Constant,
@@ -44,7 +44,7 @@ internal sealed record ImputerTrainer
             {
                 ImputerStrategy.Mean => new MeanPass([.. merged.Columns.Select(range => SliceFormat.For(range))]),
                 ImputerStrategy.Median => MedianPass.First([.. merged.Columns.Select(range => merged.Rows - range.Missing)]),
-                ImputerStrategy.MostFrequent => new FrequencyPass(),
+                ImputerStrategy.Mode => new FrequencyPass(),
                 _ => new Trained<FittedImputer>(new FittedImputer([.. merged.Columns.Select(_ => Options.FillValue)])),
             };
         }

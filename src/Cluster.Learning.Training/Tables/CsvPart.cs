@@ -10,7 +10,7 @@ namespace Cluster.Learning.Training;
 internal readonly record struct CsvPart(long Offset, long Line, int Rows)
 {
     private const int MaxRows = 1 << 16;
-    private const int LongestLabel = 32;
+    private const int MaxLabelLength = 32;
 
     /// <summary>
     /// Splits a text into parts. Reads from the beginning, because whether a line break ends a row depends on all quotes before it.
@@ -40,7 +40,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
         var reader = new CsvTokenizer(text, dialect.Separator, start.Line, path, dialect.Syntax);
         var width = dialect.Names.Length;
         var (hasShortRows, isUtf8) = (false, true);
-        Span<byte> label = stackalloc byte[LongestLabel];
+        Span<byte> label = stackalloc byte[MaxLabelLength];
         var (labelLength, lastLine) = (0, 0L);
         var parts = new List<CsvPart>();
         var part = default(CsvPart);

@@ -45,11 +45,11 @@ internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Voc
         if (merged.Terms.Count == 0)
             throw new TableException(
                 $"Column '{Column}' has no terms in the training rows: a word needs at least two letters or digits. Drop the column.");
-        var (fewest, most) = (Texts(MinDf), Texts(MaxDf));
-        var kept = merged.Terms.Where(term => term.Value.Texts >= fewest && term.Value.Texts <= most).ToArray();
+        var (min, max) = (Texts(MinDf), Texts(MaxDf));
+        var kept = merged.Terms.Where(term => term.Value.Texts >= min && term.Value.Texts <= max).ToArray();
         if (kept.Length == 0)
             throw new TableException(
-                $"No term of column '{Column}' occurs in at least {Math.Ceiling(fewest):N0} and at most {Math.Floor(most):N0} texts. "
+                $"No term of column '{Column}' occurs in at least {Math.Ceiling(min):N0} and at most {Math.Floor(max):N0} texts. "
                 + "Lower MinDf or raise MaxDf.");
 
         var byCodePoint = Comparer<string>.Create(Compare);

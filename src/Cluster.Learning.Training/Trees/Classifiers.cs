@@ -35,10 +35,10 @@ internal sealed record TreeClassifier(DecisionTree[] Trees, int Features) : Tree
     public double[][] PredictProbabilities(FeatureBlock block) => Average(block);
 
     /// <summary>The most probable class of each row. Ties go to the first class.</summary>
-    public int[] Predict(FeatureBlock block) => MostProbable(PredictProbabilities(block), block.Rows);
+    public int[] Predict(FeatureBlock block) => LikeliestClasses(PredictProbabilities(block), block.Rows);
 
     /// <summary>The index of each row's highest probability. Ties go to the first.</summary>
-    public static int[] MostProbable(double[][] probabilities, int rows)
+    public static int[] LikeliestClasses(double[][] probabilities, int rows)
     {
         var classes = new int[rows];
         for (var row = 0; row < classes.Length; row++)

@@ -10,10 +10,10 @@ namespace Cluster.Learning.Training;
 internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest = null)
 {
     /// <summary>Bins adjacent values into groups with roughly equal row counts.</summary>
-    /// <param name="most">The maximum number of groups.</param>
-    public RankedColumn Group(int most)
+    /// <param name="max">The maximum number of groups.</param>
+    public RankedColumn Group(int max)
     {
-        if (Values.Length <= most)
+        if (Values.Length <= max)
             return this;
         var rows = new int[Values.Length];
         foreach (var rank in Ranks)
@@ -23,7 +23,7 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
         for (var rank = 0; rank < rows.Length; rank++)
         {
             // The group that the middle one of these rows would be in.
-            var group = (before + rows[rank] / 2) * most / Ranks.Length;
+            var group = (before + rows[rank] / 2) * max / Ranks.Length;
             before += rows[rank];
             if (group == last)
             {

@@ -13,8 +13,8 @@ internal sealed record RankedTable(RankedColumn[] Columns, double[] Target, doub
     public static TrainingStep<RankedTable> Start() => new TableTraining().Start();
 
     /// <summary>Bins each feature into at most the given number of groups. Null leaves the table unchanged.</summary>
-    public RankedTable Group(int? most) =>
-        most is { } groups ? this with { Columns = [.. Columns.Select(column => column.Group(groups))] } : this;
+    public RankedTable Group(int? max) =>
+        max is { } groups ? this with { Columns = [.. Columns.Select(column => column.Group(groups))] } : this;
 
     /// <summary>The table with its rows in another order.</summary>
     /// <param name="rows">The source row for each new position.</param>

@@ -70,11 +70,11 @@ internal sealed record LloydPass(KMeansRun Run, double[][] Centers, int Iteratio
 
     private sealed record FarRow(PickedRow Row, int Label, double Distance);
 
-    private sealed record FarRows(FarRow[] Rows, int Most) : Partial
+    private sealed record FarRows(FarRow[] Rows, int MaxRows) : Partial
     {
         public override Partial Merge(Partial other) => this with
         {
-            Rows = [.. Rows.Concat(((FarRows)other).Rows).OrderBy(far => (-far.Distance, far.Row.Number)).Take(Most)],
+            Rows = [.. Rows.Concat(((FarRows)other).Rows).OrderBy(far => (-far.Distance, far.Row.Number)).Take(MaxRows)],
         };
     }
 }

@@ -22,14 +22,14 @@ internal sealed record PcaTrainer
         return new ScatterPass(this);
     }
 
-    private void Check(long most, string limit)
+    private void Check(long max, string limit)
     {
         if (NComponents is (> 0 and < 1) or double.PositiveInfinity)
             return;
-        if (!double.IsInteger(NComponents) || NComponents < 1 || NComponents > most)
+        if (!double.IsInteger(NComponents) || NComponents < 1 || NComponents > max)
         {
             throw new TableException(
-                $"NComponents is {NComponents}. Give a count from 1 to {most} (the number of {limit}), or a share of variance below 1.");
+                $"NComponents is {NComponents}. Give a count from 1 to {max} (the number of {limit}), or a share of variance below 1.");
         }
     }
 

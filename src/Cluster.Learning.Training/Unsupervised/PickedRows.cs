@@ -10,10 +10,10 @@ internal sealed record PickedRow(long Number, double[] Values)
 /// <summary>Some rows of a table, in any order.</summary>
 internal sealed record PickedRows(List<PickedRow> Rows) : Partial
 {
-    /// <summary>The ascending row numbers of a fixed sample: one random row from each of <paramref name="most"/> equal ranges.</summary>
-    public static long[] Sample(long rows, int most)
+    /// <summary>The ascending row numbers of a fixed sample: one random row from each of <paramref name="max"/> equal ranges.</summary>
+    public static long[] Sample(long rows, int max)
     {
-        var (count, random) = ((int)Math.Min(rows, most), new MersenneTwister(0));
+        var (count, random) = ((int)Math.Min(rows, max), new MersenneTwister(0));
         return [.. Enumerable.Range(0, count).Select(i => rows * i / count + random.NextBelow(rows * (i + 1) / count - rows * i / count))];
     }
 

@@ -61,20 +61,20 @@ internal sealed class SupportBlock(FeatureBlock block)
     {
         lock (_gate)
         {
-            var (least, most) = (double.NegativeInfinity, double.PositiveInfinity);
+            var (min, max) = (double.NegativeInfinity, double.PositiveInfinity);
             var free = new List<SupportIntercept>();
             foreach (var side in Advance(number, problem, conditions.Kernel))
             {
                 for (var i = 0; i < side.Numbers.Length; i++)
                 {
                     var (rising, falling) = (side.Rising(i, conditions.Epsilon), side.Falling(i, conditions.Epsilon));
-                    least = Math.Max(least, rising);
-                    most = Math.Min(most, falling);
+                    min = Math.Max(min, rising);
+                    max = Math.Min(max, falling);
                     if (side.IsFree(i))
                         free.Add(new SupportIntercept(side.Numbers[i], rising));
                 }
             }
-            return new SupportIntercepts(least, most, [.. free]);
+            return new SupportIntercepts(min, max, [.. free]);
         }
     }
 
@@ -181,9 +181,9 @@ internal sealed class SupportBlock(FeatureBlock block)
     }
 
     /// <summary>Keeps the rows with the largest values. Ties go to the smallest row numbers.</summary>
-    private sealed class WorstRows(int most)
+    private sealed class WorstRows(int max)
     {
-        private readonly List<Found> _rows = new(2 * most);
+        private readonly List<Found> _rows = new(2 * max);
         private Found _last = new(double.NegativeInfinity, long.MaxValue, 0, 0);
 
         public void Add(double value, long row, int side, int index)
@@ -193,7 +193,7 @@ internal sealed class SupportBlock(FeatureBlock block)
                 return;
             _rows.Add(found);
             // Sorting now and then costs less than keeping them in order.
-            if (_rows.Count < 2 * most)
+            if (_rows.Count < 2 * max)
                 return;
             _last = Take()[^1];
         }
@@ -202,8 +202,8 @@ internal sealed class SupportBlock(FeatureBlock block)
         public List<Found> Take()
         {
             _rows.Sort();
-            if (_rows.Count > most)
-                _rows.RemoveRange(most, _rows.Count - most);
+            if (_rows.Count > max)
+                _rows.RemoveRange(max, _rows.Count - max);
             return _rows;
         }
     }
@@ -218,11 +218,11 @@ internal sealed class SupportBlock(FeatureBlock block)
 internal readonly record struct SupportIntercept(long Row, double Value);
 
 /// <summary>The constraints that some blocks put on a function's intercept.</summary>
-/// <param name="Least">The greatest lower bound over the rows.</param>
-/// <param name="Most">The least upper bound over the rows.</param>
+/// <param name="Min">The greatest lower bound over the rows.</param>
+/// <param name="Max">The least upper bound over the rows.</param>
 /// <param name="Free">The rows that imply an exact value, because their coefficient is not at a bound.</param>
-internal sealed record SupportIntercepts(double Least, double Most, SupportIntercept[] Free)
+internal sealed record SupportIntercepts(double Min, double Max, SupportIntercept[] Free)
 {
     public SupportIntercepts Merge(SupportIntercepts other) =>
-        new(Math.Max(Least, other.Least), Math.Min(Most, other.Most), [.. Free, .. other.Free]);
+        new(Math.Max(Min, other.Min), Math.Min(Max, other.Max), [.. Free, .. other.Free]);
 }

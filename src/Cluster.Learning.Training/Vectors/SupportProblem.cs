@@ -102,11 +102,11 @@ internal sealed record SupportProblem(SupportSide[] Sides, long Rows)
         Add(InTurn(candidates), Size);
         return chosen;
 
-        void Add(IEnumerable<SupportRow> rows, int most)
+        void Add(IEnumerable<SupportRow> rows, int max)
         {
             foreach (var row in rows)
             {
-                if (chosen.Count == most)
+                if (chosen.Count == max)
                     return;
                 if (numbers.Add(row.Row))
                     chosen.Add(row);

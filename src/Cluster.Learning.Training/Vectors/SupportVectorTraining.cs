@@ -151,7 +151,7 @@ internal abstract record SupportVectorTraining<TModel>
         private static double Intercept(SupportIntercepts intercepts)
         {
             if (intercepts.Free.Length == 0)
-                return (intercepts.Least + intercepts.Most) / 2;
+                return (intercepts.Min + intercepts.Max) / 2;
             var sum = 0.0;
             foreach (var intercept in intercepts.Free.OrderBy(intercept => intercept.Row))
                 sum += intercept.Value;

@@ -11,7 +11,7 @@ internal sealed record SvcTrainer : SupportVectorTraining<SupportVectorClassifie
     protected override double FreeError => 0;
 
     protected override int CountClasses(ColumnRange target) =>
-        !target.IsWhole || target.Smallest < 0
+        !target.IsInteger || target.Smallest < 0
             ? throw new InvalidOperationException("The target of a classifier must hold class numbers: 0, 1, 2 and so on.")
         : target.Largest >= MaxClasses ? throw new InvalidOperationException(
             $"The target has class numbers up to {target.Largest}; SVC takes at most {MaxClasses} classes. Use SVR to predict a quantity.")

@@ -111,10 +111,10 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
 
     /// <summary>Returns the initial number of silos, and the range if the value is one.</summary>
     private static (string? First, string? Range) Range(AppHostOption option, string? value) =>
-        value?.Split("..") is not [var fewest, var most] ? (value, null)
-        : int.Parse(Checked(option, option.Name, fewest), CultureInfo.InvariantCulture) <= int.Parse(
-            Checked(option, option.Name, most), CultureInfo.InvariantCulture) ? (fewest, value)
-        : throw new AppHostArgumentException($"--{option.Name} {value} has the smaller number last. Use --{option.Name} {most}..{fewest}.");
+        value?.Split("..") is not [var min, var max] ? (value, null)
+        : int.Parse(Checked(option, option.Name, min), CultureInfo.InvariantCulture) <= int.Parse(
+            Checked(option, option.Name, max), CultureInfo.InvariantCulture) ? (min, value)
+        : throw new AppHostArgumentException($"--{option.Name} {value} has the smaller number last. Use --{option.Name} {max}..{min}.");
 
     private static string Checked(AppHostOption? option, string name, string value) =>
         string.IsNullOrWhiteSpace(value)

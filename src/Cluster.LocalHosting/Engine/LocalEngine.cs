@@ -23,7 +23,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     private readonly Guardian _guardian;
     private readonly StatusBoard _board = new();
     private readonly SupervisionContext _context;
-    private readonly CancellationTokenSource _impatience = new();
+    private readonly CancellationTokenSource _kill = new();
     private readonly TaskCompletionSource _shutdown = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PortAllocator _ports = new();
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
@@ -46,7 +46,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         _folder = DataFolder.Open(options.DataFolder);
         _guardian = new Guardian(_folder.Run);
         Logs = new LogStore(_folder.Logs, time);
-        _context = new SupervisionContext(new ProcessLauncher(_folder.Run), Logs, _board, time, _impatience.Token);
+        _context = new SupervisionContext(new ProcessLauncher(_folder.Run), Logs, _board, time, _kill.Token);
     }
 
     public event Action<ResourceStatus>? StatusChanged
@@ -177,12 +177,12 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         Logs.Dispose();
         _folder.Dispose();
         _http.Dispose();
-        _impatience.Dispose();
+        _kill.Dispose();
         _scaling.Dispose();
     }
 
     /// <summary>Kills stopping processes instead of waiting for them. Called on a second Ctrl+C.</summary>
-    public void Hurry() => _impatience.Cancel();
+    public void ForceStop() => _kill.Cancel();
 
     public bool IsProgram(string name) => name == Tour;
 

@@ -68,10 +68,10 @@ internal sealed partial class LogStore : IDisposable
             {
                 // A full disk must not crash the AppHost, so only stop writing the file.
                 log.File = null;
-                Tell(log, line with { IsError = true, Text = $"{FileOf(resource)} cannot be written any more: {e.Message}" });
+                Publish(log, line with { IsError = true, Text = $"{FileOf(resource)} cannot be written any more: {e.Message}" });
             }
 
-            Tell(log, line);
+            Publish(log, line);
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed partial class LogStore : IDisposable
         }
     }
 
-    private void Tell(Log log, LogLine line)
+    private void Publish(Log log, LogLine line)
     {
         log.Lines.Enqueue(line);
         if (log.Lines.Count > Kept)

@@ -81,7 +81,7 @@ internal sealed class StoreRecord
             return (resource == ServerSelection.Redis ? FoundRedis() : FoundPostgres()) is { } found ? new KeptStore(found) : null;
         }
 
-        return _stores.GetValueOrDefault(resource) is { } store && IsThere(store.Kind, Path.Combine(_folder, resource)) ? store : null;
+        return _stores.GetValueOrDefault(resource) is { } store && Exists(store.Kind, Path.Combine(_folder, resource)) ? store : null;
     }
 
     public void Set(string resource, KeptStore store) => _stores[resource] = store;
@@ -89,7 +89,7 @@ internal sealed class StoreRecord
     public Task SaveAsync(CancellationToken cancellationToken) =>
         OwnerOnlyFile.WriteAsync(_file, JsonSerializer.Serialize(_stores, JsonSerializerOptions.Web), cancellationToken);
 
-    private bool IsThere(StoreKind kind, string folder) => kind switch
+    private bool Exists(StoreKind kind, string folder) => kind switch
     {
         StoreKind.Sqlite => File.Exists(EmbeddedFile),
         StoreKind.Postgres => PostgresInstallation.VersionOf(folder) is not null,
@@ -100,7 +100,7 @@ internal sealed class StoreRecord
     /// <summary>If a folder has both stores, the original one is the one that its registers belong to.</summary>
     private StoreKind? FoundPostgres() =>
         HasRegisters() ? StoreKind.Sqlite
-            : IsThere(StoreKind.Postgres, Path.Combine(_folder, ServerSelection.Postgres)) ? StoreKind.Postgres
+            : Exists(StoreKind.Postgres, Path.Combine(_folder, ServerSelection.Postgres)) ? StoreKind.Postgres
             : null;
 
     private StoreKind? FoundRedis()

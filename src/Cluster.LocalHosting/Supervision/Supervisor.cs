@@ -4,9 +4,9 @@ using Cluster.LocalHosting.Processes;
 
 namespace Cluster.LocalHosting.Supervision;
 
-/// <summary>State shared by all supervisors. Once <paramref name="Impatience"/> is canceled, stopping processes are killed.</summary>
+/// <summary>State shared by all supervisors. Once <paramref name="KillToken"/> is canceled, stopping processes are killed.</summary>
 internal sealed record SupervisionContext(
-    ProcessLauncher Launcher, LogStore Logs, StatusBoard Board, TimeProvider Time, CancellationToken Impatience);
+    ProcessLauncher Launcher, LogStore Logs, StatusBoard Board, TimeProvider Time, CancellationToken KillToken);
 
 /// <summary>Starts a resource when its dependencies are running, monitors it, restarts it after a crash, and stops it.</summary>
 /// <param name="name">The process's name.</param>
@@ -41,7 +41,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
     public ResourceStatus Status => _status;
 
     /// <summary>The restart backoff: 0.5 s, doubled after each consecutive crash, up to 30 s.</summary>
-    public static TimeSpan PauseAfter(int deaths) => TimeSpan.FromSeconds(Math.Min(30, 0.25 * Math.Pow(2, deaths)));
+    public static TimeSpan RestartDelay(int deaths) => TimeSpan.FromSeconds(Math.Min(30, 0.25 * Math.Pow(2, deaths)));
 
     /// <summary>Starts the resource unless it is started already.</summary>
     public async Task StartAsync()
@@ -53,7 +53,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
             _stop = new CancellationTokenSource();
             _wasEverHealthy = false;
             Set(_status with { State = ResourceState.Waiting, Reason = null, ExitCode = null });
-            _life = LiveAsync(_stop.Token);
+            _life = SuperviseAsync(_stop.Token);
         }
 
         _command.Release();
@@ -79,7 +79,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
     /// Never throws, because the task is not awaited until the resource is stopped. Even engine faults are reported as the resource's
     /// state.
     /// </summary>
-    private async Task LiveAsync(CancellationToken stop)
+    private async Task SuperviseAsync(CancellationToken stop)
     {
         await Task.Yield();
         try
@@ -109,10 +109,10 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
                     throw new CannotStartException(driver.RunsToCompletion ? reason : $"{reason} (gave up after {deaths} starts)");
                 }
 
-                reason += $"; starts again after {PauseAfter(deaths).TotalSeconds:0.#} s";
+                reason += $"; starts again after {RestartDelay(deaths).TotalSeconds:0.#} s";
                 Log(reason, isProblem: true);
                 Set(_status with { State = ResourceState.Waiting, Reason = reason });
-                await Task.Delay(PauseAfter(deaths), context.Time, stop);
+                await Task.Delay(RestartDelay(deaths), context.Time, stop);
                 Set(_status with { Restarts = _status.Restarts + 1 });
             }
         }
@@ -235,7 +235,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         process.Signal(driver.StopSignal);
         try
         {
-            await process.Ended.WaitAsync(driver.StopTimeout, context.Time, context.Impatience);
+            await process.Ended.WaitAsync(driver.StopTimeout, context.Time, context.KillToken);
         }
         catch (Exception e) when (e is TimeoutException or OperationCanceledException)
         {

@@ -81,8 +81,8 @@ internal sealed class AppHostConsole : IAsyncDisposable
         console.Profile.Width = Math.Max(40, width);
         console.Write(table);
         var lines = text.ToString().TrimEnd('\n').Split('\n');
-        var most = Math.Max(5, height);
-        return string.Join('\n', lines.Length <= most ? lines : [.. lines.Take(most - 1), "…"]) + '\n';
+        var max = Math.Max(5, height);
+        return string.Join('\n', lines.Length <= max ? lines : [.. lines.Take(max - 1), "…"]) + '\n';
     }
 
     private static string WordFor(ResourceState state) =>

@@ -38,7 +38,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     /// <summary>
     /// Cancels the startup announcement, which a shutdown would trigger by settling all resources. Changes and logs are still shown.
     /// </summary>
-    public async Task ExpectNothingAsync()
+    public async Task CancelAnnouncementAsync()
     {
         await _stop.CancelAsync();
         try
@@ -52,7 +52,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await ExpectNothingAsync();
+        await CancelAnnouncementAsync();
         _application.StatusChanged -= _console.Show;
         _application.Logs.Appended -= Show;
         _stop.Dispose();

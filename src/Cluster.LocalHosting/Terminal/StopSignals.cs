@@ -8,18 +8,18 @@ internal sealed class StopSignals : IDisposable
     private static readonly PosixSignal[] All = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, PosixSignal.SIGQUIT];
 
     /// <summary>One Ctrl+C may arrive as several signals: from the terminal, and from parent processes that forward it.</summary>
-    private static readonly TimeSpan SameWish = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(1);
 
     private readonly List<PosixSignalRegistration> _registrations;
     private readonly Action _stop;
-    private readonly Action _hurry;
+    private readonly Action _forceStop;
     private readonly Lock _lock = new();
     private long? _asked;
 
-    public StopSignals(Action stop, Action hurry)
+    public StopSignals(Action stop, Action forceStop)
     {
         _stop = stop;
-        _hurry = hurry;
+        _forceStop = forceStop;
         _registrations = [.. All.Select(signal => PosixSignalRegistration.Create(signal, Answer))];
     }
 
@@ -32,7 +32,7 @@ internal sealed class StopSignals : IDisposable
         lock (_lock)
         {
             isFirst = _asked is null;
-            isLater = _asked is { } first && TimeProvider.System.GetElapsedTime(first) > SameWish;
+            isLater = _asked is { } first && TimeProvider.System.GetElapsedTime(first) > DuplicateWindow;
             _asked ??= TimeProvider.System.GetTimestamp();
         }
 
@@ -42,7 +42,7 @@ internal sealed class StopSignals : IDisposable
         }
         else if (isLater)
         {
-            _hurry();
+            _forceStop();
         }
     }
 }

@@ -9,7 +9,7 @@ namespace Cluster.Query;
 internal static class CsvCopy
 {
     /// <summary>DuckDB's limit, whose error would name the copy.</summary>
-    private const int LongestRow = 2_000_000;
+    private const int MaxRowLength = 2_000_000;
 
     private const string FileNumber = "cluster file";
     private const string Dialect =
@@ -20,9 +20,9 @@ internal static class CsvCopy
     /// <param name="files">The files, all of whose rows have been inspected.</param>
     /// <param name="columns">The table's columns.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">The maximum total size of the copies in that folder.</param>
+    /// <param name="maxBytes">The maximum total size of the copies in that folder.</param>
     /// <exception cref="QueryException">There is no room for the copy, or a file has changed.</exception>
-    public static TableReading Write(DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, string folder, long mostBytes)
+    public static TableReading Write(DuckDBConnection database, List<CsvFile> files, List<CsvColumn> columns, string folder, long maxBytes)
     {
         var paths = files.ConvertAll(file => file.Saved.Path);
         var partitions = TableReading.Partitions(database, paths).Columns;
@@ -33,7 +33,7 @@ internal static class CsvCopy
         List<ResultColumn> written =
             [new(FileNumber, "BIGINT"), .. own.Zip(readings, (column, how) => new ResultColumn(column.Name, how.ReadAs)), .. partitions];
 
-        var room = mostBytes - Directory.CreateDirectory(folder).EnumerateFiles("*.csv").Sum(other => other.Length);
+        var room = maxBytes - Directory.CreateDirectory(folder).EnumerateFiles("*.csv").Sum(other => other.Length);
         var copy = Path.Combine(folder, $"{Guid.NewGuid():N}.csv");
         using (var writer = new StreamWriter(copy))
         {
@@ -102,9 +102,9 @@ internal static class CsvCopy
             }
 
             writer.WriteLine(end);
-            if (bytes > LongestRow)
+            if (bytes > MaxRowLength)
             {
-                throw new QueryException($"{path}, line {line}: the row has more than {LongestRow:N0} bytes. Allow it: "
+                throw new QueryException($"{path}, line {line}: the row has more than {MaxRowLength:N0} bytes. Allow it: "
                     + $"FROM read_csv({Database.Quoted(path)}, max_line_size = {2 * bytes}).");
             }
 

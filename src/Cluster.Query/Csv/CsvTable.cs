@@ -20,11 +20,11 @@ internal static partial class CsvTable
     /// <param name="types">The columns that are read for their targets.</param>
     /// <param name="isWhole">Whether all rows are inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">The maximum total size of the converted copies in that folder.</param>
+    /// <param name="maxBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="TableException">The files do not form a table.</exception>
     public static TableReading? Read(
         DuckDBConnection database, IReadOnlyList<string> paths, Dictionary<string, TypedColumn> types, bool isWhole, string folder,
-        long mostBytes)
+        long maxBytes)
     {
         var (files, warnings) = (new List<CsvFile>(), new List<(string?, string)>());
         foreach (var path in paths)
@@ -60,11 +60,11 @@ internal static partial class CsvTable
 
         if (isSampled)
         {
-            return Read(database, paths, types, isWhole: true, folder, mostBytes);
+            return Read(database, paths, types, isWhole: true, folder, maxBytes);
         }
 
         var columns = CsvColumn.Of(files, file => file.OwnNames(), types, warnings);
-        return CsvCopy.Write(database, files, columns, folder, mostBytes) with
+        return CsvCopy.Write(database, files, columns, folder, maxBytes) with
         {
             Warnings = warnings,
             TextWarnings = [.. Padded(columns, "They are removed; quotes around the value would keep them.")],

@@ -12,7 +12,7 @@ namespace Cluster.Query;
 internal sealed class TextCopies(string folder, long maxBytes)
 {
     /// <summary>Smaller files are fast enough to read without a copy.</summary>
-    private const long LeastBytes = 4 << 20;
+    private const long MinBytes = 4 << 20;
 
     /// <summary>Copying a larger file would take too long for the query that waits for it.</summary>
     private const long MaxBytes = 1L << 30;
@@ -26,7 +26,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     /// <param name="rows">Makes the query for all its rows and columns.</param>
     public string? Find(DuckDBConnection database, string table, string reading, Func<string> rows)
     {
-        if (FileVersion.Of(table) is not { Bytes: >= LeastBytes } version || version.Bytes > Math.Min(maxBytes, MaxBytes))
+        if (FileVersion.Of(table) is not { Bytes: >= MinBytes } version || version.Bytes > Math.Min(maxBytes, MaxBytes))
         {
             return null;
         }

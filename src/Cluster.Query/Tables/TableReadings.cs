@@ -30,9 +30,9 @@ internal static class TableReadings
     /// <param name="table">The files.</param>
     /// <param name="depth">How much of them is inspected.</param>
     /// <param name="folder">A folder that is deleted after the query.</param>
-    /// <param name="mostBytes">The maximum total size of the converted copies in that folder.</param>
+    /// <param name="maxBytes">The maximum total size of the converted copies in that folder.</param>
     /// <exception cref="QueryException">The files cannot be read without a guess.</exception>
-    public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long mostBytes)
+    public static TableReading? Of(DuckDBConnection database, FoundFiles table, Inspection depth, string folder, long maxBytes)
     {
         var versions = table.Files.Select(FileVersion.Of).ToArray();
         var key = string.Concat(table.Types.Select(type => $"\0{type}").Prepend(table.Key));
@@ -43,7 +43,7 @@ internal static class TableReadings
         }
 
         var isSettled = Array.TrueForAll(versions, version => version is { IsSettled: true });
-        var reading = Inspect(database, table, isWhole, folder, mostBytes);
+        var reading = Inspect(database, table, isWhole, folder, maxBytes);
         if (isSettled && reading is not { IsCopy: true })
         {
             if (Known.Count == MaxKnown)
@@ -59,7 +59,7 @@ internal static class TableReadings
         bool IsKnown(bool whole) => Known.TryGetValue((key, whole), out var known) && known.Versions.SequenceEqual(versions);
     }
 
-    private static TableReading? Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long mostBytes)
+    private static TableReading? Inspect(DuckDBConnection database, FoundFiles table, bool isWhole, string folder, long maxBytes)
     {
         if (table.Function == "read_parquet")
         {
@@ -74,7 +74,7 @@ internal static class TableReadings
         try
         {
             var reading = files.Count == 0 ? null
-                : table.Function == "read_csv" ? CsvTable.Read(database, files, table.Types, isWhole, folder, mostBytes)
+                : table.Function == "read_csv" ? CsvTable.Read(database, files, table.Types, isWhole, folder, maxBytes)
                 : JsonTable.Read(database, files, table.Function, table.Types, isWhole);
             return reading ?? (table.AreAsNamed ? null : new TableReading([new(table.Files, table.Function, "")]) { IsDefault = true });
         }

@@ -15,7 +15,7 @@ internal sealed class TableFileWriter(
     /// <summary>A partition's file may have this many times the usual size, because dividing it means writing it again.</summary>
     private const int MaxOversize = 4;
 
-    private const int PartitionsABatch = 32;
+    private const int PartitionsPerBatch = 32;
     private const string SortedTable = "\"cluster sorted\"";
     private const string TooManyFiles = "The rows have too many partitions for one pass.";
 
@@ -74,7 +74,7 @@ internal sealed class TableFileWriter(
                 + $"Partition by columns with fewer values, such as a day."));
         }
 
-        return [.. Enumerable.Range(1, (int)count).Chunk(PartitionsABatch).SelectMany(batch =>
+        return [.. Enumerable.Range(1, (int)count).Chunk(PartitionsPerBatch).SelectMany(batch =>
             Copy($"SELECT * EXCLUDE ({rank}) FROM {SortedTable} WHERE {rank} BETWEEN {batch[0]} AND {batch[^1]}", $"{batch[0]}"))];
     }
 

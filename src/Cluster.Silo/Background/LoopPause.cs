@@ -4,17 +4,17 @@ namespace Cluster.Silo;
 /// Pauses a background loop until it is signaled, so that an idle loop wakes no thread. Each pause has a minimum length, which batches work
 /// that arrives close together. Supports one waiter. Signaling is thread-safe.
 /// </summary>
-/// <param name="pace">The shortest pause.</param>
+/// <param name="interval">The shortest pause.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
+internal sealed class LoopPause(TimeSpan interval, TimeProvider time)
 {
     private TaskCompletionSource _signal = NewSignal();
-    private int _isTold;
+    private int _isSignaled;
 
     /// <summary>Signals pending work. The pause ends once its minimum length has elapsed.</summary>
-    public void Tell()
+    public void Signal()
     {
-        if (Interlocked.Exchange(ref _isTold, 1) == 0)
+        if (Interlocked.Exchange(ref _isSignaled, 1) == 0)
             Volatile.Read(ref _signal).TrySetResult();
     }
 
@@ -25,7 +25,7 @@ internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
     public async Task<bool> WaitAsync(TimeSpan longest, CancellationToken stopping)
     {
         var began = time.GetTimestamp();
-        if (longest > pace)
+        if (longest > interval)
             await Volatile.Read(ref _signal).Task.WaitAsync(longest, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return await EndAsync(began, stopping).ConfigureAwait(false);
     }
@@ -38,18 +38,18 @@ internal sealed class LoopPause(TimeSpan pace, TimeProvider time)
         return await EndAsync(began, stopping).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for the first <see cref="Tell"/>, so that the loop of an unused feature never runs.</summary>
+    /// <summary>Waits for the first <see cref="Signal"/>, so that the loop of an unused feature never runs.</summary>
     public Task WaitForFirstUseAsync(CancellationToken stopping) => Volatile.Read(ref _signal).Task.WaitAsync(stopping);
 
     private async ValueTask<bool> EndAsync(long began, CancellationToken stopping)
     {
         stopping.ThrowIfCancellationRequested();
-        if (pace - time.GetElapsedTime(began) is var left && left > TimeSpan.Zero)
+        if (interval - time.GetElapsedTime(began) is var left && left > TimeSpan.Zero)
             await Task.Delay(left, time, stopping).ConfigureAwait(false);
 
         // Order matters: a concurrent signaler either finds the new signal, or sets the old one and has its work handled now.
         Volatile.Write(ref _signal, NewSignal());
-        return Interlocked.Exchange(ref _isTold, 0) == 1;
+        return Interlocked.Exchange(ref _isSignaled, 0) == 1;
     }
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);

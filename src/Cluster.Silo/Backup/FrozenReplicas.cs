@@ -109,7 +109,7 @@ internal sealed class FrozenReplicas(
     {
         try
         {
-            var standing = await storage.Replicas.StandAsync(shard);
+            var standing = await storage.Replicas.GetEpochsAsync(shard);
             return standing.Complete == standing.Epoch ? standing.Epoch : 0;
         }
         catch (IOException)

@@ -98,12 +98,12 @@ internal sealed partial class RestoreAgent(
     private async Task PrepareAsync(CancellationToken cancellationToken)
     {
         var (order, eTag) = await orders.ReadAsync();
-        for (var told = ""; order is { IsPending: true }; (order, eTag) = await orders.ReadAsync())
+        for (var reported = ""; order is { IsPending: true }; (order, eTag) = await orders.ReadAsync())
         {
             if (await StepAsync(order, eTag!) is not { } awaited)
                 continue;
-            if (awaited != told)
-                LogWaiting(logger, told = awaited);
+            if (awaited != reported)
+                LogWaiting(logger, reported = awaited);
             await Task.Delay(WaitingInterval, time, cancellationToken);
         }
 
@@ -171,7 +171,7 @@ internal sealed partial class RestoreAgent(
     {
         var staged = new StagedState(storage.Folder, order.Id);
         var isSeed = order.Abandoned is null && staged.IsWaiting;
-        var isOld = new KeptMap(storage.Folder).Latest is { } kept && (kept.Identity?.FirstEpoch ?? 0) < order.Applied;
+        var isOld = new RegisterMapFile(storage.Folder).Latest is { } kept && (kept.Identity?.FirstEpoch ?? 0) < order.Applied;
         if (isOld || (isSeed && Directory.Exists(storage.Folder)))
         {
             RequireFolderFree();

@@ -121,7 +121,7 @@ internal sealed class RestoreSeed(
                 + "Remove them from that setting and restart the silos first.");
         }
 
-        if (names.Where(name => RegisterMaster.IsDrawn().IsMatch(name)).ToList() is { Count: > 0 } drawn)
+        if (names.Where(name => RegisterMaster.GeneratedSiloName().IsMatch(name)).ToList() is { Count: > 0 } drawn)
         {
             throw new ClusterException(
                 $"These silos would restart under other names: {BackupHosts.Join(drawn)}. Nothing was changed. "

@@ -29,7 +29,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
     /// <summary>Whether it was built, and has not been put in place.</summary>
     public bool IsWaiting => File.Exists(LocksPath) && Directory.Exists(LogPath);
 
-    public RegisterMap Map => new KeptMap(LogPath).Latest!;
+    public RegisterMap Map => new RegisterMapFile(LogPath).Latest!;
 
     public string[] LockRecords => JsonSerializer.Deserialize<string[]>(File.ReadAllText(LocksPath))!;
 
@@ -90,7 +90,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
             await Task.WhenAll(appends);
         }
 
-        new KeptMap(LogPath).Keep(MapOf(new ReplicaMember(silo, log.Recovered.Identity), floor));
+        new RegisterMapFile(LogPath).Save(MapOf(new ReplicaMember(silo, log.Recovered.Identity), floor));
         await using (var file = new FileStream(LocksPath, FileMode.CreateNew))
         {
             await JsonSerializer.SerializeAsync(file, raiseLocks(locks), cancellationToken: cancellationToken);
@@ -115,7 +115,7 @@ internal sealed class StagedState(string registerFolder, Guid id)
     private static RegisterMap MapOf(ReplicaMember seed, long floor)
     {
         var members = Enumerable.Repeat<IReadOnlyList<ReplicaMember>>([seed], RegisterShards.Count).ToList();
-        var map = RegisterMap.Found(members, new Dictionary<string, string>(), DateTimeOffset.FromUnixTimeMilliseconds(floor));
+        var map = RegisterMap.Create(members, new Dictionary<string, string>(), DateTimeOffset.FromUnixTimeMilliseconds(floor));
         return map with
         {
             Shards = [.. map.Shards.Select((first, shard) => first with { IsActive = !RegisterShards.IsInMemory(shard), Origin = floor })],

@@ -11,7 +11,7 @@ internal static class SplitPlanner
     private const long SmallestAdaptedSplit = 1 << 20;
 
     /// <summary>More splits balance the load better, but each one sends its own copy of the common keys through the shuffle.</summary>
-    private const int SplitsAWorker = 2;
+    private const int SplitsPerWorker = 2;
 
     /// <summary>
     /// Returns a job's split size. The requested size is reduced for a small input, so that every worker gets a share, and increased for an
@@ -19,7 +19,7 @@ internal static class SplitPlanner
     /// </summary>
     public static long EffectiveSize(long asked, long totalBytes, int workers)
     {
-        var spread = Math.Max(SmallestAdaptedSplit, ((totalBytes - 1) / Math.Max(1, (long)workers * SplitsAWorker)) + 1);
+        var spread = Math.Max(SmallestAdaptedSplit, ((totalBytes - 1) / Math.Max(1, (long)workers * SplitsPerWorker)) + 1);
         var size = Math.Min(asked, spread);
         var fewest = (totalBytes / MaxSplits * 2) + 1;
         return Math.Max(size, fewest);

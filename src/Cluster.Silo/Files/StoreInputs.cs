@@ -15,7 +15,7 @@ internal interface IStoreInputs
 /// <summary>Lists and opens the input files that are in this silo's stores, without the cache. Its methods block.</summary>
 internal sealed class StoreInputs(FileStores stores, CancellationToken cancellationToken) : IStoreInputs
 {
-    private const int InspectedAtOnce = 8;
+    private const int MaxConcurrentInspections = 8;
 
     public FileStores Stores => stores;
 
@@ -28,7 +28,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
         }
 
         // Use dedicated threads, because the thread pool must stay free to receive the responses.
-        var shares = files.Chunk(((files.Count - 1) / InspectedAtOnce) + 1).Select(share =>
+        var shares = files.Chunk(((files.Count - 1) / MaxConcurrentInspections) + 1).Select(share =>
             Task.Factory.StartNew(() => InspectEach(share), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default));
         return [.. Task.WhenAll(shares).GetAwaiter().GetResult().SelectMany(share => share)];
 

@@ -22,7 +22,7 @@ internal sealed class GraphDriver(
     private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A checkpoint copies all values, so the checkpoint interval grows with the number of vertices.</summary>
-    private static readonly TimeSpan NotePauseAVertex = TimeSpan.FromMicroseconds(5);
+    private static readonly TimeSpan NotePausePerVertex = TimeSpan.FromMicroseconds(5);
 
     private readonly LearningServices _services = learner.Services;
     private readonly GraphFiles _files = new(task.Graph, learner.Services, cancellationToken);
@@ -102,7 +102,7 @@ internal sealed class GraphDriver(
             : await Task.Run(program.Start, cancellationToken);
         for (var noted = _services.Time.GetTimestamp(); !IsDone(state);)
         {
-            if (_services.Time.GetElapsedTime(noted) > NotePauseAVertex * state.Values.Length)
+            if (_services.Time.GetElapsedTime(noted) > NotePausePerVertex * state.Values.Length)
             {
                 await learner.Journal.ReplaceAsync(new NotedStep(0, state.Rounds, new Trained<VertexState>(Copy(state))));
                 noted = _services.Time.GetTimestamp();

@@ -83,7 +83,7 @@ internal sealed class GraphLoader(LearningServices services, TrainingWorkers wor
     {
         var work = new FindVerticesWork(table, Math.Min(MaxVertexBytes, services.Options.MemoryBytes));
         var found = ((FoundVertices)(await ComputeAsync(work, table.Chunks.Length))!).Vertices;
-        return table.Declared is { } declared ? declared.Complete(found, work.MostBytes) : found;
+        return table.Declared is { } declared ? declared.Complete(found, work.MaxBytes) : found;
     }
 
     private Task<Partial?> ComputeAsync(Work work, int units) =>

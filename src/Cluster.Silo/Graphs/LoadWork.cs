@@ -14,26 +14,26 @@ internal abstract record ChunkWork(EdgeTable Table) : Work
 }
 
 /// <summary>Finds the vertices and their degrees.</summary>
-internal sealed record FindVerticesWork(EdgeTable Table, long MostBytes) : ChunkWork(Table)
+internal sealed record FindVerticesWork(EdgeTable Table, long MaxBytes) : ChunkWork(Table)
 {
     public override bool IsRelayed => true;
 
     public override Partial Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken) =>
-        FoundVertices.Of(RowsOf(unit, memory, cancellationToken)?.Vertices, MostBytes);
+        FoundVertices.Of(RowsOf(unit, memory, cancellationToken)?.Vertices, MaxBytes);
 }
 
 /// <summary>The vertices of some chunks; null if they must be read as strings.</summary>
-internal sealed record FoundVertices(VertexTable? Vertices, long MostBytes) : Partial
+internal sealed record FoundVertices(VertexTable? Vertices, long MaxBytes) : Partial
 {
-    public static FoundVertices Of(VertexTable? vertices, long mostBytes) =>
-        vertices?.Bytes > mostBytes ? throw TooMany(vertices.Count, mostBytes) : new(vertices, mostBytes);
+    public static FoundVertices Of(VertexTable? vertices, long maxBytes) =>
+        vertices?.Bytes > maxBytes ? throw TooMany(vertices.Count, maxBytes) : new(vertices, maxBytes);
 
     public static TableException TooMany(long count, long maxBytes) => new(
         $"The graph has {count:N0} vertices or more, which exceed the limit of {maxBytes >> 20:N0} MiB "
         + $"(Cluster:Learning:MemoryBytes, up to {GraphLoader.MaxVertexBytes >> 20} MiB). Filter the edges, or use integers as IDs.");
 
     public override Partial Merge(Partial other) =>
-        Of(((FoundVertices)other).Vertices is { } more ? Vertices?.Union(more) : null, MostBytes);
+        Of(((FoundVertices)other).Vertices is { } more ? Vertices?.Union(more) : null, MaxBytes);
 }
 
 /// <summary>Detects the number format of the weights. A unit is a part.</summary>

@@ -8,7 +8,7 @@ namespace Cluster.Silo.Graphs;
 /// <summary>Converts an algorithm's final values to the user-facing result.</summary>
 internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices, VertexState state)
 {
-    private const int RowsAtOnce = 1 << 16;
+    private const int RowsPerBatch = 1 << 16;
 
     private IEnumerable<int> All => Enumerable.Range(0, vertices.Count);
 
@@ -34,7 +34,7 @@ internal sealed class VertexValues(GraphAlgorithmKind kind, VertexTable vertices
 
     /// <summary>The columns of the result file, some rows at a time.</summary>
     public IEnumerable<Cells[]> Rows(bool idsAsStrings) =>
-        All.Chunk(RowsAtOnce).Select(rows => new[] { Ids("vertex", rows, idsAsStrings), Values(rows, idsAsStrings) });
+        All.Chunk(RowsPerBatch).Select(rows => new[] { Ids("vertex", rows, idsAsStrings), Values(rows, idsAsStrings) });
 
     private static int[] Largest<T>(IEnumerable<int> listed, int top, Func<int, T> value)
     {

@@ -15,7 +15,7 @@ namespace Cluster.Silo.Locks;
 [GrainType("barrier")]
 internal sealed class BarrierGrain([FromKeyedServices("Default")] IGrainStorage storage, LifeWatch lives) : Grain, IBarrierGrain
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<Guid, IDisposable> _watches = [];
     private DurableRecord<BarrierRecord> _barrier = null!;
@@ -43,10 +43,10 @@ internal sealed class BarrierGrain([FromKeyedServices("Default")] IGrainStorage 
     {
         var news = await ChangeAsync(barrier => barrier.Signal(participant, phase, attempt));
         if (!IsOver(news, phase))
-            await _barrier.ChangesWithinAsync(Longest);
-        if (!IsOver(_barrier.Current.NewsFor(participant), phase))
+            await _barrier.ChangesWithinAsync(MaxWait);
+        if (!IsOver(_barrier.Current.StatusFor(participant), phase))
             await _barrier.RefreshAsync();
-        return _barrier.Current.NewsFor(participant);
+        return _barrier.Current.StatusFor(participant);
     }
 
     public Task<BarrierNews> WithdrawAsync(Guid participant, long phase, long attempt) =>
@@ -58,7 +58,7 @@ internal sealed class BarrierGrain([FromKeyedServices("Default")] IGrainStorage 
 
     public Task LostAsync(Guid participant) => ChangeAsync(barrier => barrier.Lost(participant));
 
-    private static bool IsOver(BarrierNews news, long phase) => news.Standing != BarrierStanding.Whole || news.Phase > phase;
+    private static bool IsOver(BarrierNews news, long phase) => news.Standing != BarrierStanding.Intact || news.Phase > phase;
 
     private async Task<TResult> ChangeAsync<TResult>(Func<BarrierRecord, (BarrierRecord Changed, TResult Result)> change)
     {

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Locks;
 internal sealed class CountDownLatchGrain([FromKeyedServices("Default")] IGrainStorage storage) : Grain, ICountDownLatchGrain
 {
     /// <summary>The maximum duration of a long poll. It must be shorter than the caller's response timeout.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     private DurableRecord<LatchRecord> _latch = null!;
 
@@ -38,7 +38,7 @@ internal sealed class CountDownLatchGrain([FromKeyedServices("Default")] IGrainS
     {
         var waitsFor = round == 0 ? _latch.Current.Round : round;
         if (!_latch.Current.IsOpenTo(waitsFor))
-            await _latch.ChangesWithinAsync(Longest);
+            await _latch.ChangesWithinAsync(MaxWait);
         if (!_latch.Current.IsOpenTo(waitsFor))
             await _latch.RefreshAsync();
         return new LatchNews(_latch.Current.IsOpenTo(waitsFor), waitsFor);

@@ -14,11 +14,11 @@ namespace Cluster.Silo.Locks;
 /// </summary>
 [Reentrant]
 [GrainType("deadlockdetector")]
-internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurtherWaits> further, ILogger<DeadlockDetectorGrain> logger)
+internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWaitSource> further, ILogger<DeadlockDetectorGrain> logger)
     : Grain, IDeadlockDetectorGrain
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>A scan skips shards and clients that take longer. Their deadlocks are found once they respond again.</summary>
     private static readonly TimeSpan CollectTimeout = TimeSpan.FromMilliseconds(300);
@@ -27,12 +27,12 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     private readonly SortedSet<int> _suspects = [];
     private IGrainTimer _timer = null!;
     private TimeSpan _pause;
-    private bool _isLooking;
-    private bool _isTold;
+    private bool _isScanning;
+    private bool _isScanRequested;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _timer = this.RegisterGrainTimer(LookAsync, new GrainTimerCreationOptions(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
+        _timer = this.RegisterGrainTimer(ScanAsync, new GrainTimerCreationOptions(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
         {
             Interleave = true,
             KeepAlive = true,
@@ -43,7 +43,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     public Task SuspectAsync(int shard)
     {
         _suspects.Add(shard);
-        LookSoon();
+        ScheduleScan();
         return Task.CompletedTask;
     }
 
@@ -51,35 +51,35 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
     {
         // Waits for transactional items cannot form a cycle on their own.
         if (_suspects.Count > 0)
-            LookSoon();
+            ScheduleScan();
         return Task.CompletedTask;
     }
 
-    private void LookSoon()
+    private void ScheduleScan()
     {
-        _isTold = true;
-        if (!_isLooking)
+        _isScanRequested = true;
+        if (!_isScanning)
             _timer.Change(TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    private async Task LookAsync(CancellationToken cancellationToken)
+    private async Task ScanAsync(CancellationToken cancellationToken)
     {
-        _isLooking = true;
+        _isScanning = true;
         try
         {
-            _pause = _isTold ? ShortestPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
-            _isTold = false;
+            _pause = _isScanRequested ? MinDelay : _pause * 2 < MaxDelay ? _pause * 2 : MaxDelay;
+            _isScanRequested = false;
             var items = Task.WhenAll(further.Select(waits => waits.CollectAsync(CollectTimeout)));
             var claims = await Task.WhenAll(_suspects.Select(CollectAsync));
-            if (_finder.Look(
+            if (_finder.ProcessScan(
                 claims.OfType<ShardWaits>().SelectMany(GraphEntry.Of).Concat((await items).SelectMany(entries => entries))) is { } graph)
                 await BreakAsync(graph);
         }
         finally
         {
-            _isLooking = false;
-            if (_isTold || _suspects.Count > 0)
-                _timer.Change(_isTold ? TimeSpan.Zero : _pause, Timeout.InfiniteTimeSpan);
+            _isScanning = false;
+            if (_isScanRequested || _suspects.Count > 0)
+                _timer.Change(_isScanRequested ? TimeSpan.Zero : _pause, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
                 _suspects.Remove(shard);
             return waits;
         }
-        catch (Exception e) when (IsNoAnswer(e))
+        catch (Exception e) when (IsTransportFailure(e))
         {
             logger.NoAnswer(e, $"lock shard {shard}");
             return null;
@@ -126,12 +126,12 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IFurt
             var answers = await client.ConfirmAsync([.. entries.Select(entry => entry.Question)]).WaitAsync(CollectTimeout, time);
             return entries.Where((_, i) => answers[i]);
         }
-        catch (Exception e) when (IsNoAnswer(e))
+        catch (Exception e) when (IsTransportFailure(e))
         {
             logger.NoAnswer(e, entries[0].Contender.Client);
             return [];
         }
     }
 
-    private static bool IsNoAnswer(Exception e) => e is TimeoutException or OrleansException or ClientNotAvailableException;
+    private static bool IsTransportFailure(Exception e) => e is TimeoutException or OrleansException or ClientNotAvailableException;
 }

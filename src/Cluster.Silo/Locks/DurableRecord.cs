@@ -22,9 +22,9 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
     /// <summary>The record as this activation last read or wrote it.</summary>
     public T Current { get; private set; } = new();
 
-    /// <summary>Returns after <paramref name="patience"/>, or sooner when the record has changed.</summary>
-    public async Task ChangesWithinAsync(TimeSpan patience) =>
-        await _changed.Task.WaitAsync(patience)
+    /// <summary>Returns after <paramref name="timeout"/>, or sooner when the record has changed.</summary>
+    public async Task ChangesWithinAsync(TimeSpan timeout) =>
+        await _changed.Task.WaitAsync(timeout)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
     /// <summary>Rereads the record, which another activation may have changed.</summary>
@@ -44,7 +44,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
         _eTag = found.ETag;
         _isUncertain = false;
         if (isNew)
-            Become(found.Json is { } json ? JsonSerializer.Deserialize<T>(json)! : new T());
+            SetCurrent(found.Json is { } json ? JsonSerializer.Deserialize<T>(json)! : new T());
     }
 
     /// <summary>
@@ -96,7 +96,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
             try
             {
                 _eTag = await _row.WriteAsync(JsonSerializer.Serialize(changed), _eTag);
-                Become(changed);
+                SetCurrent(changed);
                 return;
             }
             catch (InconsistentStateException)
@@ -106,7 +106,7 @@ internal sealed class DurableRecord<T>(IGrainStorage storage, string stateName, 
         }
     }
 
-    private void Become(T record)
+    private void SetCurrent(T record)
     {
         Current = record;
         var changed = _changed;

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Locks;
 /// <summary>Notifies watching clients when a lock's holder changes. Clients renew their watches every few seconds.</summary>
 internal sealed partial class HostedShard
 {
-    private static readonly TimeSpan WatchedFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WatchDuration = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<LockKey, Watch> _watches = [];
 
@@ -17,8 +17,8 @@ internal sealed partial class HostedShard
         {
             if (!_watches.TryGetValue(key, out var watch))
                 _watches.Add(key, watch = new Watch(HolderOf(key)));
-            watch.Watchers[watcher] = _host.Now + WatchedFor;
-            return watch.Told = HolderOf(key);
+            watch.Watchers[watcher] = _host.Now + WatchDuration;
+            return watch.LastNotified = HolderOf(key);
         }
     }
 
@@ -30,9 +30,9 @@ internal sealed partial class HostedShard
         foreach (var (key, watch) in _watches)
         {
             var news = HolderOf(key);
-            if (news == watch.Told)
+            if (news == watch.LastNotified)
                 continue;
-            watch.Told = news;
+            watch.LastNotified = news;
             foreach (var (watcher, until) in watch.Watchers)
             {
                 if (until > _host.Now)
@@ -52,10 +52,10 @@ internal sealed partial class HostedShard
         return new HolderNews(isKnown, holder?.Token ?? 0, holder?.Session.Label, holder?.OwnerName);
     }
 
-    private sealed class Watch(HolderNews told)
+    private sealed class Watch(HolderNews notified)
     {
         /// <summary>The holder as of the last response or change notification.</summary>
-        public HolderNews Told { get; set; } = told;
+        public HolderNews LastNotified { get; set; } = notified;
 
         /// <summary>The expiry time of each watch, by client route.</summary>
         public Dictionary<string, TimeSpan> Watchers { get; } = [];

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Locks;
 /// </summary>
 internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
 {
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromMinutes(1);
 
     /// <summary>Enough for live clients to check in. Waiting for a dead client's lease to expire is too slow for a list.</summary>
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(2);
@@ -157,7 +157,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     }
 
     /// <summary>Stops the shard without a handover. It sends no more messages.</summary>
-    public void Silence()
+    public void Abort()
     {
         lock (_gate)
             _shard?.Stop();
@@ -217,7 +217,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         catch (Exception e)
         {
             Report(e);
-            await FindOutAsync();
+            await ResolveFailedWriteAsync();
         }
     }
 
@@ -225,7 +225,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
     /// Rereads the record after a failed write. That write or an earlier one may have taken effect, so only the record's epoch and owner
     /// show whether this activation was replaced.
     /// </summary>
-    private async Task FindOutAsync()
+    private async Task ResolveFailedWriteAsync()
     {
         try
         {
@@ -298,6 +298,6 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
         _armed = _shard.NextDeadline;
         var sleep = _armed - _host.Now;
         _timer.Change(
-            sleep <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : sleep < LongestSleep ? sleep : LongestSleep, Timeout.InfiniteTimeSpan);
+            sleep <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : sleep < MaxSleep ? sleep : MaxSleep, Timeout.InfiniteTimeSpan);
     }
 }

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Locks;
 /// </summary>
 internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
 {
-    private static readonly TimeSpan NotifyAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Calls <paramref name="gone"/> once the lock is free, and retries until the call succeeds. Dispose the result to stop watching.
@@ -29,8 +29,8 @@ internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
         {
             using (await session.ClaimAsync(new LockTerms(lifeLock, LockMode.Exclusive), "barrier", Timeout.InfiniteTimeSpan, end))
             {
-                while (!await TellAsync(lifeLock, gone))
-                    await Task.Delay(NotifyAgainAfter, session.Time, end);
+                while (!await NotifyAsync(lifeLock, gone))
+                    await Task.Delay(RetryDelay, session.Time, end);
             }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
@@ -39,7 +39,7 @@ internal sealed class LifeWatch(LockSession session, ILogger<LifeWatch> logger)
         }
     }
 
-    private async Task<bool> TellAsync(string lifeLock, Func<Task> gone)
+    private async Task<bool> NotifyAsync(string lifeLock, Func<Task> gone)
     {
         try
         {

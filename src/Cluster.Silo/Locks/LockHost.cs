@@ -16,7 +16,7 @@ internal sealed class LockHost : IDisposable
     private readonly long _began;
     private readonly Guid _id = Guid.NewGuid();
     private LockStatistics _past = LockStatistics.None;
-    private bool _isSilent;
+    private bool _isStopped;
 
     public LockHost(
         IOptions<ClusterLocksOptions> options, TimeProvider time, IGrainFactory grains, Links links, IMeterFactory meters,
@@ -56,8 +56,8 @@ internal sealed class LockHost : IDisposable
             Volatile.Write(ref _shards[index], shard);
 
             // The shard finished activating after the silo stopped.
-            if (_isSilent)
-                shard.Silence();
+            if (_isStopped)
+                shard.Abort();
         }
     }
 
@@ -95,20 +95,20 @@ internal sealed class LockHost : IDisposable
     }
 
     /// <summary>Stops all shards that have not been handed over.</summary>
-    public void Silence()
+    public void AbortShards()
     {
         lock (_gate)
         {
-            _isSilent = true;
+            _isStopped = true;
             foreach (var shard in _shards)
-                shard?.Silence();
+                shard?.Abort();
         }
     }
 
     /// <summary>Also stops the shards, in case the silo's shutdown was aborted before it did so.</summary>
     public void Dispose()
     {
-        Silence();
+        AbortShards();
         _metrics.Dispose();
     }
 }

@@ -52,8 +52,8 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
         }
 
         var gaveUp = kept.Queues && wait == TimeSpan.Zero;
-        var patience = kept.Queues && wait < Poll ? wait : Poll;
-        await ((Task)kept.Grant).WaitAsync(patience, _session.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var timeout = kept.Queues && wait < Poll ? wait : Poll;
+        await ((Task)kept.Grant).WaitAsync(timeout, _session.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             if (_kept.GetValueOrDefault(key) != kept)

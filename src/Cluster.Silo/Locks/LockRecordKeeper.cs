@@ -54,7 +54,7 @@ internal sealed class LockRecordKeeper(
 
         // Wait for the registers first, so that the timeout below applies to the row.
         await StoresOf(shard).FindAsync();
-        var comparing = Task.Run(() => ReconcileAsync(shard, Wanted()));
+        var comparing = Task.Run(() => ReconcileAsync(shard, DesiredHome()));
         comparing.Ignore(); // the loop retries, and logs persistent failures
         await ((Task)comparing).WaitAsync(RowTimeout, host.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
@@ -74,7 +74,7 @@ internal sealed class LockRecordKeeper(
         while (true)
         {
             await clock.WaitAsync(Schedule.LockRecords, stopping);
-            var wanted = Wanted();
+            var wanted = DesiredHome();
             WarnOfTwoSilos(_configurations.Latest);
             if (!MayWrite(_configurations, wanted))
                 continue;
@@ -155,7 +155,7 @@ internal sealed class LockRecordKeeper(
     }
 
     /// <summary>Chooses the row if any silo lacks or declines registers. Returns null if that is not known yet.</summary>
-    private RecordHome? Wanted()
+    private RecordHome? DesiredHome()
     {
         if (!preference.WantsRegisters)
             return RecordHome.Row;

@@ -20,7 +20,7 @@ internal sealed class LockRecordPreference(IServiceProvider services) : IGrainPr
     public bool WantsRegisters => HasRegisters
         && services.GetRequiredService<IOptions<ClusterLocksOptions>>().Value.KeepInRegisters
         && services.GetRequiredService<IOptions<ClusterRegistersOptions>>().Value.Replicas >= 3
-        && !RegisterMaster.IsDrawn().IsMatch(services.GetRequiredService<ILocalSiloDetails>().Name);
+        && !RegisterMaster.GeneratedSiloName().IsMatch(services.GetRequiredService<ILocalSiloDetails>().Name);
 
     public void Populate(Type grainClass, GrainType grainType, Dictionary<string, string> properties)
     {

@@ -13,7 +13,7 @@ internal sealed class LocksEnd(LockHost host, LockSession session, LockKeeper ke
 
     private Task End()
     {
-        host.Silence();
+        host.AbortShards();
         session.Dispose();
         keeper.Dispose();
         return Task.CompletedTask;

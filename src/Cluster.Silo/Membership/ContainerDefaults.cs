@@ -4,7 +4,7 @@ namespace Cluster.Silo.Membership;
 internal static class ContainerDefaults
 {
     private const long MaxForData = 1L << 30;
-    private const long LeastForData = 16L << 20;
+    private const long MinDataBytes = 16L << 20;
 
     /// <summary>
     /// The container's host name, or null outside a container. Registers are stored under the silo's name, so the deployment must keep the
@@ -16,5 +16,5 @@ internal static class ContainerDefaults
     /// <summary>
     /// The memory budget for job data: 1 GiB, but at most a third of the process's memory, which training and grains also use.
     /// </summary>
-    public static long DataMemory(long available) => Math.Clamp(available / 3, LeastForData, MaxForData);
+    public static long DataMemory(long available) => Math.Clamp(available / 3, MinDataBytes, MaxForData);
 }

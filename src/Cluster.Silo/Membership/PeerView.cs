@@ -26,7 +26,7 @@ internal sealed record Peer(string Name, SiloAddress Address, bool IsActive)
     public Reach Reach { get; init; }
 
     /// <summary>When it last answered.</summary>
-    public long HeardAt { get; init; }
+    public long LastSeenAt { get; init; }
 
     /// <summary>When the first ping since that answer was found late; null while none is.</summary>
     public long? LateSince { get; init; }
@@ -50,7 +50,7 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     public bool IsCutOff => Unreachable.Count > 0 && Unreachable.Count * 2 >= 1 + peers.Count(peer => peer.IsActive);
 
     /// <summary>Whether every active peer has answered its last ping.</summary>
-    public bool IsCalm => peers.All(peer => peer is { IsActive: false } or { Reach: Reach.Answers, LateSince: null });
+    public bool AllPeersRespond => peers.All(peer => peer is { IsActive: false } or { Reach: Reach.Answers, LateSince: null });
 
     /// <summary>Whether more silos may be alive without answering than there are on this side.</summary>
     public bool IsMinority => IsOutnumbered(peer => peer.Reach is Reach.Answers or Reach.Unknown);
@@ -65,7 +65,7 @@ internal sealed class PeerView(string localName, IReadOnlyList<Peer> peers)
     /// </summary>
     public bool Outnumbers(Peer suspect) =>
         suspect.Reach is Reach.Silent or Reach.Unreachable
-        && !IsOutnumbered(peer => peer.Reach == Reach.Answers && peer.HeardAt > suspect.LateSince);
+        && !IsOutnumbered(peer => peer.Reach == Reach.Answers && peer.LastSeenAt > suspect.LateSince);
 
     private static bool IsReplaced(Peer peer, string localName, IReadOnlyList<Peer> peers) => peer.Name == localName || peers.Any(
         other => other.Name == peer.Name && other.Reach == Reach.Answers && other.Address.Generation > peer.Address.Generation);

@@ -151,7 +151,7 @@ internal sealed partial class PeerWatch(
     private void StartRound()
     {
         var view = _view;
-        if (!view.IsCalm)
+        if (!view.AllPeersRespond)
         {
             clock.Alert();
         }
@@ -211,7 +211,7 @@ internal sealed partial class PeerWatch(
 
     private void NoteLate(SiloAddress silo, bool warns)
     {
-        var wasCalm = _view.IsCalm;
+        var wasCalm = _view.AllPeersRespond;
         Update(silo, peer => peer with { LateSince = peer.LateSince ?? time.GetTimestamp() });
         foreach (var peer in _view.Peers.Where(peer => warns && !peer.Address.Equals(silo)))
         {
@@ -219,7 +219,7 @@ internal sealed partial class PeerWatch(
             silos.SuspectAsync(peer.Address, silo).Ignore();
         }
 
-        if (wasCalm && !_view.IsCalm)
+        if (wasCalm && !_view.AllPeersRespond)
         {
             StartRound();
         }
@@ -269,7 +269,7 @@ internal sealed partial class PeerWatch(
             return false;
         }
 
-        Update(silo, peer => peer with { Reach = Reach.Answers, HeardAt = time.GetTimestamp(), LateSince = null });
+        Update(silo, peer => peer with { Reach = Reach.Answers, LastSeenAt = time.GetTimestamp(), LateSince = null });
         return true;
     }
 

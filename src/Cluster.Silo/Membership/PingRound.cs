@@ -21,7 +21,7 @@ internal static class PingRound
         }
 
         // Whether a silo is in a minority depends on all its peers.
-        var (isCalm, successor, other) = (view.IsCalm, ring[0], ring[1 + (int)(round % (ring.Count - 1))]);
+        var (isCalm, successor, other) = (view.AllPeersRespond, ring[0], ring[1 + (int)(round % (ring.Count - 1))]);
         return
             from peer in view.Peers
             let isWatched = peer.Address.Equals(successor) || (isCalm && peer.Address.Equals(other))

@@ -31,13 +31,13 @@ internal sealed partial class SiloWatch(IClusterMembershipService membership, IL
             _latest = snapshot;
             foreach (var change in (previous is null ? snapshot.AsUpdate() : snapshot.CreateUpdate(previous)).Changes)
             {
-                Tell(new SiloChange(
+                Notify(new SiloChange(
                     change.Name, change.SiloAddress, previous?.GetSiloStatus(change.SiloAddress) ?? SiloStatus.None, change.Status));
             }
         }
     }
 
-    private void Tell(SiloChange change)
+    private void Notify(SiloChange change)
     {
         if (change.IsDeath)
         {

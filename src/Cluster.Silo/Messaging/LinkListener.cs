@@ -29,7 +29,7 @@ internal sealed partial class LinkListener(
     /// <summary>Each link has a thread. Further processes use grain calls.</summary>
     private const int MaxTaken = 256;
 
-    private static readonly TimeSpan AcceptAgainAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _gate = new();
     private readonly string _key = RandomNumberGenerator.GetHexString(32);
@@ -108,7 +108,7 @@ internal sealed partial class LinkListener(
                 // The process is out of file handles, or the caller has disconnected. Both are transient.
                 if (failures++ == 0)
                     LogNotAccepted(logger, failure.Message);
-                pause.Wait(AcceptAgainAfter);
+                pause.Wait(AcceptRetryDelay);
             }
         }
     }

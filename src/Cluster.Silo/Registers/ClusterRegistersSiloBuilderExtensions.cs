@@ -55,7 +55,7 @@ public static class ClusterRegistersSiloBuilderExtensions
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, MemoryReturn>();
         services.AddSingleton<WeakOps>();
         services.AddLifecycleParticipant<RegisterDispatcher>();
-        services.AddSingleton<INearRegisters>(provider => provider.GetRequiredService<RegisterDispatcher>());
+        services.AddSingleton<ILocalRegisters>(provider => provider.GetRequiredService<RegisterDispatcher>());
         services.AddLifecycleParticipant<RegisterMaster>();
         services.AddLifecycleParticipant<MissedWrites>();
         services.AddLifecycleParticipant<LogMarkKeeper>();

@@ -41,7 +41,7 @@ internal sealed class ScalingGrain(
         var active = membership.CurrentSnapshot.Members.Values.Where(member => member.Status == SiloStatus.Active);
         var measured = await Task.WhenAll(active.Select(member => MeasureAsync(member.SiloAddress, cancellationToken)));
         var now = time.GetUtcNow();
-        _advice = _rule.Judge(now, measured);
+        _advice = _rule.Evaluate(now, measured);
         if (stored.State.Wanted != _rule.Wanted || now - stored.State.At > Validity / 2)
         {
             stored.State = new ScalingState { Wanted = _rule.Wanted, At = now };

@@ -8,9 +8,9 @@ namespace Cluster.Silo.Scaling;
 /// cluster to follow, because adding or removing a silo moves grains and registers, which itself causes load.
 /// </summary>
 /// <param name="wanted">The previous desired count.</param>
-/// <param name="fewest">The minimum count.</param>
+/// <param name="min">The minimum count.</param>
 /// <param name="now">The current time, from the clock used for later evaluations.</param>
-internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
+internal sealed class ScalingRule(int wanted, int min, DateTimeOffset now)
 {
     /// <summary>The CPU percentage above which the cluster is overloaded.</summary>
     private const double BusyProcessor = 70;
@@ -32,10 +32,10 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
     private DateTimeOffset _changedAt = now;
     private DateTimeOffset _calmSince = now;
 
-    public int Wanted { get; private set; } = Math.Max(wanted, fewest);
+    public int Wanted { get; private set; } = Math.Max(wanted, min);
 
     /// <summary>Evaluates the loads of all active silos. A null entry is a silo that did not respond.</summary>
-    public ScalingAdvice Judge(DateTimeOffset at, IReadOnlyList<SiloLoad?> silos)
+    public ScalingAdvice Evaluate(DateTimeOffset at, IReadOnlyList<SiloLoad?> silos)
     {
         if (silos.Count != _active)
         {
@@ -68,7 +68,7 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         }
 
         // Silos that are still missing were stopped on purpose, or there is no capacity for them.
-        Wanted = Math.Max(_active, fewest);
+        Wanted = Math.Max(_active, min);
 
         if (Overload(processor, memory, wait) is { } overload)
         {
@@ -83,9 +83,9 @@ internal sealed class ScalingRule(int wanted, int fewest, DateTimeOffset now)
         }
 
         var share = (double)_active / Math.Max(1, _active - 1);
-        if (_active <= fewest)
+        if (_active <= min)
         {
-            return Advise(Text($"Processors are {processor:0} % busy; registers need {fewest} silos."));
+            return Advise(Text($"Processors are {processor:0} % busy; registers need {min} silos."));
         }
 
         if (known.Length < silos.Count || known.Any(silo => !silo.IsSettled)

@@ -20,7 +20,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     : IIncomingGrainCallFilter
 {
     /// <summary>The ID prefix of Orleans' hosted client, which runs in a silo's process.</summary>
-    private const string OfASilo = "hosted-";
+    private const string HostedClientPrefix = "hosted-";
 
     private const int MaxTickets = 10_000;
 
@@ -29,7 +29,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
     public Task Invoke(IIncomingGrainCallContext context)
     {
         var isOfClient = context.SourceId is { } source && source.IsClient()
-            && !source.Key.ToString()!.StartsWith(OfASilo, StringComparison.Ordinal);
+            && !source.Key.ToString()!.StartsWith(HostedClientPrefix, StringComparison.Ordinal);
         if ((!isOfClient && WriteRules.Caller is null) || GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
         {
             return context.Invoke();

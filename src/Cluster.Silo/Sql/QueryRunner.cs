@@ -199,7 +199,7 @@ internal sealed class QueryRunner(
             return (long.MaxValue, "the list of its files is too long to send to other silos");
         }
 
-        var bytes = options.Value.SplitBytes ?? SplitChooser.WorthDividing;
+        var bytes = options.Value.SplitBytes ?? SplitChooser.MinBytesToDivide;
         return (bytes, string.Create(CultureInfo.InvariantCulture, $"none of its tables has {bytes >> 20:N0} MiB that can be divided"));
     }
 

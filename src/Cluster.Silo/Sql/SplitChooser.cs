@@ -12,7 +12,7 @@ namespace Cluster.Silo.Sql;
 internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOptions> options, IClusterManifestProvider manifests)
 {
     /// <summary>Below this size, splitting a table costs more than it saves.</summary>
-    public const long WorthDividing = 64 << 20;
+    public const long MinBytesToDivide = 64 << 20;
 
     /// <summary>A thread reads this much in about the time that it takes to start a part.</summary>
     private const long PartBytesPerThread = 4 << 20;
@@ -30,11 +30,14 @@ internal sealed class SplitChooser(QueryWorkers workers, IOptions<ClusterSqlOpti
     /// <summary>Returns how to distribute a query with the given input size; null if one silo is faster.</summary>
     public static Sharing? SharingFor(double bytes, int silos, int maxRows, ClusterSqlOptions options)
     {
-        var partBytes = (options.SplitBytes / MinParts) ?? Math.Max(WorthDividing / MinParts, PartBytesPerThread * options.Threads);
+        var partBytes = (options.SplitBytes / MinParts) ?? Math.Max(MinBytesToDivide / MinParts, PartBytesPerThread * options.Threads);
         var parts = partBytes == 0 ? silos : bytes / partBytes;
         return options.SplitBytes is null && parts < MinParts
             ? null
-            : new((int)Math.Clamp(parts, 2, silos), maxRows, options.FewRows, options.SplitBytes < WorthDividing) { PartBytes = partBytes };
+            : new((int)Math.Clamp(parts, 2, silos), maxRows, options.FewRows, options.SplitBytes < MinBytesToDivide)
+            {
+                PartBytes = partBytes,
+            };
     }
 
     /// <summary>Returns the split query, or the reason why it is not split.</summary>

@@ -40,7 +40,7 @@ internal sealed class CatalogStorage(IServiceProvider services)
 {
     private const string StateName = "tables";
     private const int Remembered = 1000;
-    private const int LongestJson = 4 << 20;
+    private const int MaxJsonLength = 4 << 20;
     private static readonly GrainId Id = GrainId.Create("tablecatalog", "main");
 
     private IGrainStorage? Storage => services.GetKeyedService<IGrainStorage>("Default");
@@ -72,9 +72,9 @@ internal sealed class CatalogStorage(IServiceProvider services)
             var after = change(before);
             var changed = Replace(catalog, before, after, operationId);
             row.State = new StoredDocument { Json = JsonSerializer.Serialize(changed) };
-            if (after is not null && row.State.Json.Length > LongestJson)
+            if (after is not null && row.State.Json.Length > MaxJsonLength)
             {
-                throw new TableException($"The catalog would exceed {LongestJson >> 20} MiB. Drop tables or views, or shorten the view.");
+                throw new TableException($"The catalog would exceed {MaxJsonLength >> 20} MiB. Drop tables or views, or shorten the view.");
             }
 
             try

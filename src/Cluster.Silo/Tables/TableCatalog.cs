@@ -6,15 +6,15 @@ namespace Cluster.Silo.Tables;
 /// <summary>The names of tables and views. A change that is repeated with its operation ID has no further effect.</summary>
 internal sealed class TableCatalog(CatalogStorage storage, DeltaTables tables)
 {
-    private const int LongestName = 128;
+    private const int MaxNameLength = 128;
 
     /// <exception cref="TableException">The name is invalid. A table name is also used as a folder name.</exception>
     public static void CheckName(string name)
     {
-        if (string.IsNullOrEmpty(name) || Encoding.UTF8.GetByteCount(name) > LongestName
+        if (string.IsNullOrEmpty(name) || Encoding.UTF8.GetByteCount(name) > MaxNameLength
             || !name.All(letter => letter == '_' || char.IsLetterOrDigit(letter)))
         {
-            throw new TableException($"'{name}' cannot name a table or a view. Use letters, digits and _, at most {LongestName} bytes.");
+            throw new TableException($"'{name}' cannot name a table or a view. Use letters, digits and _, at most {MaxNameLength} bytes.");
         }
     }
 

@@ -11,8 +11,8 @@ internal delegate Task<IReadOnlyList<TableFile>> FileRewrite(
 internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables, TimeProvider time)
 {
     private const long SmallBytes = 32 << 20;
-    private const long BytesAGroup = 128 << 20;
-    private const int FilesAGroup = 1000;
+    private const long BytesPerGroup = 128 << 20;
+    private const int FilesPerGroup = 1000;
 
     /// <summary>Deletes the files that no version within the retention needs, and expired commits.</summary>
     /// <param name="name">The table.</param>
@@ -100,7 +100,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         LogAction[]? Plan(TableSnapshot? newest)
         {
             var now = time.GetUtcNow();
-            merges.RemoveAll(merge => newest is null || !newest.Schema.IsSameAs(table.Schema) || now - began > Retention.LongestWrite
+            merges.RemoveAll(merge => newest is null || !newest.Schema.IsSameAs(table.Schema) || now - began > Retention.MaxWriteDuration
                 || !merge.Old.All(file => newest.State.Files.ContainsKey(file.Path)));
             return merges.Count == 0 ? null :
             [
@@ -124,7 +124,7 @@ internal sealed class TableMaintenance(TableCatalog catalog, DeltaTables tables,
         var bytes = 0L;
         foreach (var file in files)
         {
-            if (group.Count == FilesAGroup || bytes + file.Length > BytesAGroup)
+            if (group.Count == FilesPerGroup || bytes + file.Length > BytesPerGroup)
             {
                 yield return group;
                 group = [];

@@ -15,7 +15,7 @@ internal static partial class TablePartitions
     public const string BatchStem = "part";
 
     /// <summary>The file system limit. A value cannot be truncated to fit, because Polars reads it from the folder name.</summary>
-    private const int LongestFolder = 255;
+    private const int MaxFolderLength = 255;
 
     private const string Null = "__HIVE_DEFAULT_PARTITION__";
 
@@ -31,9 +31,9 @@ internal static partial class TablePartitions
         "" or Null => throw new TableException(
             $"The partition column '{column.Name}' has {(value is "" ? "an empty string" : Null)}, which Delta Lake reads as null. "
             + "Replace it by null or other text."),
-        string text when Encoding.UTF8.GetByteCount(EscapeName(column.Name)) + EscapeValue(text).Length >= LongestFolder =>
+        string text when Encoding.UTF8.GetByteCount(EscapeName(column.Name)) + EscapeValue(text).Length >= MaxFolderLength =>
             throw new TableException(
-                $"A value of the partition column '{column.Name}' is too long for a folder name, which has at most {LongestFolder} "
+                $"A value of the partition column '{column.Name}' is too long for a folder name, which has at most {MaxFolderLength} "
                 + "characters after percent-encoding. Shorten it, or partition by another column."),
         bool flag => flag ? "true" : "false",
         decimal number => number.ToString($"F{TableTypes.AsDecimal(column.Type)?.Scale}", CultureInfo.InvariantCulture),

@@ -7,7 +7,7 @@ namespace Cluster.Silo.Tables;
 internal sealed class TableSnapshot(DeltaLog log, LogState state)
 {
     /// <summary>Listing this many keys costs about as much as looking up one.</summary>
-    private const int KeysALookup = 10;
+    private const int KeysPerLookup = 10;
 
     public DeltaLog Log { get; } = log;
 
@@ -38,7 +38,7 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
     public async Task<IReadOnlyList<StoredFile>> LocateAsync(IReadOnlyList<TableFile> files, CancellationToken cancellationToken)
     {
         var isListingCheaper = files.Count > DeltaLog.Parallelism
-            && (2 * Version) + State.Files.Count + State.Tombstones.Count < (long)files.Count * KeysALookup;
+            && (2 * Version) + State.Files.Count + State.Tombstones.Count < (long)files.Count * KeysPerLookup;
         var listed = (isListingCheaper ? await Store.ListAsync(Log.Root, cancellationToken) : []).ToDictionary(file => file.Key);
         var found = new List<StoredFile>();
         foreach (var keys in files.Select(KeyOf).Chunk(DeltaLog.Parallelism))

@@ -110,10 +110,10 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         var now = time.GetUtcNow();
         schema.Check();
         ThrowIfConflict(write, schema, table);
-        if (now - write.Began > Retention.LongestWrite)
+        if (now - write.Began > Retention.MaxWriteDuration)
         {
             throw new TableException(
-                $"The write to {write.Name} took more than {Retention.LongestWrite.Days} days, and had no effect. Divide it.");
+                $"The write to {write.Name} took more than {Retention.MaxWriteDuration.Days} days, and had no effect. Divide it.");
         }
 
         if (schema.Columns.FirstOrDefault(column => !column.IsNullable && files.Any(file => file.RangeOf(column).Nulls != 0)) is { } broken)

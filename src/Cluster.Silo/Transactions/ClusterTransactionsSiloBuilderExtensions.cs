@@ -45,7 +45,7 @@ public static class ClusterTransactionsSiloBuilderExtensions
         builder.AddGrainService<TransactionWatch>();
         services.AddSingleton<ITransactionWatchClient, TransactionWatchClient>();
         services.AddSingleton<TransactionWaits>();
-        services.AddSingleton<IFurtherWaits>(provider => provider.GetRequiredService<TransactionWaits>());
+        services.AddSingleton<IWaitSource>(provider => provider.GetRequiredService<TransactionWaits>());
         services.AddClusterTransactions();
         services.AddSingleton(provider => new Lazy<TransactionRunner>(provider.GetRequiredService<TransactionRunner>));
         services.AddSingleton<ParticipantStore>();

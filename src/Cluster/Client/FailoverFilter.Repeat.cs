@@ -12,7 +12,7 @@ internal sealed partial class FailoverFilter
     private const int SteadyAttempts = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(400);
 
     // Resolved lazily, because the runtime itself depends on the filters.
     private readonly Lazy<IGrainReferenceRuntime> _runtime = new(services.GetRequiredService<IGrainReferenceRuntime>);
@@ -51,7 +51,7 @@ internal sealed partial class FailoverFilter
 
                 lastFailure = ended.Exception!.InnerException;
                 nextAttempt = Earlier(nextAttempt, time.GetElapsedTime(call.Start) + pause);
-                pause = Earlier(pause * 2, LongestPause);
+                pause = Earlier(pause * 2, MaxDelay);
             }
 
             if (nextAttempt - time.GetElapsedTime(call.Start) is { Ticks: > 0 } rest)
@@ -72,12 +72,12 @@ internal sealed partial class FailoverFilter
     /// <summary>How long to wait for an attempt, numbered from 1, before starting the next.</summary>
     private TimeSpan TimeoutOf(int attempt) => _options.AttemptTimeout * Math.Pow(2, Math.Clamp(attempt - SteadyAttempts, 0, 16));
 
-    private async Task<Task<Response>?> FirstEndedAsync(List<Task<Response>> running, TimeSpan patience)
+    private async Task<Task<Response>?> FirstEndedAsync(List<Task<Response>> running, TimeSpan timeout)
     {
         var any = running.Count == 1 ? running[0] : (Task)Task.WhenAny(running);
-        if (!any.IsCompleted && patience > TimeSpan.Zero)
+        if (!any.IsCompleted && timeout > TimeSpan.Zero)
         {
-            await any.WaitAsync(patience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await any.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return running.Find(static attempt => attempt.IsCompleted);

@@ -45,8 +45,8 @@ internal sealed class LearningWork(IGrainFactory grains)
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                var told = isKnown ? null : await SendAsync().ConfigureAwait(false);
-                var answer = await grain.RunAsync(told, seen, PollInterval, cancellationToken).ConfigureAwait(false);
+                var sent = isKnown ? null : await SendAsync().ConfigureAwait(false);
+                var answer = await grain.RunAsync(sent, seen, PollInterval, cancellationToken).ConfigureAwait(false);
                 answered = TimeProvider.System.GetTimestamp();
                 if (answer.Result is { } found && await ReceiveAsync(found).ConfigureAwait(false) is { } result)
                 {

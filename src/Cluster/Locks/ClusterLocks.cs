@@ -12,7 +12,7 @@ namespace Cluster.Locks;
 public sealed partial class ClusterLocks
     : IFencedLockProvider, IDistributedUpgradeableReaderWriterLockProvider, IDistributedSemaphoreProvider
 {
-    private const int LongestName = 512;
+    private const int MaxNameLength = 512;
     private readonly LockSession _session;
 
     internal ClusterLocks(LockSession session) => _session = session;
@@ -166,10 +166,10 @@ public sealed partial class ClusterLocks
     internal static string Checked(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return name.Length <= LongestName
+        return name.Length <= MaxNameLength
             ? name
             : throw new ArgumentException(
-                $"The name of a lock may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+                $"The name of a lock may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
     }
 
     internal LockSession Session => _session;

@@ -23,14 +23,14 @@ namespace Cluster.Locks;
     Justification = "There is no finalizer, and the only derived type is here.")]
 public class LockHandle : IFencedLockHandle
 {
-    private readonly ILockOwner _owner;
+    private readonly IClaimManager _owner;
     private LockHold? _hold;
     private CancellationTokenSource? _lost;
     private string? _whyLost;
     private int _isReleased;
     private long _token;
 
-    internal LockHandle(ClientShard shard, ILockOwner owner, string name, LockMode mode, long token)
+    internal LockHandle(ClientShard shard, IClaimManager owner, string name, LockMode mode, long token)
     {
         Shard = shard;
         _owner = owner;

@@ -23,11 +23,11 @@ namespace Cluster.Locks;
 /// </code></example>
 public sealed class LockOwner : IDisposable
 {
-    private const int LongestName = 200;
+    private const int MaxNameLength = 200;
     private static readonly AsyncLocal<LockOwner?> Ambient = new();
     private static long _last;
 
-    private readonly Dictionary<(LockSession Session, LockKey Key), OwnLock> _held = [];
+    private readonly Dictionary<(LockSession Session, LockKey Key), UnpooledLock> _held = [];
     private readonly LockOwner? _outer;
 
     private LockOwner(long number, string? name, bool isReentrant)
@@ -78,7 +78,7 @@ public sealed class LockOwner : IDisposable
     public override string ToString() => Name;
 
     /// <summary>Creates an owner without making it <see cref="Current"/>.</summary>
-    internal static LockOwner Apart(string? name) => new(Interlocked.Increment(ref _last), name, isReentrant: false);
+    internal static LockOwner CreateDetached(string? name) => new(Interlocked.Increment(ref _last), name, isReentrant: false);
 
     /// <summary>Clears the ambient owner, so that a new flow does not inherit it.</summary>
     internal static void Leave() => Ambient.Value = null;
@@ -86,19 +86,19 @@ public sealed class LockOwner : IDisposable
     /// <summary>Creates a display name for a claim that has no real owner.</summary>
     internal static LockOwner Labelled(string name) => new(0, Checked(name), isReentrant: false);
 
-    internal OwnLock? Holding(LockSession session, LockKey key)
+    internal UnpooledLock? Holding(LockSession session, LockKey key)
     {
         lock (_held)
             return _held.GetValueOrDefault((session, key));
     }
 
-    internal void Took(LockSession session, LockKey key, OwnLock taken)
+    internal void Took(LockSession session, LockKey key, UnpooledLock taken)
     {
         lock (_held)
             _held.TryAdd((session, key), taken);
     }
 
-    internal void LetGo(LockSession session, LockKey key, OwnLock left)
+    internal void RemoveHeld(LockSession session, LockKey key, UnpooledLock left)
     {
         lock (_held)
         {
@@ -107,8 +107,8 @@ public sealed class LockOwner : IDisposable
         }
     }
 
-    internal static string? Checked(string? name) => name is { Length: > LongestName }
+    internal static string? Checked(string? name) => name is { Length: > MaxNameLength }
         ? throw new ArgumentException(
-            $"The name of an owner or candidate may have at most {LongestName} characters; this one has {name.Length}.", nameof(name))
+            $"The name of an owner or candidate may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name))
         : name;
 }

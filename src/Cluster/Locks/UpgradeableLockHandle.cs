@@ -6,9 +6,9 @@ namespace Cluster.Locks;
 /// <summary>A handle to a read lock that can become exclusive without being released. The upgrade goes ahead of all waiters.</summary>
 public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradeableHandle
 {
-    private readonly OwnLock _own;
+    private readonly UnpooledLock _own;
 
-    internal UpgradeableLockHandle(ClientShard shard, OwnLock owner, string name, long token)
+    internal UpgradeableLockHandle(ClientShard shard, UnpooledLock owner, string name, long token)
         : base(shard, owner, name, LockMode.Upgradeable, token) =>
             _own = owner;
 
@@ -27,14 +27,14 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
     {
         cancellationToken.ThrowIfCancellationRequested();
         LockSession.CheckTimeout(timeout);
-        var atOnce = timeout == TimeSpan.Zero;
+        var noWait = timeout == TimeSpan.Zero;
         var session = Shard.Session;
         Task<bool> upgrade;
         using (Shard.Enter())
-            upgrade = _own.Upgrade(atOnce, session.Now);
+            upgrade = _own.Upgrade(noWait, session.Now);
 
-        var patience = atOnce ? session.Options.AnswerTimeout : timeout;
-        await ((Task)upgrade).WaitAsync(patience, session.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var maxWait = noWait ? session.Options.AnswerTimeout : timeout;
+        await ((Task)upgrade).WaitAsync(maxWait, session.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (upgrade.IsCompleted)
             return await upgrade.ConfigureAwait(false);
 
@@ -44,9 +44,9 @@ public sealed class UpgradeableLockHandle : LockHandle, IDistributedLockUpgradea
         if (!gaveUp)
             return await upgrade.ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
-        return atOnce
+        return noWait
             ? throw new ClusterUnreachableException(
-                $"No silo answered within {patience} whether the lock {Name} can be made exclusive. "
+                $"No silo answered within {maxWait} whether the lock {Name} can be made exclusive. "
                 + $"It is held as before while its lease lasts.")
             : false;
     }

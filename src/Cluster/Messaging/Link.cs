@@ -6,7 +6,7 @@ namespace Cluster.Messaging;
 /// Handles a request from the peer on the link's reader thread. A handler must not block or run user code. It responds with
 /// <see cref="Link.Answer"/>, immediately or later.
 /// </summary>
-internal delegate void LinkHandler(Link link, int number, byte[] question);
+internal delegate void LinkHandler(Link link, int number, byte[] request);
 
 /// <summary>
 /// A dedicated connection between two processes that exchange frequent messages. Each request or response is a frame with a length, a kind,
@@ -39,7 +39,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     private const int KeptBytes = 1 << 20;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<int, Question> _questions = [];
+    private readonly Dictionary<int, PendingRequest> _requests = [];
     private byte[] _waiting = new byte[UsualBytes];
     private int _waitingBytes;
     private byte[] _leaving = new byte[UsualBytes];
@@ -52,7 +52,7 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     private int _readBytes;
     private long _handledSince;
     private long _reportedSince;
-    private long _heardAt = time.GetTimestamp();
+    private long _lastReceivedAt = time.GetTimestamp();
     private long _unansweredAt = long.MinValue;
 
     /// <summary>Whether the peer presented a certificate that is not a silo's.</summary>
@@ -61,15 +61,15 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     public bool IsOpen => !Volatile.Read(ref _isClosed);
 
     /// <summary>Whether the link is open and has received data since the last timed-out request was sent.</summary>
-    public bool IsUsable => IsOpen && Volatile.Read(ref _heardAt) > Volatile.Read(ref _unansweredAt);
+    public bool IsUsable => IsOpen && Volatile.Read(ref _lastReceivedAt) > Volatile.Read(ref _unansweredAt);
 
     /// <summary>Whether any request is pending.</summary>
-    public bool HasQuestions
+    public bool HasPendingRequests
     {
         get
         {
             lock (_gate)
-                return _questions.Count > 0;
+                return _requests.Count > 0;
         }
     }
 
@@ -94,18 +94,18 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     /// From the task: the connection closed, or the handler failed. The request may have had an effect.
     /// </exception>
     /// <exception cref="TimeoutException">From the task: the request timed out. It may have had an effect.</exception>
-    public Task<byte[]?> AskAsync(byte kind, ReadOnlySpan<byte> question, TimeSpan patience)
+    public Task<byte[]?> AskAsync(byte kind, ReadOnlySpan<byte> request, TimeSpan timeout)
     {
-        var asked = new Question(time.GetTimestamp(), patience);
+        var asked = new PendingRequest(time.GetTimestamp(), timeout);
         int number;
         lock (_gate)
         {
             // Always odd, because 0 is reserved for one-way messages.
             number = _asked += 2;
-            _questions.Add(number, asked);
+            _requests.Add(number, asked);
         }
 
-        if (TryWriteFrame(kind, number, question))
+        if (TryWriteFrame(kind, number, request))
             return asked.Task;
         TryTake(number);
         return Task.FromResult<byte[]?>(null);
@@ -146,8 +146,8 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     public void Receive(int count)
     {
         _readBytes += count;
-        Volatile.Write(ref _heardAt, time.GetTimestamp());
-        Volatile.Write(ref _handledSince, Math.Max(1, _heardAt));
+        Volatile.Write(ref _lastReceivedAt, time.GetTimestamp());
+        Volatile.Write(ref _handledSince, Math.Max(1, _lastReceivedAt));
         try
         {
             Pass.Together(this, static link => link.HandleFrames(), isFree: false);
@@ -196,24 +196,24 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     /// <param name="idle">The link closes if it has received nothing for this long and no request is pending.</param>
     public void Tick(TimeSpan idle)
     {
-        List<Question>? late = null;
+        List<PendingRequest>? late = null;
         lock (_gate)
         {
-            foreach (var (number, question) in _questions)
+            foreach (var (number, request) in _requests)
             {
-                if (time.GetElapsedTime(question.At) < question.ResponseTimeout)
+                if (time.GetElapsedTime(request.At) < request.ResponseTimeout)
                     continue;
-                (late ??= []).Add(question);
-                _questions.Remove(number);
+                (late ??= []).Add(request);
+                _requests.Remove(number);
 
                 // The link stays open, because a silo that has only stalled will still execute the request.
-                Volatile.Write(ref _unansweredAt, Math.Max(_unansweredAt, question.At));
+                Volatile.Write(ref _unansweredAt, Math.Max(_unansweredAt, request.At));
             }
 
-            _isClosed |= _questions.Count == 0 && time.GetElapsedTime(Volatile.Read(ref _heardAt)) > idle;
+            _isClosed |= _requests.Count == 0 && time.GetElapsedTime(Volatile.Read(ref _lastReceivedAt)) > idle;
         }
 
-        late?.ForEach(question => question.SetException(new TimeoutException("The other end of the link did not answer in time.")));
+        late?.ForEach(request => request.SetException(new TimeoutException("The other end of the link did not answer in time.")));
         if (!IsOpen)
             Close();
     }
@@ -233,17 +233,17 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
 
     public void Close()
     {
-        Question[] unanswered;
+        PendingRequest[] unanswered;
         lock (_gate)
         {
             _isClosed = true;
-            unanswered = [.. _questions.Values];
-            _questions.Clear();
+            unanswered = [.. _requests.Values];
+            _requests.Clear();
         }
 
         connection.Close();
-        foreach (var question in unanswered)
-            question.SetException(new IOException("The link is closed."));
+        foreach (var request in unanswered)
+            request.SetException(new IOException("The link is closed."));
     }
 
     private bool TryWriteFrame(byte kind, int number, ReadOnlySpan<byte> body)
@@ -315,12 +315,12 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
     {
         if (kind is AnswerKind or RefusalKind or FailureKind)
         {
-            if (TryTake(number) is not { } question)
+            if (TryTake(number) is not { } request)
                 return;
             if (kind == FailureKind)
-                question.SetException(new IOException("The other end of the link failed to handle the request. Its log says why."));
+                request.SetException(new IOException("The other end of the link failed to handle the request. Its log says why."));
             else
-                question.SetResult(kind == AnswerKind ? body.ToArray() : null);
+                request.SetResult(kind == AnswerKind ? body.ToArray() : null);
         }
         else if (handlers.TryGetValue(kind, out var handler))
         {
@@ -332,17 +332,17 @@ internal sealed class Link(ILinkConnection connection, IReadOnlyDictionary<byte,
         }
     }
 
-    private Question? TryTake(int number)
+    private PendingRequest? TryTake(int number)
     {
         lock (_gate)
-            return _questions.Remove(number, out var question) ? question : null;
+            return _requests.Remove(number, out var request) ? request : null;
     }
 
     /// <summary>A pending request. Its continuations run inline on the reader thread.</summary>
-    private sealed class Question(long at, TimeSpan patience) : TaskCompletionSource<byte[]?>
+    private sealed class PendingRequest(long at, TimeSpan timeout) : TaskCompletionSource<byte[]?>
     {
         public long At => at;
 
-        public TimeSpan ResponseTimeout => patience;
+        public TimeSpan ResponseTimeout => timeout;
     }
 }

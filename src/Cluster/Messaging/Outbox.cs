@@ -1,12 +1,12 @@
 namespace Cluster.Messaging;
 
 /// <summary>The batch and queue limits of an <see cref="Outbox{T}"/>.</summary>
-/// <param name="UnderWay">The maximum number of messages in flight.</param>
+/// <param name="MaxInFlight">The maximum number of messages in flight.</param>
 /// <param name="ItemsPerMessage">The maximum number of items in a message.</param>
 /// <param name="BytesPerMessage">The size at which a message is full. Its last item may exceed the limit.</param>
 /// <param name="Kept">The maximum number of queued items. Further items are dropped, and their sender must retry.</param>
 internal readonly record struct OutboxLimits(
-    int UnderWay, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
+    int MaxInFlight, int ItemsPerMessage = int.MaxValue, int BytesPerMessage = int.MaxValue, int Kept = int.MaxValue);
 
 /// <summary>Specifies when, and on which thread, an outbox sends a message that is ready.</summary>
 internal enum Departure
@@ -18,7 +18,7 @@ internal enum Departure
     /// Immediately if the thread pool's queue is empty, otherwise after the queued work. Callers that got their responses in one batch then
     /// share the next batch. The caller must not hold a lock.
     /// </summary>
-    BehindCallers,
+    AfterQueuedWork,
 
     /// <summary>See <see cref="Pass.Defer"/>.</summary>
     AfterPass,
@@ -42,12 +42,12 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
     private readonly Queue<T> _queue = new();
     private int _urgent;
     private int _messages;
-    private int _underWay;
+    private int _inFlight;
     private bool _isDue;
 
     /// <summary>Creates an outbox for one-way messages.</summary>
     public Outbox(Departure departure, Action<T[]> deliver, Action<T[], Exception> lost)
-        : this(new OutboxLimits(UnderWay: 1), departure, items =>
+        : this(new OutboxLimits(MaxInFlight: 1), departure, items =>
         {
             deliver(items);
             return Task.CompletedTask;
@@ -98,7 +98,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
     public void Execute() =>
         Pass.Together(this, static outbox => outbox.SendDue(), isFree: departure is Departure.AfterPass or Departure.OnPool);
 
-    private bool MayLeave => _urgent > 0 && _messages < limits.UnderWay && _queue.Count >= Math.Min(_underWay, limits.ItemsPerMessage);
+    private bool MayLeave => _urgent > 0 && _messages < limits.MaxInFlight && _queue.Count >= Math.Min(_inFlight, limits.ItemsPerMessage);
 
     private bool BecomesDue() => !_isDue && (_isDue = MayLeave);
 
@@ -147,7 +147,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
             lock (_gate)
             {
                 _messages--;
-                _underWay -= message.Length;
+                _inFlight -= message.Length;
                 isDue = BecomesDue();
             }
 
@@ -173,7 +173,7 @@ internal sealed class Outbox<T>(OutboxLimits limits, Departure departure, Func<T
             if (_queue.Count == 0)
                 _urgent = 0;
             _messages++;
-            _underWay += count;
+            _inFlight += count;
             return count == message.Length ? message : message[..count];
         }
     }

@@ -27,12 +27,13 @@ public sealed partial class ClusterRegisters
     private readonly Lazy<Serializer> _serializer;
 
     internal ClusterRegisters(
-        IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer, Func<INearRegisters?>? near = null,
+        IGrainFactory grains, TimeProvider time, RegistersClientOptions options, Serializer? serializer,
+        Func<ILocalRegisters?>? local = null,
         Links? links = null)
     {
         (_grains, _time) = (grains, time);
         _client = new Lazy<RegisterClient>(
-            () => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, near?.Invoke(), links));
+            () => new RegisterClient(way => grains.GetGrain<IRegisterGateway>(way), time, options, local?.Invoke(), links));
         _serializer = serializer is null ? Fallback : new Lazy<Serializer>(serializer);
     }
 
@@ -316,7 +317,7 @@ public sealed partial class ClusterRegisters
     {
         var name = op.Name;
         if (reply.Kind == RegisterReplyKind.Done)
-            level?.Token?.Saw(SessionKey(name, op.Durability), reply.Seen ?? reply.Version);
+            level?.Token?.Observe(SessionKey(name, op.Durability), reply.Seen ?? reply.Version);
         return reply.Kind switch
         {
             RegisterReplyKind.Done or RegisterReplyKind.Mismatch => reply,

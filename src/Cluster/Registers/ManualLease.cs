@@ -15,14 +15,14 @@ public sealed class ManualLease
     /// <summary>The last hexadecimal digits of an id are the duration in milliseconds.</summary>
     private const int DurationDigits = 6;
 
-    private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinDuration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromHours(1);
 
     private readonly ClusterRegisters _registers;
 
     internal ManualLease(ClusterRegisters registers, TimeSpan duration)
     {
-        if (duration < Shortest || duration > Longest)
+        if (duration < MinDuration || duration > MaxDuration)
             throw new ArgumentException($"A lease must last from 1 s to 1 hour; this one would last {duration}.", nameof(duration));
         var milliseconds = (int)duration.TotalMilliseconds;
         var random = RandomNumberGenerator.GetHexString(LeaseMark.IdLength - DurationDigits, lowercase: true);
@@ -36,7 +36,7 @@ public sealed class ManualLease
         (_registers, Id) = (registers, id);
         if (id.Length == LeaseMark.IdLength && id.All(char.IsAsciiHexDigitLower))
             Duration = TimeSpan.FromMilliseconds(Convert.ToInt32(id[^DurationDigits..], 16));
-        if (Duration < Shortest || Duration > Longest)
+        if (Duration < MinDuration || Duration > MaxDuration)
             throw new ArgumentException($"'{id}' is not the id of a lease. Use the id that the lease got when it was created.", nameof(id));
     }
 

@@ -29,7 +29,7 @@ public sealed class RegisterLease : IAsyncDisposable
     internal RegisterLease(ManualLease lease, TimeProvider time)
     {
         (_lease, _time) = (lease, LeaseClock.For(time));
-        var period = LeaseClock.NextLook(Duration / 20);
+        var period = LeaseClock.NextCheckDelay(Duration / 20);
 
         // Renewals do not belong to the trace of the call that created the lease.
         using (ExecutionContext.SuppressFlow())

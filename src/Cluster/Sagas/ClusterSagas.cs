@@ -91,12 +91,12 @@ public sealed class ClusterSagas
         var statuses = await Task.WhenAll(listed.Select(entry => StatusAsync(entry, cancellationToken))).ConfigureAwait(false);
 
         // A saga's state may have changed since its shard responded.
-        List<SagaStatus> sagas = [.. statuses.Where(filter.Takes)];
+        List<SagaStatus> sagas = [.. statuses.Where(filter.Matches)];
         total -= statuses.Length - sagas.Count;
         if (endedSince is not null && filter.Text is { } id && SagaNames.IsId(id) && !listed.Exists(entry => entry.Id == id)
             && await _grains.GetGrain<ISagaGrain>(id).GetStatusAsync(null, TimeSpan.Zero, cancellationToken)
                 .ConfigureAwait(false) is { } unlisted
-            && filter.Takes(unlisted))
+            && filter.Matches(unlisted))
         {
             sagas.Insert(0, unlisted.Summary());
             total++;

@@ -31,11 +31,11 @@ public sealed record SagaFilter
     /// <summary>Whether the filter can match sagas that have ended.</summary>
     internal bool MayHaveEnded => !NeedsAttention && State is not (SagaState.Running or SagaState.Compensating);
 
-    internal bool Takes(SagaStatus saga) => Takes(saga.Id, saga.Kind, saga.StartedAt) && Takes(saga.State, saga.NeedsAttention);
+    internal bool Matches(SagaStatus saga) => Matches(saga.Id, saga.Kind, saga.StartedAt) && Matches(saga.State, saga.NeedsAttention);
 
-    internal bool Takes(string id, string kind, DateTimeOffset startedAt) =>
+    internal bool Matches(string id, string kind, DateTimeOffset startedAt) =>
         (string.IsNullOrEmpty(Text) || id.Contains(Text, StringComparison.OrdinalIgnoreCase)) && (Kind is null || kind == Kind)
             && (From is null || startedAt >= From) && (To is null || startedAt < To);
 
-    internal bool Takes(SagaState state, bool needsAttention) => (State is null || state == State) && (needsAttention || !NeedsAttention);
+    internal bool Matches(SagaState state, bool needsAttention) => (State is null || state == State) && (needsAttention || !NeedsAttention);
 }

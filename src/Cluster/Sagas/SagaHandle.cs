@@ -164,14 +164,14 @@ public sealed class SagaHandle
         ArgumentNullException.ThrowIfNull(payload);
         if (!SagaNames.IsStep(name))
             throw new ArgumentException("The name of a signal must have 1 to 64 letters, digits, '-' or '_'.", nameof(name));
-        var signal = new SagaSignal(name, SagaPayload.Compact(payload), Who(by), default) { BaseTypes = baseTypes };
+        var signal = new SagaSignal(name, SagaPayload.Compact(payload), ActorName(by), default) { BaseTypes = baseTypes };
         return OnUpgradedSiloAsync(Grain.SignalAsync(signal, cancellationToken), "take signals");
     }
 
-    private static string Who(string? by)
+    private static string ActorName(string? by)
     {
-        var who = by ?? Environment.UserName;
-        return who.Length <= 100 ? who : who[..100];
+        var actor = by ?? Environment.UserName;
+        return actor.Length <= 100 ? actor : actor[..100];
     }
 
     private static async Task OnUpgradedSiloAsync(Task call, string ability)
@@ -195,7 +195,7 @@ public sealed class SagaHandle
         ArgumentException.ThrowIfNullOrWhiteSpace(reason);
         if (reason.Length > 500)
             throw new ArgumentException($"A reason may have at most 500 characters; this one has {reason.Length}.", nameof(reason));
-        return new SagaOrder(action, step, Who(by), reason);
+        return new SagaOrder(action, step, ActorName(by), reason);
     }
 
     private async Task<SagaStatus> GetStatusAsync(string? known, CancellationToken cancellationToken) =>

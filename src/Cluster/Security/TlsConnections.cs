@@ -92,7 +92,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             ClientCertificateMode = RemoteCertificateMode.NoCertificate, // set below for each connection
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
-                var reason = Judge(certificate, chain, errors, mustBeSilo: true);
+                var reason = FindRejectionReason(certificate, chain, errors, mustBeSilo: true);
                 var silo = CurrentOpening.Value?.Silo ?? "";
                 if (reason is null)
                 {
@@ -182,7 +182,8 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     }
 
     private RemoteCertificateValidationCallback Accepts(bool mustBeSilo) =>
-        (_, certificate, chain, errors) => certificate is X509Certificate2 shown && Judge(shown, chain, errors, mustBeSilo) is null;
+        (_, certificate, chain, errors) =>
+            certificate is X509Certificate2 shown && FindRejectionReason(shown, chain, errors, mustBeSilo) is null;
 
     private void Take(IConnectionBuilder connection, bool mustBeSilo) => connection.Use(next =>
     {
@@ -202,7 +203,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
                     await next(context).ConfigureAwait(false);
                     break;
                 case false:
-                    TurnedAway($"it is not encrypted. The program that opened it needs {TlsSettings.SectionName}");
+                    ReportRejection($"it is not encrypted. The program that opened it needs {TlsSettings.SectionName}");
                     break;
             }
         };
@@ -252,10 +253,10 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             RemoteCertificateMode = RemoteCertificateMode.AllowCertificate,
             RemoteCertificateValidation = (certificate, chain, errors) =>
             {
-                var reason = Judge(certificate, chain, errors, mustBeSilo);
+                var reason = FindRejectionReason(certificate, chain, errors, mustBeSilo);
                 if (reason is not null)
                 {
-                    TurnedAway($"its certificate ({TlsCertificate.Describe(certificate)}) is not accepted: {reason}");
+                    ReportRejection($"its certificate ({TlsCertificate.Describe(certificate)}) is not accepted: {reason}");
                 }
 
                 return reason is null;
@@ -278,7 +279,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         {
             if (context.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is null)
             {
-                TurnedAway("it presented no certificate");
+                ReportRejection("it presented no certificate");
                 return Task.CompletedTask;
             }
 
@@ -287,7 +288,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     }
 
     /// <summary>Why the other side's certificate is not accepted, or null when it is.</summary>
-    private string? Judge(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, bool mustBeSilo)
+    private string? FindRejectionReason(X509Certificate2 certificate, X509Chain? chain, SslPolicyErrors errors, bool mustBeSilo)
     {
         var isNamed = !mustBeSilo || TlsCertificate.IsForSilo(certificate, credentials.Settings.SiloName);
         return (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) != SslPolicyErrors.None
@@ -300,7 +301,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     private void Refused(string message)
     {
         Refusal = message;
-        if (IsNews(message))
+        if (ShouldLog(message))
         {
             LogRefused(logger, message);
         }
@@ -309,21 +310,21 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     private void Stalled(string message)
     {
         Stall = message;
-        if (IsNews(message))
+        if (ShouldLog(message))
         {
             LogRefused(logger, message);
         }
     }
 
-    private void TurnedAway(string reason)
+    private void ReportRejection(string reason)
     {
-        if (IsNews(reason))
+        if (ShouldLog(reason))
         {
             LogTurnedAway(logger, CurrentCaller.Value, reason);
         }
     }
 
-    private bool IsNews(string line)
+    private bool ShouldLog(string line)
     {
         lock (_lock)
         {

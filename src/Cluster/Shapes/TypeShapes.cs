@@ -10,7 +10,7 @@ internal static class TypeShapes
 {
     // Bounds the description of an infinitely recursive generic type.
     private const int MaxParts = 4096;
-    private const int LongestName = 80;
+    private const int MaxNameLength = 80;
 
     private static readonly ConcurrentDictionary<Type, KnownShape> Known = new();
 
@@ -59,7 +59,7 @@ internal static class TypeShapes
 
         // A simple type's name follows from its kind, but an enum's does not.
         var name = parts[0].Kind == ValueKind.Other || !SimpleTypes.IsSimple(parts[0].Kind) || root.IsEnum ? NameOf(root) : "";
-        return new KnownShape(new TypeShape(name.Length <= LongestName ? name : name[..LongestName], parts));
+        return new KnownShape(new TypeShape(name.Length <= MaxNameLength ? name : name[..MaxNameLength], parts));
     }
 
     private static TypeParts? PartsOf(Type type, ICodecProvider codecs)

@@ -18,7 +18,7 @@ namespace Cluster.Streams;
 /// </summary>
 public sealed class ClusterStreams
 {
-    private const int LongestName = 64;
+    private const int MaxNameLength = 64;
     private readonly IGrainFactory _grains;
 
     internal ClusterStreams(IGrainFactory grains) => _grains = grains;
@@ -118,11 +118,11 @@ public sealed class ClusterStreams
     internal static void ThrowIfInvalid(string name, string named = "a stream")
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (name.Length > LongestName
+        if (name.Length > MaxNameLength
             || name.Any(character => !char.IsAsciiLetterOrDigit(character) && character is not ('-' or '_' or '.')))
         {
             throw new ArgumentException(
-                $"'{name}' cannot be the name of {named}. Use 1 to {LongestName} letters, digits, '-', '_' or '.'.", nameof(name));
+                $"'{name}' cannot be the name of {named}. Use 1 to {MaxNameLength} letters, digits, '-', '_' or '.'.", nameof(name));
         }
     }
 }

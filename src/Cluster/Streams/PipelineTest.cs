@@ -85,8 +85,8 @@ public static class PipelineTest
             var simulation = new StreamSimulation(
                 StreamCode.Read(plan, assemblies), simulated, new Random(seed).Next, StreamRules.Standard)
             {
-                StepsPerTrouble = Math.Clamp((steps ?? 0) / (troubles + 1), 60, MaxStepsPerTrouble),
-                TroublesTheEnd = seed % 2 == 0,
+                StepsPerFault = Math.Clamp((steps ?? 0) / (troubles + 1), 60, MaxStepsPerTrouble),
+                InjectsFaultAtEnd = seed % 2 == 0,
             };
 #pragma warning restore CA5394
             simulation.Run(troubles);

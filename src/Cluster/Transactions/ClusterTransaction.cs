@@ -54,7 +54,7 @@ public sealed class ClusterTransaction
 
     internal RegisterPromise Promise => _scope.Context.Id.ToPromise();
 
-    internal OuterParticipants Outer => _scope.Outer ?? throw new InvalidOperationException(
+    internal NonGrainParticipants NonGrain => _scope.NonGrain ?? throw new InvalidOperationException(
         $"Registers, databases, locks and participants of your own take part where the transaction was begun, not in a grain that was "
         + $"called in it (transaction {Name}).");
 
@@ -69,7 +69,7 @@ public sealed class ClusterTransaction
     {
         ArgumentNullException.ThrowIfNull(register);
         _scope.ThrowIfClosed();
-        return Outer.Registers.ReadAsync<T>(NameOf(register), cancellationToken);
+        return NonGrain.Registers.ReadAsync<T>(NameOf(register), cancellationToken);
     }
 
     /// <summary>Writes a register when the transaction commits, atomically with the transaction's other writes.</summary>
@@ -157,7 +157,7 @@ public sealed class ClusterTransaction
         _scope.ThrowIfClosed();
         if (IsReadOnly)
             throw new InvalidOperationException($"Transaction {Name} was begun by ReadAsync and can't write: use RunAsync.");
-        write(Outer.Registers);
+        write(NonGrain.Registers);
         NestedRun.Wrote(_scope);
     }
 }

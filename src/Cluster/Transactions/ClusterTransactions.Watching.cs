@@ -5,7 +5,7 @@ namespace Cluster.Transactions;
 /// <content>Listings, status and statistics for operators and tools.</content>
 public sealed partial class ClusterTransactions
 {
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Lists recent transaction attempts, including running ones, newest first.</summary>
     /// <remarks>
@@ -72,7 +72,7 @@ public sealed partial class ClusterTransactions
             if (status is not { State: TransactionState.Prepared or TransactionState.Unknown } || _runner.Now >= until)
                 return status;
             await Inspector.HastenAsync(name).WaitAsync(cancellationToken).ConfigureAwait(false);
-            await Task.Delay(LookAgainAfter, _runner.Time, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, _runner.Time, cancellationToken).ConfigureAwait(false);
         }
     }
 

@@ -15,7 +15,7 @@ public sealed partial class ClusterTransactions
     /// <summary>The maximum size of a transactional state after Orleans serializes it, in bytes: 64 KiB.</summary>
     public const int MaxStateBytes = 64 << 10;
 
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly TransactionRunner _runner;
 
@@ -168,12 +168,12 @@ public sealed partial class ClusterTransactions
                     break;
             }
 
-            var pause = (ShortestPause + (ShortestPause * 4 * Random.Shared.NextDouble())) * Math.Min(8, id.Attempt);
+            var pause = (MinDelay + (MinDelay * 4 * Random.Shared.NextDouble())) * Math.Min(8, id.Attempt);
             if (_runner.Now + pause >= deadline)
             {
                 throw new TransactionAbortedException(
                     $"Transaction {id.Name} was aborted: its {options.Timeout} timeout expired after {id.Attempt} attempt(s), the last of "
-                        + $"which {Tell(ended.Cause)}. Nothing took effect.",
+                        + $"which {Describe(ended.Cause)}. Nothing took effect.",
                     Public(ended.Cause),
                     ended.Failure);
             }
@@ -194,7 +194,7 @@ public sealed partial class ClusterTransactions
         _ => TransactionAbortCause.Deadline,
     };
 
-    internal static string Tell(AbortCause? cause) => cause switch
+    internal static string Describe(AbortCause? cause) => cause switch
     {
         AbortCause.Wounded => "was preempted by an older transaction that needed one of its locks",
         AbortCause.SessionLost => "lost a participant or its response",

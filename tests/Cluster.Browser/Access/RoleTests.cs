@@ -62,13 +62,13 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
     [LongestFact]
     public async Task FailedTour_LeavesTheClusterHealthy_AndHidesItsLogLineFromAViewer()
     {
-        var tour = await Patience.UntilAsync(
+        var tour = await Polling.UntilAsync(
             () => cluster.Running.ResourceAsync("tour"), tour => tour.State == ResourceState.FailedToStart, "the tour to fail");
         Assert.Contains("Cluster:Files:Folders", tour.Reason, StringComparison.Ordinal);
 
         foreach (var path in (string[])["/api/resources", "/resources", "/"])
         {
-            var text = await Patience.UntilAsync(
+            var text = await Polling.UntilAsync(
                 () => cluster.Viewer.GetStringAsync(path, Cancel), text => text.Contains("with exit code", StringComparison.Ordinal), path);
             Assert.DoesNotContain("Cluster:Files:Folders", text, StringComparison.Ordinal);
             Assert.Contains("Cluster:Files:Folders", await cluster.Running.Http.GetStringAsync(path, Cancel), StringComparison.Ordinal);
@@ -153,12 +153,12 @@ public sealed class RoleTests(GuardedCluster cluster, Chromium chromium) : IClas
         await FailsAsync(() => ada.Data.ReadCsv<KeyValuePair<int, int>>(pairs).ToListAsync(Cancel));
 
         await ExecuteAsync("CREATE STREAM payroll AS SELECT name, sum(pay) AS pay FROM follow_table('staff') GROUP BY name");
-        await Patience.UntilAsync(() => ada.Streams.ReadViewAsync<JsonElement>("payroll", Cancel), rows => rows.Count == 2, "the view");
+        await Polling.UntilAsync(() => ada.Streams.ReadViewAsync<JsonElement>("payroll", Cancel), rows => rows.Count == 2, "the view");
         var blocked = await ada.Streams.From(new JsonFiles<long>(cluster.Write("numbers.json", $"1\n{Mark}1\n{Mark}2\n")))
             .CountByKey().ToView("blocked").StartAsync("blocked", Cancel);
-        await Patience.UntilAsync(() => blocked.GetStatusAsync(Cancel), status => status.HeldAt is not null, "a bad event");
+        await Polling.UntilAsync(() => blocked.GetStatusAsync(Cancel), status => status.HeldAt is not null, "a bad event");
         await blocked.SkipAsync(Cancel);
-        await Patience.UntilAsync(() => blocked.GetStatusAsync(Cancel), status => status is { SetAside: 1, HeldAt: not null }, "the next");
+        await Polling.UntilAsync(() => blocked.GetStatusAsync(Cancel), status => status is { SetAside: 1, HeldAt: not null }, "the next");
 
         var table = await ada.Learning.ReadTableAsync("staff", null, Cancel);
         var model = await new Pipeline(new OneHotEncoder(), new Ridge()).FitAsync(table, "pay", null, Cancel);

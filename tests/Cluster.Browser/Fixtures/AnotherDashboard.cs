@@ -23,7 +23,7 @@ internal sealed class AnotherDashboard : IAsyncDisposable
         variables["ASPNETCORE_URLS"] = url;
         var dashboard = new AnotherDashboard(ProgramRun.Start(Repository.Dashboard, folder, [], variables), url);
         using var http = dashboard.Client(token);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             () =>
             {
                 dashboard._program.ThrowIfEnded();

@@ -22,7 +22,7 @@ public sealed class Chromium : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Assertions.SetDefaultExpectTimeout(Patience.Milliseconds);
+        Assertions.SetDefaultExpectTimeout(Polling.Milliseconds);
         if (Find() is not { } path)
         {
             return;
@@ -68,7 +68,7 @@ public sealed class Chromium : IAsyncLifetime
             ReducedMotion = ReducedMotion.Reduce,
             ViewportSize = new ViewportSize { Width = width, Height = height },
         });
-        context.SetDefaultTimeout(Patience.Milliseconds);
+        context.SetDefaultTimeout(Polling.Milliseconds);
         return new Tab(context, await context.NewPageAsync(), url);
     }
 

@@ -29,14 +29,14 @@ internal sealed class EndlessFile : IAsyncDisposable
     {
         // Opening it for writing waits for the reader.
         _opened = Task.Run(() => new FileStream(_path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0));
-        await _opened.WaitAsync(Patience.Limit, TestContext.Current.CancellationToken);
+        await _opened.WaitAsync(Polling.Limit, TestContext.Current.CancellationToken);
     }
 
     /// <summary>Waits until nobody reads it any more.</summary>
     public async Task IsLeftAsync()
     {
         var file = await _opened!;
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             async () =>
             {
                 try

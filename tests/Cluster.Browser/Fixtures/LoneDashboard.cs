@@ -59,7 +59,7 @@ public sealed class LoneDashboard : IAsyncLifetime
         }
 
         _dashboard = ProgramRun.Start(Repository.Dashboard, _folder.FullName, [], variables);
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             () =>
             {
                 _dashboard.ThrowIfEnded();

@@ -100,7 +100,7 @@ internal sealed class ProgramRun : IAsyncDisposable
     /// <summary>Waits for it to end by itself; false when it does not.</summary>
     public async Task<bool> HasEndedAsync()
     {
-        using var limit = new CancellationTokenSource(Patience.Limit);
+        using var limit = new CancellationTokenSource(Polling.Limit);
         await _process.WaitForExitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _process.HasExited;
     }

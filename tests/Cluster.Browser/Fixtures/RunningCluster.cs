@@ -46,7 +46,7 @@ public sealed class RunningCluster : IAsyncLifetime
         var data = Path.Combine(_folder.FullName, "data");
         _appHost = ProgramRun.Start(
             Repository.AppHost, Folder, ["--embedded", "--plain", "--data", data, "--sql-port", $"{SqlPort}", .. Arguments], Variables);
-        var info = await Patience.UntilAsync(
+        var info = await Polling.UntilAsync(
             () =>
             {
                 _appHost.ThrowIfEnded();
@@ -55,7 +55,7 @@ public sealed class RunningCluster : IAsyncLifetime
             found => found is not null,
             "the AppHost's control file");
         Control = new ControlClient(info!);
-        var resources = await Patience.UntilAsync(
+        var resources = await Polling.UntilAsync(
             () =>
             {
                 _appHost.ThrowIfEnded();
@@ -124,7 +124,7 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>Waits until nothing is wrong, as many silos are active as are wanted, and all shards answer.</summary>
     public async Task HealthyAsync(int silos = 3)
     {
-        await Patience.UntilAsync(
+        await Polling.UntilAsync(
             () => Http.GetFromJsonAsync<JsonElement>("api/health"),
             health => health.GetProperty("status").GetString() == "Healthy" && health.GetProperty("activeSilos").GetInt32() == silos,
             $"a healthy cluster of {silos} silos");
@@ -132,7 +132,7 @@ public sealed class RunningCluster : IAsyncLifetime
         // Health covers only the silos. After they start on a busy machine, the shards may need longer than a call's deadline.
         foreach (var list in (string[])["api/registers", "api/locks", "api/sagas", "api/transactions"])
         {
-            await Patience.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
+            await Polling.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
         }
     }
 

@@ -19,28 +19,28 @@ public sealed class ClusterLockTests(ClusterLockTests.Provider setting, ITestOut
         {
             IDistributedUpgradeableReaderWriterLock shared = locks.ReaderWriterLock(Name);
             IDistributedReaderWriterLock elsewhere = other.ReaderWriterLock(Name);
-            using (shared.AcquireReadLock(Patience, Cancellation))
+            using (shared.AcquireReadLock(MaxWait, Cancellation))
             using (elsewhere.TryAcquireReadLock(cancellationToken: Cancellation))
                 Assert.Null(shared.TryAcquireWriteLock(cancellationToken: Cancellation));
-            using (shared.AcquireWriteLock(Patience, Cancellation))
+            using (shared.AcquireWriteLock(MaxWait, Cancellation))
                 Assert.Null(elsewhere.TryAcquireReadLock(cancellationToken: Cancellation));
-            using (var upgradeable = shared.TryAcquireUpgradeableReadLock(Patience, Cancellation)!)
+            using (var upgradeable = shared.TryAcquireUpgradeableReadLock(MaxWait, Cancellation)!)
             {
-                using (elsewhere.AcquireReadLock(Patience, Cancellation))
+                using (elsewhere.AcquireReadLock(MaxWait, Cancellation))
                     Assert.False(upgradeable.TryUpgradeToWriteLock(cancellationToken: Cancellation));
-                Assert.True(upgradeable.TryUpgradeToWriteLock(Patience, Cancellation));
+                Assert.True(upgradeable.TryUpgradeToWriteLock(MaxWait, Cancellation));
             }
 
-            using (var upgradeable = shared.AcquireUpgradeableReadLock(Patience, Cancellation))
-                upgradeable.UpgradeToWriteLock(Patience, Cancellation);
+            using (var upgradeable = shared.AcquireUpgradeableReadLock(MaxWait, Cancellation))
+                upgradeable.UpgradeToWriteLock(MaxWait, Cancellation);
 
             IDistributedSemaphore semaphore = locks.Semaphore(Name, 1);
-            using (semaphore.Acquire(Patience, Cancellation))
+            using (semaphore.Acquire(MaxWait, Cancellation))
                 Assert.Null(((IDistributedSemaphore)other.Semaphore(Name, 1)).TryAcquire(cancellationToken: Cancellation));
-            using var permit = semaphore.TryAcquire(Patience, Cancellation);
+            using var permit = semaphore.TryAcquire(MaxWait, Cancellation);
             Assert.NotNull(permit);
             return Task.CompletedTask;
-        }).WaitAsync(Patience, Cancellation);
+        }).WaitAsync(MaxWait, Cancellation);
     }
 
     public sealed class Provider : LockProviderSetting

@@ -11,13 +11,13 @@ public abstract class LeasedLockProviderContract<TSetting>(TSetting setting, ITe
     public async Task Holder_OnAMachineThatWasSuspendedForLongerThanItsLease_HasLostTheLock()
     {
         var clock = new SuspendableClock();
-        var held = await (await OpenAsync(clock)).CreateLock(Name).AcquireAsync(Patience, Cancellation);
+        var held = await (await OpenAsync(clock)).CreateLock(Name).AcquireAsync(MaxWait, Cancellation);
 
         clock.Suspend(TimeSpan.FromHours(1));
 
         Assert.False(held.IsHeld);
         await Eventually.TrueAsync(() => held.Lost.IsCancellationRequested, "the holder learns that its lock is lost");
-        await using var next = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var next = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
         Assert.True(next.FencingToken > held.FencingToken);
     }
 
@@ -29,7 +29,7 @@ public abstract class LeasedLockProviderContract<TSetting>(TSetting setting, ITe
         var first = await holder.AcquireAsync();
 
         holder.Signal("STOP");
-        await using var held = await mine.AcquireAsync(Patience, Cancellation);
+        await using var held = await mine.AcquireAsync(MaxWait, Cancellation);
         holder.Signal("CONT");
 
         await holder.ExpectAsync(string.Create(CultureInfo.InvariantCulture, $"lost {first}"));

@@ -7,7 +7,7 @@ namespace Cluster.Contracts.Locks;
 /// <summary>A process that locks, to be spoken to, stopped and killed.</summary>
 internal sealed class LockProcess : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly Process _process;
     private bool _isDisposed;
@@ -38,17 +38,17 @@ internal sealed class LockProcess : IDisposable
     }
 
     /// <summary>The next thing that it says.</summary>
-    public async Task<string> HearAsync() =>
-        await _process.StandardOutput.ReadLineAsync().WaitAsync(Patience)
+    public async Task<string> ReceiveAsync() =>
+        await _process.StandardOutput.ReadLineAsync().WaitAsync(MaxWait)
         ?? throw new InvalidOperationException("The process ended before it said anything more.");
 
-    public async Task ExpectAsync(string said) => Assert.Equal(said, await HearAsync());
+    public async Task ExpectAsync(string said) => Assert.Equal(said, await ReceiveAsync());
 
     /// <summary>Takes the lock; gives the token.</summary>
     public Task<long> AcquireAsync()
     {
         Say("acquire");
-        return HearTokenAsync();
+        return ReceiveTokenAsync();
     }
 
     /// <summary>
@@ -60,14 +60,14 @@ internal sealed class LockProcess : IDisposable
         for (var began = Stopwatch.GetTimestamp(); ;)
         {
             Say("try");
-            if (await HearAsync() is var said && (said != "unreachable" || Stopwatch.GetElapsedTime(began) > Patience))
+            if (await ReceiveAsync() is var said && (said != "unreachable" || Stopwatch.GetElapsedTime(began) > MaxWait))
                 return said;
         }
     }
 
-    public async Task<long> HearTokenAsync()
+    public async Task<long> ReceiveTokenAsync()
     {
-        var said = await HearAsync();
+        var said = await ReceiveAsync();
         Assert.StartsWith("held ", said, StringComparison.Ordinal);
         return long.Parse(said.AsSpan("held ".Length), CultureInfo.InvariantCulture);
     }

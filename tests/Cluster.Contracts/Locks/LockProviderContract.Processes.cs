@@ -18,7 +18,7 @@ public abstract partial class LockProviderContract<TSetting>
         using var holder = await Setting.HoldAsync(Name);
         var first = await holder.AcquireAsync();
         Assert.Null(await mine.TryAcquireAsync(TimeSpan.Zero, Cancellation));
-        var waiting = mine.AcquireAsync(Patience, Cancellation).AsTask();
+        var waiting = mine.AcquireAsync(MaxWait, Cancellation).AsTask();
 
         holder.Say("release");
         await holder.ExpectAsync("released");
@@ -35,7 +35,7 @@ public abstract partial class LockProviderContract<TSetting>
         var mine = await LockAsync();
         using var holder = await Setting.HoldAsync(Name);
         var first = await holder.AcquireAsync();
-        var waiting = mine.AcquireAsync(Patience, Cancellation).AsTask();
+        var waiting = mine.AcquireAsync(MaxWait, Cancellation).AsTask();
         await Task.Delay(AWhile, Cancellation);
         Assert.False(waiting.IsCompleted);
 
@@ -50,10 +50,10 @@ public abstract partial class LockProviderContract<TSetting>
     {
         var (one, other) = (await LockAsync(), await LockAsync());
         using var waiter = await Setting.HoldAsync(Name);
-        var held = await one.AcquireAsync(Patience, Cancellation);
+        var held = await one.AcquireAsync(MaxWait, Cancellation);
         waiter.Say("acquire");
         await Task.Delay(AWhile, Cancellation);
-        var behind = other.AcquireAsync(Patience, Cancellation).AsTask();
+        var behind = other.AcquireAsync(MaxWait, Cancellation).AsTask();
         await Task.Delay(AWhile, Cancellation);
 
         waiter.Kill();

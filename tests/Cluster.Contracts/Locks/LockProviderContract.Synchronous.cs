@@ -14,15 +14,15 @@ public abstract partial class LockProviderContract<TSetting>
         await thread.RunAsync(async () =>
         {
             // What an asynchronous call has begun on this thread must not need it either.
-            var first = await mine.AcquireAsync(Patience, Cancellation);
+            var first = await mine.AcquireAsync(MaxWait, Cancellation);
             Assert.Null(((IDistributedLock)other).TryAcquire(cancellationToken: Cancellation));
             first.Dispose();
 
-            using (((IDistributedLock)other).Acquire(Patience, Cancellation))
+            using (((IDistributedLock)other).Acquire(MaxWait, Cancellation))
                 Assert.Null(((IDistributedLock)mine).TryAcquire(AWhile, Cancellation));
-            using var last = ((IDistributedLock)mine).TryAcquire(Patience, Cancellation);
+            using var last = ((IDistributedLock)mine).TryAcquire(MaxWait, Cancellation);
             Assert.NotNull(last);
-        }).WaitAsync(Patience, Cancellation);
+        }).WaitAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -30,10 +30,10 @@ public abstract partial class LockProviderContract<TSetting>
     {
         var (mine, other) = (await LockAsync(), await LockAsync());
         var thread = new OneThread();
-        var held = await other.AcquireAsync(Patience, Cancellation);
+        var held = await other.AcquireAsync(MaxWait, Cancellation);
         var waiting = thread.RunAsync(() =>
         {
-            ((IDistributedLock)mine).Acquire(Patience, Cancellation).Dispose();
+            ((IDistributedLock)mine).Acquire(MaxWait, Cancellation).Dispose();
             return Task.CompletedTask;
         });
         await Task.Delay(AWhile, Cancellation);
@@ -41,7 +41,7 @@ public abstract partial class LockProviderContract<TSetting>
 
         await held.DisposeAsync();
 
-        await waiting.WaitAsync(Patience, Cancellation);
+        await waiting.WaitAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -51,8 +51,8 @@ public abstract partial class LockProviderContract<TSetting>
 
         await Task.WhenAll(Enumerable.Range(0, 4 * Environment.ProcessorCount).Select(_ => Task.Run(() =>
         {
-            using var held = mine.Acquire(Patience, Cancellation);
+            using var held = mine.Acquire(MaxWait, Cancellation);
             Thread.Sleep(1);
-        }))).WaitAsync(Patience, Cancellation);
+        }))).WaitAsync(MaxWait, Cancellation);
     }
 }

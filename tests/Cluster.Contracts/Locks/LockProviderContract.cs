@@ -8,7 +8,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     : IClassFixture<TSetting>, IAsyncLifetime
     where TSetting : LockProviderSetting
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    protected static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan AWhile = TimeSpan.FromMilliseconds(200);
 
@@ -45,7 +45,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     {
         var mine = await LockAsync();
 
-        await using var held = await mine.AcquireAsync(Patience, Cancellation);
+        await using var held = await mine.AcquireAsync(MaxWait, Cancellation);
 
         Assert.Equal(Name, mine.Name);
         Assert.Equal(Name, held.Name);
@@ -59,7 +59,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     [Fact]
     public async Task TryAcquire_HeldElsewhere_GivesNull()
     {
-        await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
         var other = await LockAsync();
 
         Assert.Null(await other.TryAcquireAsync(TimeSpan.Zero, Cancellation));
@@ -71,7 +71,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     public async Task TryAcquire_HeldByAnotherCallerHere_GivesNull()
     {
         var mine = await LockAsync();
-        await using var held = await mine.AcquireAsync(Patience, Cancellation);
+        await using var held = await mine.AcquireAsync(MaxWait, Cancellation);
 
         Assert.Null(await mine.TryAcquireAsync(TimeSpan.Zero, Cancellation));
         Assert.Null(await mine.TryAcquireAsync(AWhile, Cancellation));
@@ -81,19 +81,19 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     public async Task TryAcquire_TimedOut_LeavesNoGhost()
     {
         var (one, other, third) = (await LockAsync(), await LockAsync(), await LockAsync());
-        var held = await one.AcquireAsync(Patience, Cancellation);
+        var held = await one.AcquireAsync(MaxWait, Cancellation);
         Assert.Null(await other.TryAcquireAsync(AWhile, Cancellation));
 
         await held.DisposeAsync();
 
-        await using var next = await third.AcquireAsync(Patience, Cancellation);
+        await using var next = await third.AcquireAsync(MaxWait, Cancellation);
         Assert.True(next.FencingToken > held.FencingToken);
     }
 
     [Fact]
     public async Task Acquire_TimedOut_Throws()
     {
-        await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
         var other = await LockAsync();
 
         var thrown = await Assert.ThrowsAsync<TimeoutException>(async () => await other.AcquireAsync(AWhile, Cancellation));
@@ -104,7 +104,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     public async Task Acquire_Cancelled_Throws_AndLeavesNoGhost()
     {
         var (one, other, third) = (await LockAsync(), await LockAsync(), await LockAsync());
-        var held = await one.AcquireAsync(Patience, Cancellation);
+        var held = await one.AcquireAsync(MaxWait, Cancellation);
         using var cancel = new CancellationTokenSource();
         var waiting = other.AcquireAsync(cancellationToken: cancel.Token).AsTask();
         await Task.Delay(AWhile, Cancellation);
@@ -114,7 +114,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
         await held.DisposeAsync();
-        await using var next = await third.AcquireAsync(Patience, Cancellation);
+        await using var next = await third.AcquireAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         await Assert.ThrowsAnyAsync<OperationCanceledException>(
             async () => await mine.AcquireAsync(cancellationToken: new CancellationToken(true)));
 
-        await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -137,14 +137,14 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
             async () => await mine.TryAcquireAsync(TimeSpan.FromSeconds(-5), Cancellation));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await mine.AcquireAsync(TimeSpan.MaxValue, Cancellation));
 
-        await using var held = await mine.AcquireAsync(Patience, Cancellation); // behind any request that was left
+        await using var held = await mine.AcquireAsync(MaxWait, Cancellation); // behind any request that was left
     }
 
     [Fact]
     public async Task Acquire_WhileHeldElsewhere_EndsWhenItIsReleased()
     {
-        var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
-        var waiting = (await LockAsync()).AcquireAsync(Patience, Cancellation).AsTask();
+        var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
+        var waiting = (await LockAsync()).AcquireAsync(MaxWait, Cancellation).AsTask();
         await Task.Delay(AWhile, Cancellation);
         Assert.False(waiting.IsCompleted);
 
@@ -157,7 +157,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     [Fact]
     public async Task Dispose_OfAHandle_EndsItWithoutCallingItLost()
     {
-        var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
 
         await held.DisposeAsync();
         await held.DisposeAsync();
@@ -173,7 +173,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         var newest = 0L;
         for (var i = 0; i < 20; i++)
         {
-            await using var held = await locks[i % 2].AcquireAsync(Patience, Cancellation);
+            await using var held = await locks[i % 2].AcquireAsync(MaxWait, Cancellation);
             Assert.True(held.FencingToken > newest, $"{held.FencingToken} came after {newest}");
             newest = held.FencingToken;
         }
@@ -186,7 +186,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         string[] endings = ["", "a", "A", "/a", "-a", "/../a", "ä", "名", " ", new string('x', 512 - Name.Length)];
         var held = new List<IFencedLockHandle>();
         foreach (var ending in endings)
-            held.Add(await provider.CreateLock(Name + ending).AcquireAsync(Patience, Cancellation));
+            held.Add(await provider.CreateLock(Name + ending).AcquireAsync(MaxWait, Cancellation));
 
         foreach (var handle in held)
             await handle.DisposeAsync();
@@ -211,7 +211,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         {
             for (var round = 0; round < 5; round++)
             {
-                await using var held = await locks[i % 2].AcquireAsync(Patience, Cancellation);
+                await using var held = await locks[i % 2].AcquireAsync(MaxWait, Cancellation);
                 most = Math.Max(most, Interlocked.Increment(ref inside));
                 await Task.Yield();
                 Interlocked.Decrement(ref inside);
@@ -227,15 +227,15 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         IDistributedLockProvider provider = await OpenAsync();
         var other = await LockAsync();
 
-        await using (var held = await provider.CreateLock(Name).AcquireAsync(Patience, Cancellation))
+        await using (var held = await provider.CreateLock(Name).AcquireAsync(MaxWait, Cancellation))
         {
             Assert.True(((IFencedLockHandle)held).FencingToken > 0);
             Assert.Null(await other.TryAcquireAsync(TimeSpan.Zero, Cancellation));
         }
 
-        await using (await other.AcquireAsync(Patience, Cancellation))
+        await using (await other.AcquireAsync(MaxWait, Cancellation))
             Assert.Null(provider.CreateLock(Name).TryAcquire(TimeSpan.Zero, Cancellation));
-        using var again = provider.CreateLock(Name).Acquire(Patience, Cancellation);
+        using var again = provider.CreateLock(Name).Acquire(MaxWait, Cancellation);
         Assert.False(again.HandleLostToken.IsCancellationRequested);
     }
 

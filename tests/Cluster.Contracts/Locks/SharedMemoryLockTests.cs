@@ -15,7 +15,7 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
 
         holder.Signal("STOP");
         Assert.Null(await mine.TryAcquireAsync(TimeSpan.FromSeconds(3), Cancellation));
-        var waiting = mine.AcquireAsync(Patience, Cancellation).AsTask();
+        var waiting = mine.AcquireAsync(MaxWait, Cancellation).AsTask();
         holder.Kill();
 
         await using var held = await waiting;
@@ -32,7 +32,7 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
         using var first = LockProcess.Start(new Dictionary<string, string?>(), ["race", folder.Path, $"{Names}", "2"]);
         using var second = LockProcess.Start(new Dictionary<string, string?>(), ["race", folder.Path, $"{Names}", "2"]);
 
-        var wins = await Task.WhenAll(first.HearAsync(), second.HearAsync());
+        var wins = await Task.WhenAll(first.ReceiveAsync(), second.ReceiveAsync());
 
         Assert.Equal(Names, wins[0].Length);
         Assert.Equal(0, wins[0].Zip(wins[1]).Count(name => name.First == name.Second));

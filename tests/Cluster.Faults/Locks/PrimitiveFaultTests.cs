@@ -9,7 +9,7 @@ namespace Cluster.Faults.Locks;
 public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
     /// <summary>Far more than anything here takes.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
@@ -37,7 +37,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
 
         await ProgressAsync("after all");
         await stop.CancelAsync();
-        await Task.WhenAll(running).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Task.WhenAll(running).WaitAsync(MaxWait, TestContext.Current.CancellationToken);
         output.WriteLine(
             $"{counting.Rounds} latches, {meeting.Phases} phases, {campaign.Terms} terms, {crossing.Rounds} crossings with "
             + $"{crossing.Deadlocks} deadlocks, the longest found after {crossing.Longest.TotalMilliseconds:F0} ms");
@@ -69,7 +69,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                 var latches = clients.Select(client => client.Locks.CountDownLatch("latch")).ToArray();
                 Assert.True(
                     await latches[0].TrySetCountAsync(12, CancellationToken.None), "The round before is over, so the count is zero.");
-                var waits = latches[1].WaitAsync(Patience, CancellationToken.None);
+                var waits = latches[1].WaitAsync(MaxWait, CancellationToken.None);
                 var left = new List<int>();
                 for (var i = 0; i < 12; i++)
                 {
@@ -99,7 +99,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                 while (true)
                 {
                     _at[client.Index] = me.Phase + 1;
-                    var next = await me.SignalAndWaitAsync(Patience, stop);
+                    var next = await me.SignalAndWaitAsync(MaxWait, stop);
                     Assert.All(_at, at => Assert.True(at >= next, "Nobody gets past a phase before all have reached its end."));
                 }
             }
@@ -123,7 +123,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
             while (!stop.IsCancellationRequested)
             {
                 await using var leads = await client.Locks.LeaderElection("election")
-                    .CampaignAsync(cancellationToken: CancellationToken.None).WaitAsync(Patience, CancellationToken.None);
+                    .CampaignAsync(cancellationToken: CancellationToken.None).WaitAsync(MaxWait, CancellationToken.None);
                 Assert.True(leads.Term > Interlocked.Exchange(ref _newest, leads.Term), "Terms rise.");
                 Interlocked.Increment(ref _terms);
                 await Task.Delay(5, CancellationToken.None);
@@ -149,7 +149,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                 using var both = new CountdownEvent(2);
                 var refused = await Task
                     .WhenAll(TakeAsync(clients[0], "cross/a", "cross/b", both), TakeAsync(clients[1], "cross/b", "cross/a", both))
-                    .WaitAsync(Patience, CancellationToken.None);
+                    .WaitAsync(MaxWait, CancellationToken.None);
                 Assert.Equal(1, refused.Count(r => r));
                 Deadlocks++;
                 Rounds++;

@@ -27,7 +27,7 @@ public sealed class PreparationTests
         var (table, expected) = (WithMissing(name), Tables.Reference("preparation", name).GetProperty("imputed"));
         foreach (var (strategy, key) in new[]
         {
-            (ImputerStrategy.Mean, "mean"), (ImputerStrategy.Median, "median"), (ImputerStrategy.MostFrequent, "most_frequent"),
+            (ImputerStrategy.Mean, "mean"), (ImputerStrategy.Median, "median"), (ImputerStrategy.Mode, "most_frequent"),
         })
         {
             var imputer = Tables.Train(new ImputerTrainer { Strategy = strategy }.Start(), Tables.Cut(table, 7));

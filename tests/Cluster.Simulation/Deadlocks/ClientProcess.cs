@@ -11,7 +11,7 @@ internal sealed class ClientProcess : ISimulatedProcess
     private readonly SimulatedNode _node;
     private readonly LockLink[] _links;
     private readonly TimeSpan[] _armed;
-    private readonly Queue<Action> _heard = new();
+    private readonly Queue<Action> _received = new();
     private readonly Dictionary<TransactionId, Strand> _attempts = [];
     private readonly long _coordinator;
     private long _numbers;
@@ -49,10 +49,10 @@ internal sealed class ClientProcess : ISimulatedProcess
                 Do(reply.Shard, (link, now) => link.Receive(reply, now));
                 break;
             case OperationReply reply:
-                _attempts[reply.Transaction].Hear(reply);
+                _attempts[reply.Transaction].Receive(reply);
                 break;
             case SessionEndedReply ended:
-                _attempts[ended.Transaction].Hear(ended);
+                _attempts[ended.Transaction].Receive(ended);
                 break;
             case StandingQuestion question:
                 _world.Send(_node, from, new StandingAnswer(
@@ -71,12 +71,12 @@ internal sealed class ClientProcess : ISimulatedProcess
         while (link.Take(_node.Clock.Now) is { } request)
             _world.Send(_node, _world.LockNode, request);
         Arm(shard);
-        while (_heard.TryDequeue(out var act))
+        while (_received.TryDequeue(out var act))
             act();
     }
 
     /// <summary>Does something when the link is done.</summary>
-    public void Later(Action act) => _heard.Enqueue(act);
+    public void Later(Action act) => _received.Enqueue(act);
 
     private void Arm(int shard)
     {

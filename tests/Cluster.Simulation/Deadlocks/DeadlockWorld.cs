@@ -52,7 +52,7 @@ internal sealed class DeadlockWorld
 
     public int Refused { get; set; }
 
-    public int Told { get; set; }
+    public int Notifications { get; set; }
 
     public int Abandoned { get; set; }
 
@@ -85,7 +85,8 @@ internal sealed class DeadlockWorld
 
         return new SeedSummary().With("rounds", run.Rounds).With("victims", run.Victims).With("victims over items", run.VictimsOverItems)
             .With("refused", run.Refused)
-            .With("told", run.Told).With("abandoned", run.Abandoned).With("circles", run.Circles).With("messages", world.Network.Sent);
+            .With("told", run.Notifications).With("abandoned", run.Abandoned).With("circles", run.Circles)
+            .With("messages", world.Network.Sent);
     }
 
     private void CheckAge()

@@ -11,7 +11,7 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
 
     private readonly DeadlockFinder _finder = new();
     private readonly SortedSet<int> _suspects = [];
@@ -21,7 +21,7 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     private TrueWaits _truth = null!;
     private List<GraphEntry> _asked = [];
     private TimeSpan _pause;
-    private bool _isTold;
+    private bool _isScanRequested;
     private bool _isLooking;
     private int _timer;
     private int _round;
@@ -58,7 +58,7 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
 
     private void LookSoon()
     {
-        _isTold = true;
+        _isScanRequested = true;
         if (!_isLooking)
             LookAfter(TimeSpan.Zero);
     }
@@ -76,8 +76,8 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     private void Collect()
     {
         _isLooking = true;
-        _pause = _isTold ? ShortestPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
-        _isTold = false;
+        _pause = _isScanRequested ? ShortestPause : _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+        _isScanRequested = false;
         _collected.Clear();
         _truth = world.LookAtAll();
         Expect(_suspects.Count + world.ItemSilos.Count, Look);
@@ -90,8 +90,8 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     private void Look()
     {
         if (world.Scenario.Fault == DeadlockFault.LooksOnce)
-            _finder.Look(_collected);
-        if (_finder.Look(_collected) is not { } graph)
+            _finder.ProcessScan(_collected);
+        if (_finder.ProcessScan(_collected) is not { } graph)
         {
             End();
             return;
@@ -148,15 +148,15 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     {
         _isLooking = false;
         _round++;
-        if (_isTold || _suspects.Count > 0)
-            LookAfter(_isTold ? TimeSpan.Zero : _pause);
+        if (_isScanRequested || _suspects.Count > 0)
+            LookAfter(_isScanRequested ? TimeSpan.Zero : _pause);
     }
 
     private void Expect(int answers, Action then)
     {
         var round = ++_round;
         _missing = answers;
-        node.After(Patience, () =>
+        node.After(MaxWait, () =>
         {
             if (round == _round && _missing > 0)
                 Go(then);

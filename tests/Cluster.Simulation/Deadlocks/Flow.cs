@@ -52,11 +52,11 @@ internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedN
         _attempt = _main.RunsIn = attempt;
         client.Began(attempt);
         if (Random.Chance(0.3))
-            node.After(Random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3)), () => LosePatience(attempt));
+            node.After(Random.Between(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(3)), () => TimeOut(attempt));
         attempt.Run(_plan, () => Over(attempt, retry: false), retry => Over(attempt, retry));
     }
 
-    private void LosePatience(Strand attempt)
+    private void TimeOut(Strand attempt)
     {
         if (attempt != _attempt)
             return;
@@ -82,7 +82,7 @@ internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedN
 
     private void End()
     {
-        _main.LetGo();
+        _main.Release();
         world.Rounds++;
         Think();
     }

@@ -70,9 +70,9 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
             Unwind();
     }
 
-    public void LetGo() => Unwind();
+    public void Release() => Unwind();
 
-    public void Hear(OperationReply reply)
+    public void Receive(OperationReply reply)
     {
         if (!IsRunning)
         {
@@ -86,7 +86,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
         }
     }
 
-    public void Hear(SessionEndedReply ended)
+    public void Receive(SessionEndedReply ended)
     {
         _ended.Add(ended.Participant);
         if (IsRunning && WaitingItem is { } item && world.ItemSilos[DeadlockWorld.SiloOf(item)].Name == ended.Participant)
@@ -109,7 +109,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
     {
         if (claim != WaitingClaim)
             return;
-        world.Told++;
+        world.Notifications++;
         WaitingClaim = null;
         Fail(retry: false);
     });
@@ -121,7 +121,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
     {
     }
 
-    void IClaimListener.Wanted(Claim claim)
+    void IClaimListener.Contended(Claim claim)
     {
     }
 

@@ -46,7 +46,7 @@ internal sealed class ClientProcess : ISimulatedProcess
     {
         action(_node.Clock.Now);
         foreach (var worker in _workers)
-            worker.Hear();
+            worker.Receive();
         while (Link.Take(_node.Clock.Now) is { } request)
             _world.World.Network.Send(_node, _world.Directory.Locate(_node), _world.Scenario.Leaving(request));
         Arm();

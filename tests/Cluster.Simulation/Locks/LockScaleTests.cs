@@ -78,7 +78,7 @@ public sealed class LockScaleTests
 
         public void Lost(Claim claim, LockReason reason, string? detail) => Assert.Fail($"{claim} was lost: {reason}");
 
-        public void Wanted(Claim claim) => Assert.Fail("No name is used twice.");
+        public void Contended(Claim claim) => Assert.Fail("No name is used twice.");
 
         public void MoreTokens(Claim claim, long first, int count) => Assert.Fail("No caller asks for tokens.");
     }

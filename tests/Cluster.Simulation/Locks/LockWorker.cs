@@ -10,7 +10,7 @@ namespace Cluster.Simulation.Locks;
 /// </summary>
 internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockWorld world) : IClaimListener
 {
-    private readonly Queue<Action> _heard = new();
+    private readonly Queue<Action> _received = new();
     private Claim? _claim;
     private long _askedNs;
     private bool _finished;
@@ -30,13 +30,13 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
     }
 
     /// <summary>Acts on what the link told, now that the link is done.</summary>
-    public void Hear()
+    public void Receive()
     {
-        while (_heard.TryDequeue(out var act))
+        while (_received.TryDequeue(out var act))
             act();
     }
 
-    public void Queued(Claim claim) => world.Order.Told(claim, world.World.Now);
+    public void Queued(Claim claim) => world.Order.RecordQueued(claim, world.World.Now);
 
     public void Granted(Claim claim)
     {
@@ -44,10 +44,10 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
         world.Holders.Granted(claim, node, client.Link);
         world.Order.Granted(claim);
         Record("acquire", claim, _askedNs, Outcome.Ok);
-        _heard.Enqueue(() => Work(claim));
+        _received.Enqueue(() => Work(claim));
     }
 
-    public void Refused(Claim claim, LockReason reason, string? detail) => _heard.Enqueue(() =>
+    public void Refused(Claim claim, LockReason reason, string? detail) => _received.Enqueue(() =>
     {
         if (claim == _claim && claim.State == ClaimState.Ended)
             Done();
@@ -57,14 +57,14 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
     {
         world.Holders.Ended(claim);
         world.LostLocks++;
-        _heard.Enqueue(() =>
+        _received.Enqueue(() =>
         {
             if (claim == _claim)
                 Done();
         });
     }
 
-    public void Wanted(Claim claim)
+    public void Contended(Claim claim)
     {
     }
 
@@ -106,7 +106,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
             ? Random.Between(TimeSpan.Zero, TimeSpan.FromSeconds(4))
             : Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(60));
         node.After(hold / 2, () => GoOn(claim));
-        node.After(hold, () => LetGo(claim));
+        node.After(hold, () => Release(claim));
     }
 
     private void GoOn(Claim claim)
@@ -115,7 +115,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
             return;
         UseResource(claim);
         if (claim is { Mode: LockMode.Upgradeable, Upgrading: false } && Random.Chance(0.5))
-            client.Do(now => client.Link.Upgrade(claim, atOnce: Random.Chance(0.3), now));
+            client.Do(now => client.Link.Upgrade(claim, noWait: Random.Chance(0.3), now));
     }
 
     /// <summary>A worker does not look at the clock before it uses what the lock guards: that is what the token is for.</summary>
@@ -124,7 +124,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
         world.ResourceNode,
         new FencedResource.Guarded(claim.Terms.Name, claim.Token, client.Number, claim.Id, claim.Mode == LockMode.Exclusive, world.NowNs));
 
-    private void LetGo(Claim claim)
+    private void Release(Claim claim)
     {
         if (claim != _claim)
             return;
@@ -133,7 +133,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
             if (claim.Upgrading && Random.Chance(0.5))
             {
                 client.Do(now => client.Link.CancelUpgrade(claim, now));
-                node.After(TimeSpan.FromMilliseconds(10), () => LetGo(claim));
+                node.After(TimeSpan.FromMilliseconds(10), () => Release(claim));
                 return;
             }
 

@@ -22,7 +22,7 @@ internal sealed class OrderOfGrants
         /// When it was last told a place; never when it was told that it has none. One that lost its place, because its lease ended, counts
         /// from its new one.
         /// </summary>
-        public TimeSpan ToldAt { get; set; } = TimeSpan.MaxValue;
+        public TimeSpan QueuedAt { get; set; } = TimeSpan.MaxValue;
 
         public long Token { get; set; }
     }
@@ -33,10 +33,10 @@ internal sealed class OrderOfGrants
             _waits.Add(new Wait { Claim = claim, AskedAt = at });
     }
 
-    public void Told(Claim claim, TimeSpan at)
+    public void RecordQueued(Claim claim, TimeSpan at)
     {
         if (_waits.Find(w => w.Claim == claim) is { } wait)
-            wait.ToldAt = claim.Ticket == 0 ? TimeSpan.MaxValue : at;
+            wait.QueuedAt = claim.Ticket == 0 ? TimeSpan.MaxValue : at;
     }
 
     public void Granted(Claim claim)
@@ -45,19 +45,19 @@ internal sealed class OrderOfGrants
             return;
         wait.Token = claim.Token;
         if (claim.Ticket == 0)
-            wait.ToldAt = TimeSpan.MaxValue; // lost its place with its lease, and was granted anew without having to wait
+            wait.QueuedAt = TimeSpan.MaxValue; // lost its place with its lease, and was granted anew without having to wait
     }
 
     public void Check()
     {
         foreach (var name in _waits.Where(w => w.Token != 0).GroupBy(w => w.Claim.Terms.Name))
         {
-            var earlier = name.Where(w => w.ToldAt != TimeSpan.MaxValue).OrderBy(w => w.ToldAt).ToArray();
+            var earlier = name.Where(w => w.QueuedAt != TimeSpan.MaxValue).OrderBy(w => w.QueuedAt).ToArray();
             var next = 0;
             var last = default(Wait);
             foreach (var later in name.OrderBy(w => w.AskedAt))
             {
-                for (; next < earlier.Length && earlier[next].ToldAt < later.AskedAt; next++)
+                for (; next < earlier.Length && earlier[next].QueuedAt < later.AskedAt; next++)
                 {
                     if (last is null || earlier[next].Token > last.Token)
                         last = earlier[next];
@@ -67,7 +67,7 @@ internal sealed class OrderOfGrants
                 {
                     throw new SimulationFailedException(
                         $"{name.Key}: {later.Claim}, asked for at {later.AskedAt}, was granted before {last.Claim}, which "
-                        + $"waited since {last.ToldAt}");
+                        + $"waited since {last.QueuedAt}");
                 }
             }
         }

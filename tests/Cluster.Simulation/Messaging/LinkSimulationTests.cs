@@ -7,7 +7,7 @@ namespace Cluster.Simulation.Messaging;
 public sealed class LinkSimulationTests(ITestOutputHelper output)
 {
     private const byte Kind = 16;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
 
     [Fact]
     public void Links_ThatAreCutStalledAndFlooded_KeepTheOrder_AndCarryAllInTheEnd()
@@ -27,7 +27,7 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
         var (megabyte, asked) = (new byte[1 << 20], new List<Task<byte[]?>>());
         while (!asked.Exists(question => question.IsCompleted))
         {
-            asked.Add(one.AskAsync(Kind, megabyte, Patience));
+            asked.Add(one.AskAsync(Kind, megabyte, MaxWait));
             Assert.True(asked.Count < 40, "There is no limit to what waits.");
         }
 
@@ -41,7 +41,7 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     {
         var world = new World(1);
         var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers());
-        var asked = one.AskAsync(Kind, [1], Patience);
+        var asked = one.AskAsync(Kind, [1], MaxWait);
         world.RunUntil(TimeSpan.FromSeconds(1));
 
         Assert.Null(await asked);
@@ -57,8 +57,8 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
         var (one, _, _, _) = SimulatedConnection.Connect(world, new WorldTime(world), Handlers(), Handlers(
             ends ? (link, _, _) => link.Close() : (link, number, _) => link.Fail(number)));
 
-        var asked = one.AskAsync(Kind, [1], Patience);
-        world.RunUntil(Patience);
+        var asked = one.AskAsync(Kind, [1], MaxWait);
+        world.RunUntil(MaxWait);
 
         await Assert.ThrowsAsync<IOException>(() => asked);
     }
@@ -66,24 +66,24 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     [Fact]
     public async Task Link_ThatStalls_IsPassedOverUntilItAnswers_AndEndsWhenIdle()
     {
-        var (world, idle) = (new World(1), Patience * 10);
+        var (world, idle) = (new World(1), MaxWait * 10);
         var (one, _, _, toOther) = SimulatedConnection.Connect(
             world, new WorldTime(world), Handlers(), Handlers((link, number, question) => link.Answer(number, question)));
         toOther.IsStalled = true;
 
-        var asked = one.AskAsync(Kind, [1], Patience);
-        world.RunUntil(Patience * 2);
+        var asked = one.AskAsync(Kind, [1], MaxWait);
+        world.RunUntil(MaxWait * 2);
         one.Tick(idle);
         await Assert.ThrowsAsync<TimeoutException>(() => asked);
         Assert.Equal((true, false), (one.IsOpen, one.IsUsable));
 
         toOther.IsStalled = false;
-        world.RunUntil(Patience * 3);
+        world.RunUntil(MaxWait * 3);
         Assert.True(one.IsUsable);
 
         world.RunUntil(idle * 2);
         one.Tick(idle);
-        Assert.Null(await one.AskAsync(Kind, [1], Patience));
+        Assert.Null(await one.AskAsync(Kind, [1], MaxWait));
     }
 
     [Theory]
@@ -110,7 +110,7 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
             reports.Add(link.TakeBlockedFor(TimeSpan.FromSeconds(1)));
             reports.Add(link.TakeBlockedFor(TimeSpan.FromSeconds(1)));
         }));
-        _ = one.AskAsync(Kind, [1], Patience);
+        _ = one.AskAsync(Kind, [1], MaxWait);
         world.RunUntil(TimeSpan.FromSeconds(1));
 
         Assert.Equal([null, TimeSpan.FromSeconds(3), null], reports);

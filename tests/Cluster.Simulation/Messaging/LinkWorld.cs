@@ -14,8 +14,8 @@ internal sealed class LinkWorld
     private const byte Read = 17;
     private static readonly TimeSpan Trouble = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Calm = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
-    private static readonly OutboxLimits Limits = new(UnderWay: 3, ItemsPerMessage: 50, BytesPerMessage: 4 << 10, Kept: 400);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
+    private static readonly OutboxLimits Limits = new(MaxInFlight: 3, ItemsPerMessage: 50, BytesPerMessage: 4 << 10, Kept: 400);
 
     private readonly World _world;
     private readonly WorldTime _time;
@@ -95,7 +95,7 @@ internal sealed class LinkWorld
     {
         try
         {
-            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items), Patience).ConfigureAwait(false)
+            var answer = await _link.One.AskAsync(kind, MemoryMarshal.AsBytes<int>(items), MaxWait).ConfigureAwait(false)
                 ?? throw new IOException("It was not sent.");
             if (!MemoryMarshal.Cast<byte, int>(answer).SequenceEqual(items))
                 _failure = $"{items.Length} items got the answer to others.";
@@ -147,8 +147,8 @@ internal sealed class LinkWorld
 
     private void Tick() => _world.Schedule(TimeSpan.FromMilliseconds(20), () =>
     {
-        _link.One.Tick(Patience);
-        _link.Other.Tick(Patience);
+        _link.One.Tick(MaxWait);
+        _link.Other.Tick(MaxWait);
         if (!_link.One.IsOpen)
             Connect();
         Send(_unanswered.Take(300).ToArray());

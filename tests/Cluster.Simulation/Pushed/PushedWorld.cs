@@ -186,7 +186,7 @@ internal sealed class PushedWorld
 
     private sealed class SiloProcess : ISimulatedProcess
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(30);
+        private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(30);
         private readonly PushedWorld _owner;
         private readonly SimulatedNode _node;
         private readonly SimulatedJournal<PushedEvent> _disk;
@@ -268,7 +268,7 @@ internal sealed class PushedWorld
                     _node, _owner._world.Random.Pick(others), new Store(ticket, [.. _sent.Select(taken => taken.Event)]));
             }
 
-            _node.After(Patience, () =>
+            _node.After(MaxWait, () =>
             {
                 if (_ticket == ticket && _sent.Count > 0)
                 {

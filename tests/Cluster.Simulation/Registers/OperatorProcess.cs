@@ -9,7 +9,7 @@ namespace Cluster.Simulation.Registers;
 /// </summary>
 internal sealed class OperatorProcess : ISimulatedProcess
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(150);
     private readonly RegisterWorld _registers;
     private readonly SimulatedNode _node;
     private readonly HashSet<string> _joined = [];
@@ -107,7 +107,7 @@ internal sealed class OperatorProcess : ISimulatedProcess
         foreach (var member in _configuration.Members)
             World.Network.Send(_node, _registers.Silo(member.Name), new JoinMessage(_configuration));
 
-        var isStuck = !_configuration.IsActive && World.Now - _since > Patience;
+        var isStuck = !_configuration.IsActive && World.Now - _since > MaxWait;
         var wantsChange = _configuration.IsActive
             && (_registers.HasStrangers(_configuration) || World.Random.Chance(_registers.Reconfigurations));
         if ((isStuck && _configuration.SourceEpoch > 0 && World.Random.Chance(0.3)) || wantsChange)

@@ -77,11 +77,11 @@ internal sealed class RegisterClient
 
         void Completed(RegisterOperation operation)
         {
-            if (!isOver && operation.Overtaken is { } change && _registers.Trace(register, change) is { } isChosen)
+            if (!isOver && operation.PreemptedChange is { } change && _registers.Trace(register, change) is { } isChosen)
             {
                 if (isChosen && operation.Tentative.Changed)
                 {
-                    operation.Find();
+                    operation.MarkChosen();
                 }
                 else
                 {

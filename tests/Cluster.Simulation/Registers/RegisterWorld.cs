@@ -124,7 +124,7 @@ internal sealed partial class RegisterWorld
             World.Schedule(random.Between(TimeSpan.FromMilliseconds(200), Trouble), LoseMap);
         World.RunUntil(Trouble);
 
-        Mend();
+        HealFaults();
         World.RunUntil(Trouble + Calm);
         foreach (var client in _clients)
             client.Stop();
@@ -233,7 +233,7 @@ internal sealed partial class RegisterWorld
         World.Network.Partition(side, [.. nodes.Except(side)]);
     }
 
-    private void Mend()
+    private void HealFaults()
     {
         _isTroubled = false;
         Reconfigurations = 0;

@@ -9,7 +9,7 @@ namespace Cluster.Simulation.Registers;
 internal sealed class SiloProcess : ISimulatedProcess
 {
     private static readonly TimeSpan WaitsForSilent = TimeSpan.FromMilliseconds(40);
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(300);
     private readonly RegisterWorld _registers;
     private readonly SimulatedNode _node;
     private readonly SimulatedJournal<JournalEntry> _journal;
@@ -58,7 +58,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                 OnJoin(from, join.Configuration);
                 break;
             case AskStandingMessage ask:
-                var standing = _replica.Stand();
+                var standing = _replica.GetEpochs();
                 var found = new FoundReplica(new ReplicaMember(_node.Name, _replica.Incarnation), _replica.Epoch, _replica.CompleteEpoch);
                 Hold(
                     standing, () => World.Network.Send(_node, from, new StandingMessage(ask.Question, found, _registers.Kept(_node.Name))));
@@ -119,7 +119,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         Hold(joining, () => { });
         if (joining.Response is { } transfer)
         {
-            if (_transfer?.Configuration.Epoch != configuration.Epoch || (_registers.Doubts && World.Now - _transferBegan > Patience))
+            if (_transfer?.Configuration.Epoch != configuration.Epoch || (_registers.Doubts && World.Now - _transferBegan > MaxWait))
             {
                 (_transfer, _transferBegan) = (transfer, World.Now);
                 ContinueTransfer();
@@ -127,7 +127,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         }
 
         ReportJoined(configuration.Epoch);
-        if (_replica.Stand().Response.Outdated is var outdated && outdated >= configuration.Epoch)
+        if (_replica.GetEpochs().Response.Outdated is var outdated && outdated >= configuration.Epoch)
             World.Network.Send(_node, from, new OutdatedMessage(outdated));
     }
 

@@ -8,7 +8,7 @@ namespace Cluster.Simulation.Registers;
 /// <summary>Compares a silo's journal with its mark in the store after a start, and then moves the mark along.</summary>
 internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode node, ReplicaDisk disk, RegisterReplica replica)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);
     private long _position = -1;
 
     public static string KeyOf(string silo) => $"mark of {silo}";
@@ -20,7 +20,7 @@ internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode
         Look();
     }
 
-    private void Later() => node.After(Pace, Look);
+    private void Later() => node.After(Interval, Look);
 
     private void Look()
     {
@@ -49,11 +49,11 @@ internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode
             if (registers.Fault == PlantedFault.IgnoresMark)
                 mark = mark with { Position = 0 };
             if (replica.Doubt == Doubt.Unchecked)
-                replica.Doubt = Doubt.After(mark.Judge(start), replica.CompleteEpoch, configuration);
+                replica.Doubt = Doubt.After(mark.CheckForLoss(start), replica.CompleteEpoch, configuration);
 
             // The real shard answers only when the end of its doubt is durable.
             var hasCaughtUp = replica.Doubt is null && disk.Journal.DurableCount == disk.Journal.Count;
-            if (mark.Judge(start) == Recall.Restarted || hasCaughtUp || !Doubt.Matters(node.Name, configuration))
+            if (mark.CheckForLoss(start) == Recall.Restarted || hasCaughtUp || !Doubt.Matters(node.Name, configuration))
                 disk.Start = null;
         }
 

@@ -27,7 +27,7 @@ internal sealed partial class SagaActivation
         }
         else if (request.Purpose == MessagePurpose.ReportToParent && saga.ChildStep is { } step)
         {
-            switch (driver.Wanted.Steps[step])
+            switch (driver.Desired.Steps[step])
             {
                 case { Child: ChildPhase.None }:
                     return "this activation is behind";

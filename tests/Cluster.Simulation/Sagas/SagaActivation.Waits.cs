@@ -76,7 +76,7 @@ internal sealed partial class SagaActivation
     /// <summary>The user's function: it notes in the state what ended the wait.</summary>
     private void ApplySignal(int step)
     {
-        var payload = _driver!.Wanted.Steps[step].Signal is { } signal ? (byte)(signal.Payload[0] - '0') : Callers.TimedOut;
+        var payload = _driver!.Desired.Steps[step].Signal is { } signal ? (byte)(signal.Payload[0] - '0') : Callers.TimedOut;
         node.After(TimeSpan.FromMilliseconds(1), () =>
         {
             _driver.Succeeded(step, data => [.. data, (byte)step, payload], [], Now);
@@ -86,7 +86,7 @@ internal sealed partial class SagaActivation
 
     private void SetAlarm()
     {
-        if (_hasAlarm || _driver!.IsPaused || _driver.Wanted.DueAt is not { } due)
+        if (_hasAlarm || _driver!.IsPaused || _driver.Desired.DueAt is not { } due)
             return;
         _hasAlarm = true;
         node.After(TimeSpan.FromMilliseconds(Math.Clamp((due - Now).TotalMilliseconds, 1, 100)), () =>

@@ -64,7 +64,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         var random = world.World.Random;
         for (var step = 0; step < saga.Plan.Steps.Count; step++)
         {
-            if (_driver.Wanted.Steps[step] is { IsStuck: true } stuck
+            if (_driver.Desired.Steps[step] is { IsStuck: true } stuck
                 && (stuck.AwaitsChild || (stuck.State == SagaStepState.Compensating && saga.CannotUndo(step)))
                 && random.Chance(0.5)
                 && _driver.Skip(saga.Plan.Steps[step].Name, "operator", "cannot be undone", Now) is null)
@@ -114,7 +114,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
                 case SagaEffect.Withdraw withdraw:
                     Withdraw(withdraw.Step);
                     break;
-                case SagaEffect.Hurry hurry:
+                case SagaEffect.RetryNow hurry:
                     if (_runs.TryGetValue(hurry.Step, out var waiting) && waiting.Waits)
                         Attempt(hurry.Step, waiting);
                     break;
@@ -204,7 +204,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             var mustSucceed = saga.Plan.MustSucceed(step);
             var isClosed = answer == StepAnswer.Closed;
             if (answer is StepAnswer.Refused or StepAnswer.Closed && !saga.Plan.IsForwardOnly(step)
-                && (!mustSucceed || _driver!.IsSure(step, run.HadUnknown, isClosed)))
+                && (!mustSucceed || _driver!.IsRefusalConclusive(step, run.HadUnknown, isClosed)))
             {
                 _runs.Remove(step);
                 _driver!.Refused(step, "refused", run.HadUnknown, isClosed, Now);
@@ -256,7 +256,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
 
     private void Deliver(OutboxMessage message)
     {
-        if (HasStopped || !_driver!.Wanted.Outbox.Contains(message))
+        if (HasStopped || !_driver!.Desired.Outbox.Contains(message))
             return;
         var request = new MessageRequest(message.Key, saga.Number, message.Content.FirstOrDefault());
         if (message.Purpose == MessagePurpose.User)
@@ -265,7 +265,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         }
         else
         {
-            world.World.Network.Send(node, world.AnySilo(), new SagaRequest(request, message.Purpose, _driver.Wanted.State));
+            world.World.Network.Send(node, world.AnySilo(), new SagaRequest(request, message.Purpose, _driver.Desired.State));
         }
 
         node.After(AttemptTimeout, () => Deliver(message));

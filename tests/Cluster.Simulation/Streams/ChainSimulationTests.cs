@@ -38,8 +38,8 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
         var plan = StreamCode.Write(ends.Select(end => end.Stream.OutputOf(new SimulatedSink<Cell>())), out var assemblies);
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), events, random.Next, StreamRules.Standard)
         {
-            StepsPerTrouble = 1_000,
-            TroublesTheEnd = true,
+            StepsPerFault = 1_000,
+            InjectsFaultAtEnd = true,
         };
         simulation.Run(random.Next(4));
         foreach (var (number, end) in ends.Index())

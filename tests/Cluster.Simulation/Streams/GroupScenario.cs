@@ -76,7 +76,7 @@ internal static class GroupScenario
         var code = StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
         var simulation = new StreamSimulation(code, events, world.Random.Next, rules)
         {
-            StepsPerTrouble = 400,
+            StepsPerFault = 400,
         };
         var views = 0;
         try

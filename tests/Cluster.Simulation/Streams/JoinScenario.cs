@@ -103,7 +103,7 @@ internal sealed class JoinScenario(World world, StreamRules rules)
     {
         var counts = pairs.TumblingWindow(TimeSpan.FromSeconds(1)).GroupBy(_ => 0).Select(g => g.Count());
         var code = StreamCode.Read(StreamCode.Write([Output(pairs), Output(counts)], out var assemblies), assemblies);
-        var simulation = new StreamSimulation(code, _events, _random.Next, rules) { StepsPerTrouble = 2_000 };
+        var simulation = new StreamSimulation(code, _events, _random.Next, rules) { StepsPerFault = 2_000 };
         try
         {
             simulation.Run(_random.Next(6), () => _producers.ElementAtOrDefault(_random.Next(StepsPerEvent))?.Invoke());

@@ -171,7 +171,7 @@ internal sealed class OrderScenario
         {
             FirstSilos = silos,
             IsOlder = isOlder,
-            StepsPerTrouble = 1_500,
+            StepsPerFault = 1_500,
         };
 
         // The updates arrive over several epochs, so that silos die while events wait.

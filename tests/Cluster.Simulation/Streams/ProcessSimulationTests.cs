@@ -38,7 +38,7 @@ public sealed class ProcessSimulationTests
         var plan = StreamCode.Write(Pipeline(events.Add(inputs)), out var assemblies);
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), events, world.Random.Next, rules)
         {
-            StepsPerTrouble = 400,
+            StepsPerFault = 400,
         };
         simulation.Run(troubles: world.Random.Next(10));
 

@@ -35,8 +35,8 @@ internal static class StreamScenario
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced)
         {
             // Close troubles hit a recovery, and distant ones hit committed state.
-            StepsPerTrouble = world.Random.Pick([60, 1_000, 2_000]),
-            TroublesTheEnd = world.Random.Next(4) == 0,
+            StepsPerFault = world.Random.Pick([60, 1_000, 2_000]),
+            InjectsFaultAtEnd = world.Random.Next(4) == 0,
         };
         var views = 0;
         try

@@ -60,7 +60,7 @@ internal sealed class DeclaredCaller
         if (result.Kind == DeclaredResultKind.Threw != call.Transaction.Throws)
             throw new SimulationFailedException($"T{call.Entry.Id} {result.Kind}, which it should not.");
         if (result.Kind == DeclaredResultKind.Returned)
-            call.Transaction.Tell(result.Value, call.Entry);
+            call.Transaction.Complete(result.Value, call.Entry);
         Next();
     }
 
@@ -155,7 +155,7 @@ internal sealed class DeclaredCaller
             failure.Message == "It was to throw." ? null : throw new SimulationFailedException(failure.Message);
 
         /// <summary>Enters what it has read into the history.</summary>
-        public void Tell(byte[]? result, ListAppendTransaction entry)
+        public void Complete(byte[]? result, ListAppendTransaction entry)
         {
             var values = new Queue<int>(MemoryMarshal.Cast<byte, int>(result).ToArray());
             if (values.Count < items.Count(item => item.Item != TransactionWorld.Account))

@@ -10,7 +10,7 @@ internal sealed class SequencerProcess : ISimulatedProcess
     private readonly TransactionWorld _world;
     private readonly SimulatedNode _node;
     private readonly BatchSequencer _sequencer;
-    private readonly List<ParticipantReply> _heard = [];
+    private readonly List<ParticipantReply> _received = [];
     private readonly Dictionary<(long Session, long Number), (SimulatedNode Node, long Caller)> _callers = [];
 
     public SequencerProcess(TransactionWorld world, SimulatedNode node)
@@ -50,20 +50,20 @@ internal sealed class SequencerProcess : ISimulatedProcess
                 break;
             case ReplyMessage reply:
                 // Some come together.
-                _heard.Add(reply.Reply);
+                _received.Add(reply.Reply);
                 if (_world.World.Random.Chance(0.3))
                     return;
-                Hear();
+                ProcessReceived();
                 break;
         }
 
         Perform();
     }
 
-    private void Hear()
+    private void ProcessReceived()
     {
-        _sequencer.Receive([.. _heard], Now);
-        _heard.Clear();
+        _sequencer.Receive([.. _received], Now);
+        _received.Clear();
     }
 
     private bool Perform()
@@ -93,7 +93,7 @@ internal sealed class SequencerProcess : ISimulatedProcess
 
     private void Tick() => _node.After(_world.World.Random.Between(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(8)), () =>
     {
-        Hear();
+        ProcessReceived();
         _sequencer.Tick(Now);
         if (Perform())
             Tick();

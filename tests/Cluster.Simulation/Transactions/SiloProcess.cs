@@ -36,7 +36,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                 Activate(request.Participant);
                 break;
             case ReplyMessage { Asker: { } asker } reply when Find(asker) is { } participant:
-                participant.Learn(reply.Reply, Now);
+                participant.ReceiveReply(reply.Reply, Now);
                 Perform(asker, participant);
                 break;
         }

@@ -44,7 +44,7 @@ internal sealed record TransactionFault
                 (With(new Hasty(request => request is not ValidateRequest)), Inconsistent),
             ["a commit is told before it is durable"] =
                 (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), Inconsistent),
-            ["a writer says that it has applied what is not durable"] = (With(new TellsEarly()), Inconsistent),
+            ["a writer says that it has applied what is not durable"] = (With(new NotifiesEarly()), Inconsistent),
             ["a commit is forgotten before it is durable"] = (With(new ForgetsEarly()), Inconsistent),
             ["a commit is forgotten that its coordinator may ask about"] = (With(new ForgetsUnasked()), Inconsistent),
             ["what others have promised counts before the own promise binds"] = (With(new CountsUnbound()), Inconsistent),
@@ -95,7 +95,7 @@ internal sealed record TransactionFault
         public override bool WaitsForSync(ParticipantRequest request) => waits(request);
     }
 
-    private sealed class TellsEarly : ParticipantRules
+    private sealed class NotifiesEarly : ParticipantRules
     {
         public override bool NotifiesWhenDurable => false;
     }
@@ -157,7 +157,7 @@ internal sealed record TransactionFault
 
     private sealed class OneVoteLess : CoordinatorRules
     {
-        public override bool Suffice(int votes, int asked) => votes >= asked - 1;
+        public override bool HasEnoughVotes(int votes, int asked) => votes >= asked - 1;
     }
 
     private sealed class ReadersLast : CoordinatorRules
@@ -177,7 +177,7 @@ internal sealed record TransactionFault
 
     private sealed class BlindToLateCopies : DeclaredRules
     {
-        public override bool KnowsLateCopies => false;
+        public override bool IgnoresLateDuplicates => false;
     }
 
     private sealed class ReopensSessions : DeclaredRules

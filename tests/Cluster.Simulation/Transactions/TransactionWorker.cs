@@ -220,7 +220,7 @@ internal sealed class TransactionWorker
             {
                 if (_coordinator.Outcome != TransactionOutcome.Pending)
                     return;
-                if (answer.Answer != RegisterAnswer.Done || !_work.Saw(step.Item, answer.Version.ToVersion()))
+                if (answer.Answer != RegisterAnswer.Done || !_work.RecordRead(step.Item, answer.Version.ToVersion()))
                 {
                     _coordinator.Abort(AbortCause.Overtaken);
                     client.Perform(_coordinator);

@@ -41,11 +41,11 @@ internal sealed class TransactionWorld : IPromiseWorld
         ParticipantSettings = new ParticipantSettings
         {
             IdleTimeout = TimeSpan.FromMilliseconds(random.Pick([15, 150, 300])),
-            InDoubtPatience = TimeSpan.FromMilliseconds(random.Pick([4, 30, 80])),
+            InDoubtTimeout = TimeSpan.FromMilliseconds(random.Pick([4, 30, 80])),
             LazyWrite = TimeSpan.FromMilliseconds(random.Pick([1, 10, 50, 500])),
             AwaitedWrite = TimeSpan.FromMilliseconds(random.Pick([1, 10, 50])),
             ConfirmAfter = TimeSpan.FromMilliseconds(random.Pick([20, 100, 500])),
-            RememberedBeforeHurry = random.Pick([0, 2, 16]),
+            UrgentFlushThreshold = random.Pick([0, 2, 16]),
             RememberFor = TimeSpan.FromMilliseconds(800),
             SyncTimeout = TimeSpan.FromMilliseconds(random.Pick([10, 40])),
         };
@@ -57,7 +57,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         SplitAfter = TimeSpan.FromMilliseconds(random.Pick([5, 20, 1000]));
         if (fault.Borrows)
         {
-            ParticipantSettings = ParticipantSettings with { RecallAgainAfter = TimeSpan.FromMilliseconds(random.Pick([5, 30])) };
+            ParticipantSettings = ParticipantSettings with { RecallInterval = TimeSpan.FromMilliseconds(random.Pick([5, 30])) };
             Borrowing = new BorrowingSettings
             {
                 Period = TimeSpan.FromMilliseconds(random.Pick([30, 200])),
@@ -100,7 +100,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public PromiseRules PromiseRules => PromiseRules.Standard;
 
-    public TimeSpan Patience => ParticipantSettings.InDoubtPatience;
+    public TimeSpan MaxWait => ParticipantSettings.InDoubtTimeout;
 
     public TimeSpan CallTimeout => TimeSpan.FromMilliseconds(60);
 
@@ -160,7 +160,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         node, transaction.ToPromise(), decision == Decision.Committed, held =>
             tell(held is { } kept ? kept ? Decision.Committed : Decision.Aborted : null));
 
-    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) =>
+    public void Decide(SimulatedNode node, RegisterPromise promise, bool isCommitted, Action<bool?> tell) =>
         Store.Read(node, promise.DecisionRegister, (held, eTag) =>
         {
             var table = (byte[]?)held;
@@ -170,8 +170,8 @@ internal sealed class TransactionWorld : IPromiseWorld
                 return;
             }
 
-            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
-            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
+            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isCommitted);
+            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isCommitted), () => tell(null), () => tell(null));
         }, () => tell(null));
 
     private SeedSummary Run()
@@ -179,7 +179,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         Build();
         MakeTrouble();
         World.RunUntil(Trouble);
-        Mend();
+        HealFaults();
         World.RunUntil(World.Now + Calm);
         IsStopping = true;
         World.RunUntil(World.Now + TimeSpan.FromMilliseconds(500));
@@ -357,7 +357,7 @@ internal sealed class TransactionWorld : IPromiseWorld
             Work(node);
     }
 
-    private void Mend()
+    private void HealFaults()
     {
         _isTroubled = false;
         World.Network.Heal();

@@ -33,7 +33,7 @@ public sealed class TransferScaleTests(ITestOutputHelper output)
         var queues = new NoticeQueues<int>();
         foreach (var silo in "abcdef")
             queues.Add($"{silo}", 1);
-        queues.Hurry("f");
+        queues.Prioritize("f");
 
         Assert.Equal(["a", "b", "f"], queues.TakeRound().Select(queue => queue.Key));
         queues.Add("a", 2);

@@ -74,7 +74,7 @@ public sealed class BackupContentTests
         var raised = new RaisedVersions(1000);
 
         var promised = raised.Of(new BackupContent.Register("a", before.With(promise, StoredValue.Wrap([2], null))));
-        var broken = RegisterContent.Of(raised.Of(new BackupContent.Register("a", before.Settled(isKept: false))));
+        var broken = RegisterContent.Of(raised.Of(new BackupContent.Register("a", before.Settled(isCommitted: false))));
 
         var content = RegisterContent.Of(promised);
         Assert.Equal((1000, 1000, promise), (content.Version.Time, broken.Version.Time, content.Pending!.Promise));
@@ -134,7 +134,7 @@ public sealed class BackupContentTests
 
     private static RegisterMap Map(ReplicaMember[] members)
     {
-        var map = RegisterMap.Found(
+        var map = RegisterMap.Create(
             [.. Enumerable.Repeat(members, RegisterShards.Count)],
             new Dictionary<string, string>(),
             DateTimeOffset.FromUnixTimeMilliseconds(7));

@@ -29,7 +29,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Empty(run.Output);
         var seen = (await File.ReadAllTextAsync(InFolder("seen"), Token)).Trim().Split(' ');
         Assert.Equal("guarded", seen[0]);
-        await using var next = await cluster.NewClient().TryAcquireAsync("guarded", LockCluster.Patience, Token);
+        await using var next = await cluster.NewClient().TryAcquireAsync("guarded", LockCluster.MaxWait, Token);
         Assert.NotNull(next);
         Assert.True(next.FencingToken > long.Parse(seen[1]));
     }
@@ -130,7 +130,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal(exitCode, run.ExitCode);
         Assert.Contains("could not be started: ", run.Error);
         Assert.DoesNotContain("trying to start process", run.Error);
-        await using var next = await cluster.NewClient().TryAcquireAsync("unused", LockCluster.Patience, Token);
+        await using var next = await cluster.NewClient().TryAcquireAsync("unused", LockCluster.MaxWait, Token);
         Assert.NotNull(next);
     }
 
@@ -287,7 +287,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     private static async Task UntilAsync(Func<bool> condition)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(LockCluster.Patience);
+        patience.CancelAfter(LockCluster.MaxWait);
         while (!condition())
             await Task.Delay(20, patience.Token);
     }
@@ -300,7 +300,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     {
         var locks = cluster.NewClient();
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(LockCluster.Patience);
+        patience.CancelAfter(LockCluster.MaxWait);
         while ((await locks.DescribeAsync(name, cancellationToken: patience.Token))?.Waiters.Count != count)
             await Task.Delay(20, patience.Token);
     }

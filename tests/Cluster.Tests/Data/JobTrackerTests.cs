@@ -87,7 +87,7 @@ public sealed class JobTrackerTests
         var unnoted = first.Hosts.Single().TakeOrders()!.Start.Single();
 
         var second = SimulatedSilos.NewTracker(splits: 3, partitions: 1, epoch: 2);
-        second.Learn(noted);
+        second.MergeProgress(noted);
         second.AddHost(
             "a",
             "silo-1",
@@ -101,7 +101,7 @@ public sealed class JobTrackerTests
         Assert.Equal([2, 1], second.Partitions().Take(2).Select(partition => partition.Attempts));
         Assert.Equal(first.Stages()[0].StartedAt, second.Stages()[0].StartedAt);
 
-        second.Learn(first.Progress());
+        second.MergeProgress(first.Progress());
         Assert.Equal(noted.Maps.Sum() + 2, second.Progress().Maps.Sum());
     }
 

@@ -32,7 +32,7 @@ public sealed class GraphSiloTests(GraphCluster two)
         Task? killed = null;
         var rounds = new List<int>();
 
-        var file = await three.CsvAsync(graph.PageRank(0.999, 1000), new Told(now =>
+        var file = await three.CsvAsync(graph.PageRank(0.999, 1000), new SynchronousProgress(now =>
         {
             if (killed is not null)
                 rounds.Add(now.Round);

@@ -114,7 +114,7 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var rounds = new List<int>();
 
-        var hash = await HashAsync(cluster, 60, new Told(now =>
+        var hash = await HashAsync(cluster, 60, new SynchronousProgress(now =>
         {
             if (rounds.Count == 0 && now.Round >= 15 && cluster.Driver is { } driver)
                 _ = cluster.Silos.KillSiloAsync(isDriver ? driver : cluster.Silos.Silos.First(silo => silo != driver), Token);
@@ -133,7 +133,7 @@ public sealed class BoostingTests(SharedLearningCluster shared) : IDisposable
         StringComparison.Ordinal);
 
     // The table is large enough for three shards, and for early stopping.
-    private async Task<string> HashAsync(LearningCluster cluster, int iterations, Told? progress = null)
+    private async Task<string> HashAsync(LearningCluster cluster, int iterations, SynchronousProgress? progress = null)
     {
         var table = await ReadAsync("a,b,c,kind,w,y", 36_000, Row, cluster);
         var model = await (Classifier with { MaxIter = iterations, NIterNoChange = iterations, SampleWeight = "w" })

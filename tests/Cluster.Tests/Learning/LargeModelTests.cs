@@ -47,7 +47,7 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
         var forest = new RandomForestRegressor { NEstimators = 10_000 };
 
         var error = await Assert.ThrowsAsync<LearningFailedException>(
-            () => forest.FitAsync(table, "target", new Told(now => steps.Add(now.Step)), Token));
+            () => forest.FitAsync(table, "target", new SynchronousProgress(now => steps.Add(now.Step)), Token));
 
         Assert.Contains("the limit is 8 MB (Cluster:Learning:ModelBytes)", error.Message);
         Assert.DoesNotContain(steps, step => step.EndsWith(" of 10000", StringComparison.Ordinal));

@@ -36,7 +36,7 @@ public sealed class SiloDeathTests
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var killed = false;
         var rounds = new List<int>();
-        var progress = new Told(now =>
+        var progress = new SynchronousProgress(now =>
         {
             if (killed)
             {

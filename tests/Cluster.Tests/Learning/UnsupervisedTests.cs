@@ -113,7 +113,7 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
     {
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var (rounds, killing) = (new List<int>(), default(Task));
-        var progress = new Told(now =>
+        var progress = new SynchronousProgress(now =>
         {
             if (killing is not null)
                 rounds.Add(now.Round);
@@ -128,7 +128,8 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
         await killing!;
     }
 
-    private static async Task<byte[]> FitDigitsAsync(LearningCluster cluster, int clusters = 5, int starts = 1, Told? progress = null)
+    private static async Task<byte[]> FitDigitsAsync(
+        LearningCluster cluster, int clusters = 5, int starts = 1, SynchronousProgress? progress = null)
     {
         var table = await cluster.Client.Learning.ReadAsync(LearningCluster.File("digits.csv"), null, Token);
         var pipeline = new Pipeline(Steps).WithSetting(nameof(KMeans.NInit), starts).WithSetting(nameof(KMeans.NClusters), clusters);

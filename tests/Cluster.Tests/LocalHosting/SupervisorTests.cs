@@ -234,7 +234,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     [InlineData(7, 30)]
     [InlineData(100, 30)]
     public void Pause_AfterDeathsInARow_DoublesUpToHalfAMinute(int deaths, double seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), Supervisor.PauseAfter(deaths));
+        Assert.Equal(TimeSpan.FromSeconds(seconds), Supervisor.RestartDelay(deaths));
 
     private Supervisor Supervise(ScriptDriver driver, Func<string?>? awaited = null)
     {

@@ -20,7 +20,7 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
             Assert.Equal(3, (await other.ListAsync("all/", cancellationToken: Token)).Count);
         }
 
-        await using var next = await other.TryAcquireAllAsync(["all/a", "all/b", "all/c"], LockCluster.Patience, Token);
+        await using var next = await other.TryAcquireAllAsync(["all/a", "all/b", "all/c"], LockCluster.MaxWait, Token);
         Assert.NotNull(next);
     }
 
@@ -36,7 +36,7 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
             await client.AcquireAllAsync(["some/c", "some/b", "some/a"], TimeSpan.FromMilliseconds(50), Token));
         Assert.Contains("some/a, some/b, some/c", failure.Message, StringComparison.Ordinal);
 
-        await using var a = await other.TryAcquireAsync("some/a", LockCluster.Patience, Token);
+        await using var a = await other.TryAcquireAsync("some/a", LockCluster.MaxWait, Token);
         Assert.NotNull(a);
     }
 
@@ -50,7 +50,7 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
             await client.AcquireAllAsync(["cancel/a", "cancel/b"], cancellationToken: soon.Token));
         await taken.DisposeAsync();
 
-        await using var all = await other.TryAcquireAllAsync(["cancel/a", "cancel/b"], LockCluster.Patience, Token);
+        await using var all = await other.TryAcquireAllAsync(["cancel/a", "cancel/b"], LockCluster.MaxWait, Token);
         Assert.NotNull(all);
     }
 
@@ -85,7 +85,7 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
         using var registration = held.Lost.Register(lost.SetResult);
         await other.BreakAsync("lost/b", "a test", cancellationToken: Token);
 
-        await lost.Task.WaitAsync(LockCluster.Patience, Token);
+        await lost.Task.WaitAsync(LockCluster.MaxWait, Token);
         Assert.False(held.IsHeld);
         Assert.Throws<LeaseLostException>(held.ThrowIfLost);
     }

@@ -22,10 +22,10 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
             {
                 Interlocked.Increment(ref reached[phase]);
                 var before = me.Phase;
-                Assert.Equal(before + 1, await me.SignalAndWaitAsync(LockCluster.Patience, Token));
+                Assert.Equal(before + 1, await me.SignalAndWaitAsync(LockCluster.MaxWait, Token));
                 Assert.Equal(Count, Volatile.Read(ref reached[phase]));
             }
-        })).WaitAsync(LockCluster.Patience, Token);
+        })).WaitAsync(LockCluster.MaxWait, Token);
         await WaitFor(async () => (await cluster.NewClient().ListAsync("barrier:phases/", cancellationToken: Token)).Count == 0,
             "nothing is left of the participants' locks");
     }
@@ -40,7 +40,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
 
         await Assert.ThrowsAsync<TimeoutException>(() => b.SignalAndWaitAsync(TimeSpan.FromMilliseconds(50), Token));
         await Task.WhenAll(a.SignalAndWaitAsync(cancellationToken: Token), b.SignalAndWaitAsync(cancellationToken: Token))
-            .WaitAsync(LockCluster.Patience, Token);
+            .WaitAsync(LockCluster.MaxWait, Token);
         await a.DisposeAsync();
         await b.DisposeAsync();
     }
@@ -51,7 +51,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         await using var a = await JoinAsync("last", 2);
         await using var b = await JoinAsync("last", 2);
         await Assert.ThrowsAsync<TimeoutException>(() => a.SignalAndWaitAsync(TimeSpan.Zero, Token));
-        var waits = a.SignalAndWaitAsync(LockCluster.Patience, Token);
+        var waits = a.SignalAndWaitAsync(LockCluster.MaxWait, Token);
         while (await Record.ExceptionAsync(() => b.SignalAndWaitAsync(TimeSpan.Zero, Token)) is TimeoutException)
             await Task.Yield(); // the other may not have come yet
         Assert.Equal(b.Phase, await waits);
@@ -66,7 +66,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         var waits = a.SignalAndWaitAsync(cancellationToken: Token);
         silent.Session.Dispose(); // shows no sign of life any more
 
-        var broken = await Assert.ThrowsAsync<BarrierBrokenException>(() => waits.WaitAsync(LockCluster.Patience, Token));
+        var broken = await Assert.ThrowsAsync<BarrierBrokenException>(() => waits.WaitAsync(LockCluster.MaxWait, Token));
         Assert.Contains("lost in phase", broken.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<BarrierBrokenException>(() => b.SignalAndWaitAsync(cancellationToken: Token));
         await Assert.ThrowsAsync<BarrierBrokenException>(() => JoinAsync("broken", 3));
@@ -75,7 +75,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         await a.DisposeAsync();
         await b.DisposeAsync();
         await using var alone = await JoinAsync("broken", 1);
-        await alone.SignalAndWaitAsync(LockCluster.Patience, Token);
+        await alone.SignalAndWaitAsync(LockCluster.MaxWait, Token);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
 
         var c = await JoinAsync("leaving", 2);
         Assert.False(waits.IsCompleted);
-        await Task.WhenAll(waits, c.SignalAndWaitAsync(cancellationToken: Token)).WaitAsync(LockCluster.Patience, Token);
+        await Task.WhenAll(waits, c.SignalAndWaitAsync(cancellationToken: Token)).WaitAsync(LockCluster.MaxWait, Token);
         await a.DisposeAsync();
         await c.DisposeAsync();
     }
@@ -104,7 +104,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         var waits = a.SignalAndWaitAsync(cancellationToken: Token);
         await barrier.ResetAsync(Token);
 
-        var broken = await Assert.ThrowsAsync<BarrierBrokenException>(() => waits.WaitAsync(LockCluster.Patience, Token));
+        var broken = await Assert.ThrowsAsync<BarrierBrokenException>(() => waits.WaitAsync(LockCluster.MaxWait, Token));
         Assert.Contains("reset", broken.Message, StringComparison.Ordinal);
     }
 
@@ -149,7 +149,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
                     reached.Clear();
                 }
 
-                believed[who] = barrier.NewsFor(ids[who]).Phase;
+                believed[who] = barrier.StatusFor(ids[who]).Phase;
                 Assert.Equal(phase, barrier.Phase);
                 Assert.Equal(reached.Order(), barrier.Members.Index().Where(m => m.Item.HasReached).Select(m => m.Index));
             }
@@ -180,10 +180,10 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         var (again, _) = barrier.Lost(a);
 
         Assert.Same(barrier, again);
-        Assert.Equal(BarrierStanding.Broken, barrier.NewsFor(b).Standing);
-        Assert.Contains("client-a", barrier.NewsFor(b).Detail, StringComparison.Ordinal);
+        Assert.Equal(BarrierStanding.Broken, barrier.StatusFor(b).Standing);
+        Assert.Contains("client-a", barrier.StatusFor(b).Detail, StringComparison.Ordinal);
         (barrier, _) = barrier.Leave(b);
-        Assert.Equal(BarrierStanding.Whole, barrier.Join(a, "client-a", 5).Result.Standing);
+        Assert.Equal(BarrierStanding.Intact, barrier.Join(a, "client-a", 5).Result.Standing);
     }
 
     private Task<BarrierParticipant> JoinAsync(string name, int participants) =>
@@ -191,7 +191,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
 
     private static async Task WaitFor(Func<Task<bool>> condition, string what)
     {
-        var end = DateTime.UtcNow + LockCluster.Patience;
+        var end = DateTime.UtcNow + LockCluster.MaxWait;
         while (!await condition())
         {
             Assert.True(DateTime.UtcNow < end, what);

@@ -21,7 +21,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
             Assert.Null(await other.TryAcquireAsync("a", cancellationToken: Token));
         }
 
-        await using var next = await other.TryAcquireAsync("a", LockCluster.Patience, Token);
+        await using var next = await other.TryAcquireAsync("a", LockCluster.MaxWait, Token);
         Assert.NotNull(next);
     }
 
@@ -86,7 +86,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
 
         await WaitFor(async () => await holder.DescribeAsync("ghost", cancellationToken: Token) is { Waiters.Count: 0 });
         await held.DisposeAsync();
-        await using var next = await third.TryAcquireAsync("ghost", LockCluster.Patience, Token);
+        await using var next = await third.TryAcquireAsync("ghost", LockCluster.MaxWait, Token);
         Assert.NotNull(next);
     }
 
@@ -122,7 +122,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var lost = held.Lost;
         silent.Session.Dispose(); // its timer stops: no keep-alives any more
 
-        await using var next = await other.TryAcquireAsync("silent", LockCluster.Patience, Token);
+        await using var next = await other.TryAcquireAsync("silent", LockCluster.MaxWait, Token);
 
         Assert.NotNull(next);
         Assert.False(held.IsHeld);
@@ -141,7 +141,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.True(again.IsCompletedSuccessfully);
         await (await again)!.DisposeAsync();
 
-        await using var taken = await other.TryAcquireAsync("sticky", LockCluster.Patience, Token);
+        await using var taken = await other.TryAcquireAsync("sticky", LockCluster.MaxWait, Token);
         Assert.NotNull(taken);
         Assert.Null(await own.TryAcquireAsync(cancellationToken: Token));
     }
@@ -161,7 +161,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         await (await second).DisposeAsync();
 
         Assert.Empty(sticky.Session.ShardOf(Name).Pooled);
-        await (await third.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+        await (await third.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Null(await a.TryAcquireReadLockAsync(cancellationToken: Token));
         await first.DisposeAsync();
         await second.DisposeAsync();
-        await using var written = await writer.WaitAsync(LockCluster.Patience, Token);
+        await using var written = await writer.WaitAsync(LockCluster.MaxWait, Token);
         Assert.True(written.FencingToken > first.FencingToken);
     }
 
@@ -194,7 +194,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
 
         var upgrade = upgradeable.UpgradeToWriteLockAsync(cancellationToken: Token).AsTask();
         await reader.DisposeAsync();
-        await upgrade.WaitAsync(LockCluster.Patience, Token);
+        await upgrade.WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.Equal(LockMode.Exclusive, upgradeable.Mode);
         Assert.True(upgradeable.FencingToken > before);
@@ -211,7 +211,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
             Assert.False(await upgradeable.TryUpgradeToWriteLockAsync(cancellationToken: Token));
             Assert.Equal(LockMode.Upgradeable, upgradeable.Mode);
             // the attempt is over, and keeps nobody waiting
-            await using var second = await b.TryAcquireReadLockAsync(LockCluster.Patience, Token);
+            await using var second = await b.TryAcquireReadLockAsync(LockCluster.MaxWait, Token);
             Assert.NotNull(second);
         }
 
@@ -230,7 +230,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
             await using var upgradeable = await locks.ReaderWriterLock($"up-many/{i}")
                 .AcquireUpgradeableReadLockAsync(cancellationToken: Token);
             Assert.True(await upgradeable.TryUpgradeToWriteLockAsync(cancellationToken: Token));
-        })).WaitAsync(LockCluster.Patience, Token);
+        })).WaitAsync(LockCluster.MaxWait, Token);
     }
 
     [Fact]
@@ -241,7 +241,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         await using var one = await b.AcquireAsync(cancellationToken: Token);
         Assert.Null(await b.TryAcquireAsync(cancellationToken: Token));
         await two.DisposeAsync();
-        await using var again = await b.TryAcquireAsync(LockCluster.Patience, permits: 2, Token);
+        await using var again = await b.TryAcquireAsync(LockCluster.MaxWait, permits: 2, Token);
         Assert.NotNull(again);
 
         var failure = await Assert.ThrowsAsync<LockRefusedException>(async () =>
@@ -263,9 +263,9 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
 
         Assert.Equal(
             ("broken", "admin", "the holder hangs", held.FencingToken <= record!.Through), (record.Name, record.By, record.Reason, true));
-        await lost.Task.WaitAsync(LockCluster.Patience, Token);
+        await lost.Task.WaitAsync(LockCluster.MaxWait, Token);
         Assert.False(held.IsHeld);
-        await using var next = await other.TryAcquireAsync("broken", LockCluster.Patience, Token);
+        await using var next = await other.TryAcquireAsync("broken", LockCluster.MaxWait, Token);
         Assert.True(next!.FencingToken > record.Through);
         Assert.Contains(await other.BreaksAsync(Token), b => b is { Name: "broken", By: "admin" });
     }
@@ -287,8 +287,8 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal((LockMode.Exclusive, held.FencingToken), (list[0].Holders[0].Mode, list[0].Holders[0].FencingToken));
         Assert.Equal([(1, LockMode.Exclusive), (2, LockMode.Shared)], list[0].Waiters.Select(w => (w.Position, w.Mode)));
         await held.DisposeAsync();
-        await (await first.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
-        await (await second.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+        await (await first.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
+        await (await second.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
     [Fact]
@@ -307,7 +307,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     {
         var counts = await Task
             .WhenAll(Enumerable.Range(0, 20).Select(i => cluster.Cluster.Client.GetGrain<ILockingGrain>($"{i}").CountAsync()))
-            .WaitAsync(LockCluster.Patience, Token);
+            .WaitAsync(LockCluster.MaxWait, Token);
         Assert.Equal(Enumerable.Range(1, 20), counts.Order());
     }
 
@@ -319,7 +319,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     private static async Task WaitFor(Func<Task<bool>> condition)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        limit.CancelAfter(LockCluster.Patience);
+        limit.CancelAfter(LockCluster.MaxWait);
         while (!await condition())
             await Task.Delay(10, limit.Token);
     }

@@ -23,7 +23,7 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
         await Assert.ThrowsAsync<TimeoutException>(() => a.WaitAsync(TimeSpan.FromMilliseconds(50), Token));
         Assert.Equal(0, await a.CountDownAsync(Token));
 
-        await waits.WaitAsync(LockCluster.Patience, Token);
+        await waits.WaitAsync(LockCluster.MaxWait, Token);
         Assert.Equal(0, await a.CountDownAsync(Token));
         Assert.True(await a.TryWaitAsync(TimeSpan.FromSeconds(30), Token));
     }
@@ -48,7 +48,7 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
             Assert.True(await latch.TrySetCountAsync(1, Token));
             var waits = latch.WaitAsync(cancellationToken: Token);
             await latch.CountDownAsync(Token);
-            await waits.WaitAsync(LockCluster.Patience, Token);
+            await waits.WaitAsync(LockCluster.MaxWait, Token);
         }
     }
 

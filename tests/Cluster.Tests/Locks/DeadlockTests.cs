@@ -47,7 +47,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
             }
         }
 
-        var ends = await Task.WhenAll(Enumerable.Range(0, count).Select(TakeTwoAsync)).WaitAsync(LockCluster.Patience, Token);
+        var ends = await Task.WhenAll(Enumerable.Range(0, count).Select(TakeTwoAsync)).WaitAsync(LockCluster.MaxWait, Token);
 
         var refusal = Assert.Single(ends, e => e is not null)!;
         Assert.All(Enumerable.Range(0, count), i => Assert.Contains($"philosopher {i} (", refusal.Message, StringComparison.Ordinal));
@@ -66,14 +66,14 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         await using var held = await exclusive.AcquireAsync(cancellationToken: Token);
 
         var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
-            async () => await exclusive.AcquireAsync(LockCluster.Patience, Token));
+            async () => await exclusive.AcquireAsync(LockCluster.MaxWait, Token));
         Assert.Contains("foreign", Assert.IsType<DeadlockException>(refused.InnerException).Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
-            async () => await shared.TryAcquireReadLockAsync(LockCluster.Patience, Token));
-        Assert.Throws<Medallion.Threading.DeadlockException>(() => shared.AcquireWriteLock(LockCluster.Patience, Token));
+            async () => await shared.TryAcquireReadLockAsync(LockCluster.MaxWait, Token));
+        Assert.Throws<Medallion.Threading.DeadlockException>(() => shared.AcquireWriteLock(LockCluster.MaxWait, Token));
 
         // Through this library's own interface it stays this library's exception.
-        await Assert.ThrowsAsync<DeadlockException>(async () => await ((IFencedLock)exclusive).AcquireAsync(LockCluster.Patience, Token));
+        await Assert.ThrowsAsync<DeadlockException>(async () => await ((IFencedLock)exclusive).AcquireAsync(LockCluster.MaxWait, Token));
     }
 
     /// <summary>A grain may block its thread, and its caller learns of the deadlock.</summary>
@@ -82,7 +82,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
     {
         var grain = cluster.Cluster.Client.GetGrain<ILockingGrain>("blocks");
         var refused = await Assert.ThrowsAsync<Medallion.Threading.DeadlockException>(
-            () => grain.TakeTwiceAsync().WaitAsync(LockCluster.Patience, Token));
+            () => grain.TakeTwiceAsync().WaitAsync(LockCluster.MaxWait, Token));
         Assert.Contains("blocks", refused.Message, StringComparison.Ordinal);
     }
 
@@ -94,7 +94,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         await using var held = await client.AcquireAsync("self", Token);
 
         var refused = await Assert.ThrowsAsync<DeadlockException>(
-            async () => await client.AcquireAsync("self", Token).AsTask().WaitAsync(LockCluster.Patience, Token));
+            async () => await client.AcquireAsync("self", Token).AsTask().WaitAsync(LockCluster.MaxWait, Token));
 
         Assert.Contains("forgetful", refused.Message, StringComparison.Ordinal);
         Assert.True(held.IsHeld);
@@ -130,7 +130,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         }
 
         var holds = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var ends = await Task.WhenAll(ReadThenWaitAsync(holds.Task), UpgradeAsync(holds)).WaitAsync(LockCluster.Patience, Token);
+        var ends = await Task.WhenAll(ReadThenWaitAsync(holds.Task), UpgradeAsync(holds)).WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.IsType<DeadlockException>(Assert.Single(ends, e => e is not null));
     }
@@ -154,7 +154,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
                 a.AcquireAsync("circle-lock", Token)),
             RunAsync("lock first", () => b.AcquireAsync("circle-lock", Token), () => b.Semaphore("circle-permits", 2)
                 .AcquireAsync(cancellationToken: Token)))
-            .WaitAsync(LockCluster.Patience, Token);
+            .WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.IsType<DeadlockException>(Assert.Single(ends, e => e is not null));
     }
@@ -175,7 +175,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
                 await using var second = await clients[i % 3].AcquireAsync(names[2 + random.Next(2)], Token);
                 await Task.Delay(random.Next(400), Token); // long enough for others to be suspected
             }
-        })).WaitAsync(LockCluster.Patience, Token);
+        })).WaitAsync(LockCluster.MaxWait, Token);
     }
 
     [LongFact]
@@ -203,8 +203,8 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         var status = (await a.DescribeAsync("graph", cancellationToken: Token))!;
         Assert.Equal(("holder", "waiter"), (status.Holders[0].Owner, status.Waiters[0].Owner));
         await held.DisposeAsync();
-        await (await waits.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
-        await (await behind.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+        await (await waits.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
+        await (await behind.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
     /// <summary>So that what is tested cannot be seen by one shard alone.</summary>

@@ -22,7 +22,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         Assert.True(first.IsLeader);
 
         await first.ResignAsync();
-        var leads = await second.WaitAsync(LockCluster.Patience, Token);
+        var leads = await second.WaitAsync(LockCluster.MaxWait, Token);
         Assert.False(first.IsLeader);
         Assert.True(leads.Term > first.Term);
         Assert.Equal(("second", leads.Term), (await NextLeaderAsync(heard)) is { } seen ? (seen.Candidate, seen.Term) : default);
@@ -41,7 +41,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         var next = cluster.NewClient().LeaderElection("silent").CampaignAsync("next", Token);
         silent.Session.Dispose();
 
-        await using var leads = await next.WaitAsync(LockCluster.Patience, Token);
+        await using var leads = await next.WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.True(leads.Term > lost.Term);
         Assert.False(lost.IsLeader);
@@ -71,7 +71,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         await Task.Delay(TimeSpan.FromSeconds(1), Token);
         Assert.False(second.IsCompleted);
         await first.ResignAsync();
-        await (await second.WaitAsync(LockCluster.Patience, Token)).ResignAsync();
+        await (await second.WaitAsync(LockCluster.MaxWait, Token)).ResignAsync();
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
     }
 
     private static async Task<Leader?> NextAsync(ChannelReader<Leader?> heard) =>
-        await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.Patience, Token);
+        await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.MaxWait, Token);
 
     /// <summary>Between two leaders an observer may, or may not, see that there was none.</summary>
     private static async Task<Leader?> NextLeaderAsync(ChannelReader<Leader?> heard)

@@ -16,7 +16,7 @@ public sealed class LockCluster : IAsyncLifetime
     internal static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
     /// <summary>Far more than anything here takes: a test that waits so long has failed.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    internal static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly List<LockSession> _sessions = [];
     private readonly RunningClock _clock = new();

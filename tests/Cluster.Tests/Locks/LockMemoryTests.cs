@@ -104,7 +104,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
             Claim = ++_claims,
             Terms = new LockTerms(name, LockMode.Exclusive),
             Tokens = 1,
-            TellWanted = true,
+            NotifyOnContention = true,
         };
 
     private void Say(LockShard shard, IEnumerable<LockOp> said)

@@ -33,11 +33,11 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         }
 
         await held.DisposeAsync();
-        var next = await firstWaits.WaitAsync(LockCluster.Patience, Token);
+        var next = await firstWaits.WaitAsync(LockCluster.MaxWait, Token);
         Assert.False(secondWaits.IsCompleted);
         Assert.True(next.FencingToken > held.FencingToken);
         await next.DisposeAsync();
-        await (await secondWaits.WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+        await (await secondWaits.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
         Assert.False(held.Lost.IsCancellationRequested);
     }
 
@@ -54,7 +54,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await MoveAsync("lost");
         await before.DisposeAsync();
 
-        await using var after = await client.TryAcquireAsync("lost", LockCluster.Patience, Token);
+        await using var after = await client.TryAcquireAsync("lost", LockCluster.MaxWait, Token);
         Assert.True(LockToken.Epoch(after!.FencingToken) > LockToken.Epoch(before.FencingToken));
     }
 
@@ -94,7 +94,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         _cluster.Storage.IsDown = false;
 
         Assert.False(granted, "a shard that cannot see whether it has a successor does not grant");
-        await using var held = await asked.WaitAsync(LockCluster.Patience, Token);
+        await using var held = await asked.WaitAsync(LockCluster.MaxWait, Token);
         Assert.True(held.IsHeld);
     }
 
@@ -116,9 +116,9 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal("first", (await election.GetLeaderAsync(Token))!.Candidate);
         await leads.ResignAsync();
 
-        await using var second = await next.WaitAsync(LockCluster.Patience, Token);
+        await using var second = await next.WaitAsync(LockCluster.MaxWait, Token);
         do
-            await seen.MoveNextAsync().AsTask().WaitAsync(LockCluster.Patience, Token);
+            await seen.MoveNextAsync().AsTask().WaitAsync(LockCluster.MaxWait, Token);
         while (seen.Current is null);
         Assert.Equal(("second", second.Term), (seen.Current.Candidate, seen.Current.Term));
         await stop.CancelAsync();
@@ -133,7 +133,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         await using var before = await client.AcquireAsync("late/0", Token);
         await AcquireWhileAnswersAreLateAsync(client, Enumerable.Range(1, 40).Select(i => $"late/{i}"));
         foreach (var i in Enumerable.Range(1, 40))
-            await (await client.AcquireAsync($"late/{i}", Token).AsTask().WaitAsync(LockCluster.Patience, Token)).DisposeAsync();
+            await (await client.AcquireAsync($"late/{i}", Token).AsTask().WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
     [LongFact]
@@ -159,7 +159,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         var asked = names.Select(name => client.AcquireAsync(name, Token).AsTask()).ToArray();
         await Task.Delay(TimeSpan.FromSeconds(2), Token);
         _cluster.AnswersLateBy = TimeSpan.Zero;
-        foreach (var held in await Task.WhenAll(asked).WaitAsync(LockCluster.Patience, Token))
+        foreach (var held in await Task.WhenAll(asked).WaitAsync(LockCluster.MaxWait, Token))
             await held.DisposeAsync();
     }
 
@@ -196,7 +196,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
             await handle.DisposeAsync();
         foreach (var handle in held)
         {
-            await using var next = await other.TryAcquireAsync(handle.Name, LockCluster.Patience, Token);
+            await using var next = await other.TryAcquireAsync(handle.Name, LockCluster.MaxWait, Token);
             Assert.True(next!.FencingToken > handle.FencingToken);
         }
     }

@@ -24,7 +24,7 @@ public sealed class LockOwnerTests(LockCluster cluster) : IClassFixture<LockClus
         Assert.Null(await other.TryAcquireAsync("reentrant", cancellationToken: Token));
 
         await second.DisposeAsync();
-        await using var next = await other.TryAcquireAsync("reentrant", LockCluster.Patience, Token);
+        await using var next = await other.TryAcquireAsync("reentrant", LockCluster.MaxWait, Token);
         Assert.True(next!.FencingToken > second.FencingToken);
         await using var fresh = await Outside(() => client.TryAcquireAsync("reentrant", cancellationToken: Token));
         Assert.Null(fresh);
@@ -53,7 +53,7 @@ public sealed class LockOwnerTests(LockCluster cluster) : IClassFixture<LockClus
         while (first.IsHeld || second.IsHeld)
             await Task.Delay(5, Token);
 
-        await using var again = await client.AcquireAsync("reentrant-broken", Token).AsTask().WaitAsync(LockCluster.Patience, Token);
+        await using var again = await client.AcquireAsync("reentrant-broken", Token).AsTask().WaitAsync(LockCluster.MaxWait, Token);
         Assert.True(again.FencingToken > first.FencingToken);
         first.Dispose();
         second.Dispose();

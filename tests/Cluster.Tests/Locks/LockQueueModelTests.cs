@@ -62,7 +62,7 @@ public sealed class LockQueueModelTests
                     var claim = NewClaim(queue, ++next, new LockTerms("k", mode, isSemaphore ? step.Permits : 1, isSemaphore ? Limit : 1));
                     claim.Ticket = next;
                     claims.Add(claim);
-                    Assert.Equal(model.IsOpenTo(mode, claim.Terms.Permits), queue.IsOpenTo(claim));
+                    Assert.Equal(model.IsOpenTo(mode, claim.Terms.Permits), queue.CanGrantImmediately(claim));
                     queue.Enqueue(claim);
                     model.Waiting.Add(new ModelClaim(next, mode, claim.Terms.Permits));
                     break;

@@ -152,7 +152,7 @@ public sealed class LockRecordTests : IAsyncDisposable
 
     private static async Task<long> TokenAsync(ClusterClient client)
     {
-        await using var held = await client.Locks.TryAcquireAsync(Name, LockCluster.Patience, Token);
+        await using var held = await client.Locks.TryAcquireAsync(Name, LockCluster.MaxWait, Token);
         return held!.FencingToken;
     }
 

@@ -6,7 +6,7 @@ namespace Cluster.Tests.Locks;
 /// </summary>
 internal sealed class RunningClock : TimeProvider, IDisposable
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(25);
     private static readonly long LongestStep = System.TimestampFrequency / 10;
 
     private readonly Lock _gate = new();
@@ -14,7 +14,7 @@ internal sealed class RunningClock : TimeProvider, IDisposable
     private long _steppedAt = System.GetTimestamp();
     private long _counted;
 
-    public RunningClock() => _timer = System.CreateTimer(_ => Step(), null, Pace, Pace);
+    public RunningClock() => _timer = System.CreateTimer(_ => Step(), null, Interval, Interval);
 
     public override long GetTimestamp()
     {

@@ -68,7 +68,7 @@ public sealed class PeerViewTests
         new($"peer-{number}", SiloAddress.New(new IPEndPoint(IPAddress.Loopback, 1 + number), 1 + number), IsActive: kind != 'J')
         {
             Reach = kind switch { 'S' => Reach.Silent, 'U' => Reach.Unreachable, 'R' => Reach.Refuses, _ => Reach.Answers },
-            HeardAt = kind is 'A' or 'J' ? 3 : 1,
+            LastSeenAt = kind is 'A' or 'J' ? 3 : 1,
             LateSince = kind is 'S' or 'U' or 'R' ? 2 : null,
         };
 }

@@ -39,9 +39,9 @@ public sealed class VoteCountTests
     [Fact]
     public void Silo_IsSettled_OnlyIfItVotes_NeedsNoSweep_AndWouldReportAChange()
     {
-        Assert.Equal("V", string.Concat("VNFBED".Where(kind => IsSettled(Of(kind, 0) with { Untidy = [] }))));
-        Assert.False(IsSettled(Of('V', 0) with { Untidy = [0] }));
-        Assert.False(IsSettled(Of('V', 1) with { Untidy = [] }));
+        Assert.Equal("V", string.Concat("VNFBED".Where(kind => IsSettled(Of(kind, 0) with { ShardsToSweep = [] }))));
+        Assert.False(IsSettled(Of('V', 0) with { ShardsToSweep = [0] }));
+        Assert.False(IsSettled(Of('V', 1) with { ShardsToSweep = [] }));
 
         static bool IsSettled(ReplicaHostStatus answer) => new VoteCount([Active], [answer]).IsSettled("silo-0");
     }

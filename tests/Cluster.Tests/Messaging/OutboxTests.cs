@@ -10,7 +10,7 @@ public sealed class OutboxTests
     public Task Items_WhileAMessageIsUnderWay_GoTogether_UpToTheLimit_ThoughItFails() => OnPoolAsync(() =>
     {
         var answer = new TaskCompletionSource();
-        var outbox = new Outbox<int>(new OutboxLimits(UnderWay: 1, ItemsPerMessage: 3, Kept: 4), Departure.AtOnce, items =>
+        var outbox = new Outbox<int>(new OutboxLimits(MaxInFlight: 1, ItemsPerMessage: 3, Kept: 4), Departure.AtOnce, items =>
         {
             Note(items);
             return items[0] == 1 ? answer.Task : Task.CompletedTask;
@@ -55,14 +55,14 @@ public sealed class OutboxTests
 
     [Theory]
     [InlineData((int)Departure.AtOnce)]
-    [InlineData((int)Departure.BehindCallers)]
+    [InlineData((int)Departure.AfterQueuedWork)]
     [InlineData((int)Departure.AfterPass)]
     [InlineData((int)Departure.OnPool)]
     public async Task Items_OfManyThreads_AllLeaveOnce(int departure)
     {
         const int Count = 20_000;
         var (left, done) = (new List<int>(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        var outbox = new Outbox<int>(new OutboxLimits(UnderWay: 3, ItemsPerMessage: 100), (Departure)departure, async items =>
+        var outbox = new Outbox<int>(new OutboxLimits(MaxInFlight: 3, ItemsPerMessage: 100), (Departure)departure, async items =>
         {
             left.AddRange(items);
             if (left.Count == Count)

@@ -126,7 +126,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
         });
         var epochs = Enumerable.Repeat(1L, RegisterShards.Durable).ToArray();
         var cursor = feed.Answer(new PrefixQuestion("", default, null, []), epochs, [], default).Cursor;
-        var news = feed.WhenNews(cursor, epochs);
+        var news = feed.WhenChanged(cursor, epochs);
         Assert.False(news.IsCompleted);
 
         for (var write = 0; write < 100_000; write++)
@@ -155,7 +155,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
             {
                 TimeSpan? lasts = int.TryParse(time, out var number) ? TimeSpan.FromSeconds(number) : null;
                 var hint = new PrefixHint("a", version, HasValue: true, IsOpen: state == "open", lasts);
-                follower.Hear("silo", new PrefixNews(cursor, [], [], [hint]), default);
+                follower.Receive("silo", new PrefixNews(cursor, [], [], [hint]), default);
             }
             else
             {

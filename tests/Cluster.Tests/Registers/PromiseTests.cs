@@ -33,13 +33,13 @@ public sealed class PromiseTests(RegisterCluster cluster)
 
         // Undecided: a reader waits, and gets what was decided.
         var waiting = cluster.Other.Registers.Get<int>("kept a").ReadAsync(cancellationToken: Token).AsTask();
-        Assert.True(await Decisions.DecideAsync(promise, isKept: true, Token));
+        Assert.True(await Decisions.DecideAsync(promise, isCommitted: true, Token));
         Assert.Equal(2, (await waiting).Value);
         Assert.Equal(7, (await b.ReadAsync(cancellationToken: Token)).Value);
         await work.CommitAsync("", Token);
         await Decisions.ForgetAsync(promise, Token);
         Assert.Equal((2, 7), ((await a.ReadAsync(cancellationToken: Token)).Value, (await b.ReadAsync(cancellationToken: Token)).Value));
-        Assert.Null((await Decisions.ReadAsync(promise, Token)).IsKept);
+        Assert.Null((await Decisions.ReadAsync(promise, Token)).IsCommitted);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
 
         var read = await cluster.Other.Registers.Get<int>("left").ReadAsync(cancellationToken: Token);
         Assert.Equal((1, written.Version), (read.Value, read.Version));
-        Assert.False(await Decisions.DecideAsync(promise, isKept: true, Token));
+        Assert.False(await Decisions.DecideAsync(promise, isCommitted: true, Token));
         Assert.True((await register.CompareAndSetAsync(written.Version, 3, cancellationToken: Token)).Succeeded);
     }
 
@@ -74,20 +74,20 @@ public sealed class PromiseTests(RegisterCluster cluster)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task PlainWriteAndCompareAndSet_ThatMeetAPromise_ComeAfterIt(bool isKept)
+    public async Task PlainWriteAndCompareAndSet_ThatMeetAPromise_ComeAfterIt(bool isCommitted)
     {
-        var register = Registers.Get<int>($"written over {isKept}");
+        var register = Registers.Get<int>($"written over {isCommitted}");
         var before = await register.WriteAsync(1, cancellationToken: Token);
         var (promise, work) = Begin();
         work.Write(register.Name, Registers.Bytes(2), null);
         Assert.Equal(TransactionVote.Yes, await work.PrepareAsync("", Token));
-        Assert.Equal(isKept, await Decisions.DecideAsync(promise, isKept, Token));
+        Assert.Equal(isCommitted, await Decisions.DecideAsync(promise, isCommitted, Token));
 
         var swapped = await register.CompareAndSetAsync(before.Version, 5, cancellationToken: Token);
-        Assert.Equal(!isKept, swapped.Succeeded);
-        Assert.Equal(isKept ? 2 : 5, swapped.Current.Value);
+        Assert.Equal(!isCommitted, swapped.Succeeded);
+        Assert.Equal(isCommitted ? 2 : 5, swapped.Current.Value);
         var written = await register.WriteAsync(9, cancellationToken: Token);
-        await (isKept ? work.CommitAsync("", Token) : work.AbortAsync("", Token));
+        await (isCommitted ? work.CommitAsync("", Token) : work.AbortAsync("", Token));
         var read = await register.ReadAsync(cancellationToken: Token);
         Assert.Equal((9, written.Version), (read.Value, read.Version));
     }
@@ -101,12 +101,12 @@ public sealed class PromiseTests(RegisterCluster cluster)
         Assert.Equal(TransactionVote.Yes, await second.PrepareAsync("", Token));
         first.Write("contended", Registers.Bytes(1), null);
         Assert.Equal(TransactionVote.Yes, await first.PrepareAsync("", Token));
-        Assert.False(await Decisions.DecideAsync(younger, isKept: true, Token));
+        Assert.False(await Decisions.DecideAsync(younger, isCommitted: true, Token));
 
         var (_, third) = Begin();
         third.Write("contended", Registers.Bytes(3), null);
         var waiting = third.PrepareAsync("", Token).AsTask();
-        Assert.True(await Decisions.DecideAsync(older, isKept: true, Token));
+        Assert.True(await Decisions.DecideAsync(older, isCommitted: true, Token));
         Assert.Equal(TransactionVote.Yes, await waiting);
         await third.AbortAsync("", Token);
         Assert.Equal(1, (await Registers.Get<int>("contended").ReadAsync(cancellationToken: Token)).Value);
@@ -141,7 +141,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
 
         var weak = await register.ReadAsync(ConsistencyLevel.Eventual, Token);
         Assert.Equal((1, written.Version), (weak.Value, weak.Version));
-        Assert.True(await Decisions.DecideAsync(promise, isKept: true, Token));
+        Assert.True(await Decisions.DecideAsync(promise, isCommitted: true, Token));
         await work.CommitAsync("", Token);
         await Eventually.TrueAsync(
             async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Value == 2, "a weak read shows the kept value");

@@ -13,7 +13,7 @@ public sealed class RegisterCluster : IAsyncLifetime
     private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
 
     /// <summary>Far longer than anything here takes, on a machine that does much else.</summary>
-    private static readonly Dictionary<string, string?> Patience =
+    private static readonly Dictionary<string, string?> MaxWait =
         new() { ["Cluster:Registers:Timeout"] = "00:01:00", ["Cluster:Registers:AllowDrills"] = "true" };
 
     public EmbeddedCluster Cluster { get; } = new();
@@ -26,9 +26,9 @@ public sealed class RegisterCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, settings: Patience)));
-        Client = await Cluster.StartClientAsync(settings: Patience);
-        Other = await Cluster.StartClientAsync(settings: Patience);
+        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, settings: MaxWait)));
+        Client = await Cluster.StartClientAsync(settings: MaxWait);
+        Other = await Cluster.StartClientAsync(settings: MaxWait);
         await Eventually.TrueAsync(() => Silos.All(IsSettled), "all three silos hold all registers");
     }
 

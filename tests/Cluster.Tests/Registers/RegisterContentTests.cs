@@ -21,8 +21,8 @@ public sealed class RegisterContentTests
     {
         var promised = RegisterContent.Of(
             new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, before)).With(Promise, after)));
-        var kept = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isKept: true)));
-        var broken = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isKept: false)));
+        var kept = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isCommitted: true)));
+        var broken = RegisterContent.Of(new Versioned(Later, default, promised.Settled(isCommitted: false)));
 
         Assert.Equal((Before, Promise, At), (promised.Version, promised.Pending!.Promise, promised.Pending.At));
         Assert.Equal(before, promised.Stored);
@@ -38,10 +38,10 @@ public sealed class RegisterContentTests
     {
         var once = RegisterContent.Of(
             new Versioned(At, default, RegisterContent.Of(new Versioned(Before, default, [0, 1])).With(Promise, [0, 2])));
-        var back = RegisterContent.Of(new Versioned(Later, default, once.Settled(isKept: false)));
+        var back = RegisterContent.Of(new Versioned(Later, default, once.Settled(isCommitted: false)));
         var twice = RegisterContent.Of(new Versioned(Later.Plus(1), default, back.With(Promise, [0, 3])));
 
-        Assert.Equal(Before, RegisterContent.Of(new Versioned(Later.Plus(2), default, twice.Settled(isKept: false))).Version);
+        Assert.Equal(Before, RegisterContent.Of(new Versioned(Later.Plus(2), default, twice.Settled(isCommitted: false))).Version);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class RegisterContentTests
     public void DecisionTable_KeepsTheFirst_AndForgetsJustTheOne()
     {
         var other = Promise with { Attempt = 5 };
-        var table = DecisionRegisters.With(DecisionRegisters.With([], Promise, isKept: true), other, isKept: false);
+        var table = DecisionRegisters.With(DecisionRegisters.With([], Promise, isCommitted: true), other, isCommitted: false);
 
         Assert.Equal(
             (true, false, null),

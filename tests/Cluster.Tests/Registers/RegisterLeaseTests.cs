@@ -9,7 +9,7 @@ namespace Cluster.Tests.Registers;
 
 /// <summary>Registers that end with their owner. The owner has a clock that the test moves, and a network that it disturbs.</summary>
 [Collection(SharedRegisters.Name)]
-public sealed class RegisterLeaseTests : INearRegisters
+public sealed class RegisterLeaseTests : ILocalRegisters
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -27,7 +27,7 @@ public sealed class RegisterLeaseTests : INearRegisters
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    Task<RegisterReply>? INearRegisters.TryExecute(RegisterOp op) => !op.IsRead && _compare is { } compare ? compare(op) : SendAsync(op);
+    Task<RegisterReply>? ILocalRegisters.TryExecute(RegisterOp op) => !op.IsRead && _compare is { } compare ? compare(op) : SendAsync(op);
 
     [Fact]
     public async Task Lease_RenewedAndDisposed_ShowsWatchersOnlyItsWritesAndItsEnd()

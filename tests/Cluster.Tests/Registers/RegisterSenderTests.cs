@@ -49,10 +49,10 @@ public sealed class RegisterSenderTests
 
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => Answer.Task;
 
-        public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply) => Assert.Fail("The silo never answers.");
+        public void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply) => Assert.Fail("The silo never answers.");
 
-        public void Lost(RegisterCall call, Exception failure) => call.EndUnanswered();
+        public void OnNoResponse(RegisterCall call, Exception failure) => call.EndUnanswered();
 
-        public void Forgotten(RegisterCall call) => call.EndUnanswered();
+        public void OnUnknownOperation(RegisterCall call) => call.EndUnanswered();
     }
 }

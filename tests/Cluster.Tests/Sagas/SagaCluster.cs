@@ -12,7 +12,7 @@ public sealed class SagaCluster : IAsyncLifetime
     private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
 
     /// <summary>Far longer than anything here takes, on a machine that does much else.</summary>
-    private static readonly Dictionary<string, string?> Patience = new() { ["Cluster:Registers:Timeout"] = "00:01:00" };
+    private static readonly Dictionary<string, string?> MaxWait = new() { ["Cluster:Registers:Timeout"] = "00:01:00" };
 
     public EmbeddedCluster Cluster { get; } = new();
 
@@ -28,8 +28,8 @@ public sealed class SagaCluster : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, silo => Configure(silo), Patience)));
-        Client = await Cluster.StartClientAsync(settings: Patience);
+        Silos = await Task.WhenAll(Names.Select(name => Cluster.StartSiloAsync(name, silo => Configure(silo), MaxWait)));
+        Client = await Cluster.StartClientAsync(settings: MaxWait);
         await Eventually.TrueAsync(() => Silos.All(IsSettled), "all three silos hold all registers");
     }
 

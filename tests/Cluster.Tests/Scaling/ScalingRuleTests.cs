@@ -70,7 +70,7 @@ public sealed class ScalingRuleTests
         var advice = Run(rule, TimeSpan.FromMinutes(1), Idle, Idle, Idle, Idle);
 
         Assert.Equal((5, 4), (advice.WantedSilos, advice.ActiveSilos));
-        Assert.Equal(5, new ScalingRule(rule.Wanted, 3, _now).Judge(_now, [Idle, Idle, Idle, Idle]).WantedSilos);
+        Assert.Equal(5, new ScalingRule(rule.Wanted, 3, _now).Evaluate(_now, [Idle, Idle, Idle, Idle]).WantedSilos);
         Assert.Equal(4, Run(rule, TimeSpan.FromMinutes(10), Idle, Idle, Idle, Idle).WantedSilos);
     }
 
@@ -80,7 +80,7 @@ public sealed class ScalingRuleTests
     {
         ScalingAdvice? advice = null;
         for (var end = _now + duration; _now < end; _now += TimeSpan.FromSeconds(5))
-            advice = rule.Judge(_now, silos);
+            advice = rule.Evaluate(_now, silos);
         return advice!;
     }
 }

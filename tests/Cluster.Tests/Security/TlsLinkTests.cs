@@ -16,7 +16,7 @@ namespace Cluster.Tests.Security;
 /// <summary>Links of silos with <c>Cluster:Tls</c>.</summary>
 public sealed class TlsLinkTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly TestCertificates _certificates = new();
     private readonly TestCertificates _others = new();
@@ -37,11 +37,11 @@ public sealed class TlsLinkTests : IAsyncDisposable
     {
         var silo = Listen(_certificates.Issue("silo"));
         using var sent = new ManualResetEventSlim();
-        silo.Handle<byte[], byte[]>(LinkKind.LockRequests, (_, bytes) => sent.Wait(Patience) ? Task.FromResult(bytes) : null);
+        silo.Handle<byte[], byte[]>(LinkKind.LockRequests, (_, bytes) => sent.Wait(MaxWait) ? Task.FromResult(bytes) : null);
         var link = await OpenAsync(silo.Offer, _certificates.Issue("billing"));
         byte[][] messages = [.. Enumerable.Range(0, 14).Select(_ => silo.Encode(RandomNumberGenerator.GetBytes(1 << 20)).ToArray())];
 
-        var answers = Array.ConvertAll(messages, message => link!.AskAsync((byte)LinkKind.LockRequests, message, Patience));
+        var answers = Array.ConvertAll(messages, message => link!.AskAsync((byte)LinkKind.LockRequests, message, MaxWait));
         sent.Set();
 
         Assert.All(

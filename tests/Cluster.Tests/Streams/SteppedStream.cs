@@ -18,7 +18,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     private StreamDriver _driver = null!;
     private StreamSinks _sinks = null!;
     private Task _driving = Task.CompletedTask;
-    private TaskCompletionSource _pace = new();
+    private TaskCompletionSource _interval = new();
     private string _stored = JsonSerializer.Serialize(new StreamRecord());
     private long _now = new DateTime(2026, 1, 1).Ticks;
 
@@ -80,7 +80,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
                 await _member.ReadAsync(part, int.MaxValue, default);
             }
 
-            _pace.SetResult();
+            _interval.SetResult();
         }
 
         await (_driving.IsCompleted ? _driving : Task.CompletedTask);
@@ -125,5 +125,5 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 
     public Task LeftAsync(IReadOnlyList<string> silos) => new TaskCompletionSource().Task;
 
-    public Task WaitForEpochAsync() => (_pace = new()).Task;
+    public Task WaitForEpochAsync() => (_interval = new()).Task;
 }

@@ -96,7 +96,7 @@ public sealed class LocalClusterTests
                 return Task.CompletedTask;
             }),
             Token);
-        void Send() => grains!.GetGrain<ILockClient>(GrainId.Create("sys.client", "gone")).HearAsync([]).Ignore();
+        void Send() => grains!.GetGrain<ILockClient>(GrainId.Create("sys.client", "gone")).ReceiveAsync([]).Ignore();
 
         await cluster.KillSiloAsync("silo-1");
 

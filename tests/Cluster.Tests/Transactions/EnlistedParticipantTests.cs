@@ -23,13 +23,14 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             new RecordingParticipant("second", () => TransactionVote.Yes) { FailingCommits = 1 });
         await RunAsync("all", first, second);
 
-        await Eventually.TrueAsync(() => second.Told.Contains("commit"), "the commit that failed is told again");
-        Assert.Equal(["prepare", "commit"], first.Told);
-        Assert.Equal(["prepare", "commit"], second.Told);
+        await Eventually.TrueAsync(() => second.Calls.Contains("commit"), "the commit that failed is told again");
+        Assert.Equal(["prepare", "commit"], first.Calls);
+        Assert.Equal(["prepare", "commit"], second.Calls);
         Assert.Equal(1, await BalanceAsync("all"));
         var (decisions, transaction) = (new RegisterDecisions(cluster.Client.Registers), RegisterPromise.TryParse(first.Transaction!)!);
         await Eventually.TrueAsync(
-            async () => (await decisions.ReadAsync(transaction, Token)) is { IsKnown: true, IsKept: null }, "the decision is forgotten");
+            async () => (await decisions.ReadAsync(transaction, Token)) is { IsKnown: true, IsCommitted: null },
+            "the decision is forgotten");
     }
 
     [Fact]
@@ -45,7 +46,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             Patient,
             Token);
 
-        await Eventually.TrueAsync(() => alone.Told.Contains("commit"), "it is told");
+        await Eventually.TrueAsync(() => alone.Calls.Contains("commit"), "it is told");
     }
 
     [Fact]
@@ -62,8 +63,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
                 () => RunAsync("no", new TransactionOptions { Timeout = timeout }, yes, no));
 
         Assert.Equal(TransactionAbortCause.Refused, failure!.Cause);
-        await Eventually.TrueAsync(() => yes.Told.Contains("abort"), "it is told");
-        Assert.DoesNotContain("commit", yes.Told);
+        await Eventually.TrueAsync(() => yes.Calls.Contains("abort"), "it is told");
+        Assert.DoesNotContain("commit", yes.Calls);
         Assert.Equal(0, await BalanceAsync("no"));
     }
 
@@ -74,8 +75,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         var participant = new RecordingParticipant("fails", () => ++votes == 1 ? throw new IOException("not now") : TransactionVote.Yes);
         await RunAsync("fails", participant);
 
-        await Eventually.TrueAsync(() => participant.Told.Contains("commit"), "it is told");
-        Assert.Equal(["abort", "commit", "prepare", "prepare"], participant.Told.Order(StringComparer.Ordinal));
+        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "it is told");
+        Assert.Equal(["abort", "commit", "prepare", "prepare"], participant.Calls.Order(StringComparer.Ordinal));
         Assert.Equal(1, await BalanceAsync("fails"));
     }
 
@@ -87,8 +88,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             new RecordingParticipant("writer", () => TransactionVote.Yes));
         await RunAsync("reader", reader, writer);
 
-        await Eventually.TrueAsync(() => writer.Told.Contains("commit"), "the other is told");
-        Assert.Equal(["prepare"], reader.Told);
+        await Eventually.TrueAsync(() => writer.Calls.Contains("commit"), "the other is told");
+        Assert.Equal(["prepare"], reader.Calls);
     }
 
     [Fact]
@@ -104,8 +105,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             Patient,
             Token));
 
-        await Eventually.TrueAsync(() => participant.Told.Contains("abort"), "it is told");
-        Assert.Equal(["abort"], participant.Told);
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        Assert.Equal(["abort"], participant.Calls);
     }
 
     [Fact]
@@ -119,8 +120,8 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         await RunAsync("hasty", participant);
 
         Assert.Equal(TransactionDecision.Aborted, await resolved!);
-        await Eventually.TrueAsync(() => participant.Told.Contains("commit"), "it is told");
-        Assert.Contains("abort", participant.Told);
+        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "it is told");
+        Assert.Contains("abort", participant.Calls);
         Assert.Equal(1, await BalanceAsync("hasty"));
     }
 

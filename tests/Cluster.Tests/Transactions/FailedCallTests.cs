@@ -94,8 +94,8 @@ public sealed class FailedCallTests(RegisterCluster cluster)
             await GiveUpAsync(_ => Task.CompletedTask);
         });
 
-        await Eventually.TrueAsync(() => participant.Told.Contains("abort"), "it is told");
-        Assert.Equal(["abort"], participant.Told);
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        Assert.Equal(["abort"], participant.Calls);
     }
 
     [Fact]
@@ -135,8 +135,8 @@ public sealed class FailedCallTests(RegisterCluster cluster)
             return Task.CompletedTask;
         });
 
-        await Eventually.TrueAsync(() => participant.Told.Contains("abort"), "it is told");
-        Assert.Equal(["prepare", "abort"], participant.Told);
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        Assert.Equal(["prepare", "abort"], participant.Calls);
         Assert.Equal(0, await BalanceAsync("refused late"));
 
         async Task AddLaterAsync()

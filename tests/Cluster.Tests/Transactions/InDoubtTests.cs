@@ -16,7 +16,7 @@ public sealed class InDoubtTests : IParticipantWatch
         _participant = new TransactionParticipant(
             "a", ParticipantRecord.Empty.TakeOver(1), new ParticipantSettings(), TimeSpan.Zero, watch: this);
 
-    void IParticipantWatch.Saw(
+    void IParticipantWatch.Record(
         TransactionId transaction, TransactionEventKind kind, string? item, IReadOnlyList<TransactionId>? waitsFor, AbortCause? cause) =>
         _seen.Add(kind);
 
@@ -27,10 +27,10 @@ public sealed class InDoubtTests : IParticipantWatch
         Assert.Equal((1, 0), (_participant.OpenPromises, _participant.PromisesInDoubt));
         Assert.Equal(Id, _participant.FindPromise(Id.Name));
 
-        _participant.Hasten(Id, TimeSpan.Zero);
+        _participant.ResolveNow(Id, TimeSpan.Zero);
         var asked = Assert.Single(_participant.TakeEffects().OfType<AskEffect>());
         Assert.Equal(1, _participant.PromisesInDoubt);
-        _participant.Learn(new InquiryReply(Id, "b", other, Standing.Refused), TimeSpan.Zero);
+        _participant.ReceiveReply(new InquiryReply(Id, "b", other, Standing.Refused), TimeSpan.Zero);
 
         Assert.Equal("b", asked.Participant);
         Assert.Equal((0, 0), (_participant.OpenPromises, _participant.PromisesInDoubt));
@@ -44,7 +44,7 @@ public sealed class InDoubtTests : IParticipantWatch
         Prepare();
         Assert.Null(_participant.FindPromise("other"));
 
-        _participant.Hasten(Id with { Number = 4 }, TimeSpan.Zero);
+        _participant.ResolveNow(Id with { Number = 4 }, TimeSpan.Zero);
 
         Assert.Empty(_participant.TakeEffects().OfType<AskEffect>());
         Assert.Equal(0, _participant.PromisesInDoubt);

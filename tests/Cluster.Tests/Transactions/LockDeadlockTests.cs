@@ -18,7 +18,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     public async Task OwnerWhoseTransactionWaitsForAnItem_AndTransactionThatWaitsForItsLock_OneIsRefused_AndTheOtherGetsOn()
     {
         var (holdsItem, holdsLock) = (Signal(), Signal());
-        var (began, told) = (0L, new Told());
+        var (began, told) = (0L, new DeadlockObserver());
         var closing = cluster.Client.Transactions.RunAsync(
             async _ =>
             {
@@ -35,7 +35,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
         var refused = await told.FirstAsync();
         output.WriteLine($"after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:F0} ms: {refused.Message}");
         var isRefused = await IsRefusedAsync(closing);
-        await transferring.WaitAsync(LockCluster.Patience, Token);
+        await transferring.WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.Matches("transaction .* waits for ledger, held by transfer 42 ", refused.Message);
         Assert.Matches(
@@ -55,7 +55,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     [Fact]
     public async Task LocksOfTransactionsWithoutOwners_OneInAGrain_AreFound()
     {
-        var (holdsItem, holdsLock, told) = (Signal(), Signal(), new Told());
+        var (holdsItem, holdsLock, told) = (Signal(), Signal(), new DeadlockObserver());
         var older = cluster.Client.Transactions.RunAsync(
             async _ =>
             {
@@ -79,7 +79,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
 
         var refused = await told.FirstAsync();
         var isRefused = await IsRefusedAsync(older);
-        await younger.WaitAsync(LockCluster.Patience, Token);
+        await younger.WaitAsync(LockCluster.MaxWait, Token);
 
         Assert.Matches("waits for journal, held by transaction ", refused.Message);
         Assert.Matches("waits for item 'balance' of account/deadlock/plain, held by transaction ", refused.Message);
@@ -112,7 +112,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
             Patient,
             Token);
 
-        await Task.WhenAll(older, younger).WaitAsync(LockCluster.Patience, Token);
+        await Task.WhenAll(older, younger).WaitAsync(LockCluster.MaxWait, Token);
         Assert.Equal(11, await BalanceAsync("wounded"));
     }
 
@@ -134,7 +134,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
         await holdsItem.Task;
         var last = cluster.Client.Transactions.RunAsync(_ => Account(cluster.Client, "row").AddAsync(10), Patient, Token);
 
-        await Task.WhenAll(first, middle, last).WaitAsync(LockCluster.Patience, Token);
+        await Task.WhenAll(first, middle, last).WaitAsync(LockCluster.MaxWait, Token);
         Assert.Equal(11, await BalanceAsync("row"));
 
         async Task OwnerAsync()
@@ -150,7 +150,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     /// <summary>The caller gets the exception, unless the attempt was lost for another reason, too, and was run again.</summary>
     private static async Task<bool> IsRefusedAsync(Task transaction)
     {
-        var failure = await Record.ExceptionAsync(() => transaction.WaitAsync(LockCluster.Patience, Token));
+        var failure = await Record.ExceptionAsync(() => transaction.WaitAsync(LockCluster.MaxWait, Token));
         Assert.True(failure is null or DeadlockException, failure?.ToString());
         return failure is not null;
     }
@@ -163,7 +163,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
         cluster.Client.Transactions.RunAsync(_ => Account(cluster.Client, name).BalanceAsync(), Patient, Token);
 
     /// <summary>Sees what the code of a transaction is told, in any attempt.</summary>
-    private sealed class Told
+    private sealed class DeadlockObserver
     {
         private readonly TaskCompletionSource<DeadlockException> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -180,6 +180,6 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
             }
         }
 
-        public Task<DeadlockException> FirstAsync() => _refused.Task.WaitAsync(LockCluster.Patience, Token);
+        public Task<DeadlockException> FirstAsync() => _refused.Task.WaitAsync(LockCluster.MaxWait, Token);
     }
 }

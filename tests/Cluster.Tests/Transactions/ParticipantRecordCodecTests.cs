@@ -21,9 +21,9 @@ public sealed class ParticipantRecordCodecTests
             Session,
             new PreparedTransaction(
                 Transaction, Session, DecisionRule.ByRegister, Writers, default(ArrayMap<string, byte[]?>).With("x", [9]).With("y", null),
-                IsWhole: false, After: [new SessionId(3, 39)])),
+                HasAllWriters: false, Dependencies: [new SessionId(3, 39)])),
         Committed = default(ArrayMap<SessionId, CommittedTransaction>).With(
-            new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsKnown: true)),
+            new SessionId(3, 40), new CommittedTransaction(Transaction, new SessionId(3, 40), Writers, IsAcknowledged: true)),
         ForgottenThrough = new SessionId(2, 1),
     };
 
@@ -38,13 +38,13 @@ public sealed class ParticipantRecordCodecTests
         Assert.All(Full.Items, item => Assert.Equal(item.Value.Value, decoded.Items[item.Key].Value));
         var (expected, promise) = (Full.Prepared[Session], decoded.Prepared[Session]);
         Assert.Equal(
-            (expected.Transaction, expected.Session, expected.Rule, expected.IsWhole),
-            (promise.Transaction, promise.Session, promise.Rule, promise.IsWhole));
+            (expected.Transaction, expected.Session, expected.Rule, expected.HasAllWriters),
+            (promise.Transaction, promise.Session, promise.Rule, promise.HasAllWriters));
         Assert.Equal(expected.Writers, promise.Writers);
-        Assert.Equal(expected.After, promise.After);
+        Assert.Equal(expected.Dependencies, promise.Dependencies);
         Assert.Equal(expected.Writes, promise.Writes);
         Assert.Equal(Writers, decoded.Committed[new SessionId(3, 40)].Writers);
-        Assert.True(decoded.Committed[new SessionId(3, 40)].IsKnown);
+        Assert.True(decoded.Committed[new SessionId(3, 40)].IsAcknowledged);
         Assert.Equal(Full.Stamp, ParticipantRecordCodec.DecodeStamp(ParticipantRecordCodec.Encode(Full)));
     }
 
@@ -70,9 +70,9 @@ public sealed class ParticipantRecordCodecTests
         var decoded = ParticipantRecordCodec.Decode(bytes);
 
         Assert.True(ParticipantRecordCodec.HasPromises(bytes));
-        Assert.True(decoded.Prepared[Session] is { IsWhole: true, After.Count: 0 });
+        Assert.True(decoded.Prepared[Session] is { HasAllWriters: true, Dependencies.Count: 0 });
         Assert.Equal([9], decoded.Prepared[Session].Writes["x"]);
-        Assert.False(decoded.Committed[new SessionId(3, 40)].IsKnown);
+        Assert.False(decoded.Committed[new SessionId(3, 40)].IsAcknowledged);
     }
 
     [Fact]
@@ -86,13 +86,13 @@ public sealed class ParticipantRecordCodecTests
     public void Encode_WithALoanOrItsPromise_HasALayoutThatTheFirstReleaseRefuses()
     {
         var promised = Full.Prepare(Full.Prepared[Session] with { Writes = default(ArrayMap<string, byte[]?>).With("x", Loan.Mark) });
-        var lent = promised.Commit(promised.Prepared[Session], remembers: true, isKnown: true);
+        var lent = promised.Commit(promised.Prepared[Session], remembers: true, isAcknowledged: true);
 
         Assert.Equal([2, 3, 3], new[] { Full, promised, lent }.Select(record => (int)ParticipantRecordCodec.Encode(record)[0]));
         Assert.True(ParticipantRecordCodec.HasPromises(ParticipantRecordCodec.Encode(promised)));
         var decoded = ParticipantRecordCodec.Decode(ParticipantRecordCodec.Encode(lent));
         Assert.True(Loan.IsMark(decoded.Items["x"].Value));
-        Assert.True(decoded.Committed[Session].IsKnown);
+        Assert.True(decoded.Committed[Session].IsAcknowledged);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ internal sealed class RecordingParticipant(string name, Func<TransactionVote> vo
 {
     public string Name => name;
 
-    public ConcurrentQueue<string> Told { get; } = new();
+    public ConcurrentQueue<string> Calls { get; } = new();
 
     public string? Transaction { get; private set; }
 
@@ -19,7 +19,7 @@ internal sealed class RecordingParticipant(string name, Func<TransactionVote> vo
     public async ValueTask<TransactionVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
     {
         Transaction = transaction;
-        Told.Enqueue("prepare");
+        Calls.Enqueue("prepare");
         await BeforeItVotes();
         return vote();
     }
@@ -28,13 +28,13 @@ internal sealed class RecordingParticipant(string name, Func<TransactionVote> vo
     {
         if (FailingCommits-- > 0)
             throw new IOException("not now");
-        Told.Enqueue("commit");
+        Calls.Enqueue("commit");
         return ValueTask.CompletedTask;
     }
 
     public ValueTask AbortAsync(string transaction, CancellationToken cancellationToken)
     {
-        Told.Enqueue("abort");
+        Calls.Enqueue("abort");
         return ValueTask.CompletedTask;
     }
 }

@@ -104,7 +104,7 @@ public sealed class TransactionCoordinatorTests
         _coordinator.Join("a", Session, 1, writes: true);
         _coordinator.Join("b", Session, 1, writes: true);
         _coordinator.Commit();
-        Assert.All(Sent(), sent => Assert.True(Assert.IsType<PrepareRequest>(sent.Request) is { IsWhole: true, Writers.Count: 2 }));
+        Assert.All(Sent(), sent => Assert.True(Assert.IsType<PrepareRequest>(sent.Request) is { HasAllWriters: true, Writers.Count: 2 }));
         _coordinator.Receive(new VoteReply(Id, "a", Session, Vote.Yes));
         _coordinator.Receive(new VoteReply(Id, "b", Session, Vote.Yes));
 
@@ -121,9 +121,9 @@ public sealed class TransactionCoordinatorTests
 
         var prepared = Sent().ToDictionary(sent => sent.Participant, sent => Assert.IsType<PrepareRequest>(sent.Request));
         Assert.Equal(["a", "b", "c", "d"], prepared["d"].Writers.Select(writer => writer.Participant));
-        Assert.True(prepared["d"].IsWhole);
+        Assert.True(prepared["d"].HasAllWriters);
         Assert.Equal(["b", "d"], prepared["b"].Writers.Select(writer => writer.Participant));
-        Assert.False(prepared["b"].IsWhole);
+        Assert.False(prepared["b"].HasAllWriters);
     }
 
     private SendEffect[] Sent() => [.. _coordinator.TakeEffects().OfType<SendEffect>()];

@@ -49,7 +49,7 @@ public sealed class TransactionJournalTests
     {
         See(1, TransactionEventKind.Prepared, "a");
         var other = new TransactionJournal(3, _time, "silo-2");
-        other.Saw(Id(1), "b", TransactionEventKind.Committed);
+        other.Record(Id(1), "b", TransactionEventKind.Committed);
 
         var merged = TransactionStatus.Merge([.. _journal.Describe([Id(1).Name]), .. other.Describe([Id(1).Name])]);
 
@@ -61,7 +61,7 @@ public sealed class TransactionJournalTests
     [Fact]
     public void Cause_IsTheCoordinatorsWord()
     {
-        _journal.Saw(Id(1), "a", TransactionEventKind.Aborted, cause: AbortCause.SessionLost);
+        _journal.Record(Id(1), "a", TransactionEventKind.Aborted, cause: AbortCause.SessionLost);
         _journal.Add(new AttemptReport(
             Id(1),
             ["a"],
@@ -89,5 +89,5 @@ public sealed class TransactionJournalTests
 
     private static int Number(TransactionStatus status) => Enumerable.Range(1, 9).Single(number => Id(number).Name == status.Name);
 
-    private void See(int number, TransactionEventKind kind, string participant = "a") => _journal.Saw(Id(number), participant, kind);
+    private void See(int number, TransactionEventKind kind, string participant = "a") => _journal.Record(Id(number), participant, kind);
 }

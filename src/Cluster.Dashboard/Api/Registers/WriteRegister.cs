@@ -7,13 +7,13 @@ namespace Cluster.Dashboard.Api;
 /// <param name="TimeToLiveSeconds">The time until the value expires; null for no expiry.</param>
 internal sealed record WriteRegister([property: JsonRequired] string Value, double? TimeToLiveSeconds = null)
 {
-    private const double Longest = 1e9;
+    private const double MaxSeconds = 1e9;
 
     /// <exception cref="ArgumentException">The time to live is out of range.</exception>
     internal TimeSpan? TimeToLive => TimeToLiveSeconds switch
     {
         null => null,
-        > 0 and <= Longest => TimeSpan.FromSeconds(TimeToLiveSeconds.Value),
-        _ => throw new ArgumentException($"timeToLiveSeconds is {TimeToLiveSeconds}; it must be more than 0 and at most {Longest:0}."),
+        > 0 and <= MaxSeconds => TimeSpan.FromSeconds(TimeToLiveSeconds.Value),
+        _ => throw new ArgumentException($"timeToLiveSeconds is {TimeToLiveSeconds}; it must be more than 0 and at most {MaxSeconds:0}."),
     };
 }

@@ -18,6 +18,6 @@ internal sealed class SettledRestarts
         }
     }
 
-    public bool IsComingBack(ResourceStatus resource) =>
+    public bool IsRestarting(ResourceStatus resource) =>
         resource.State == ResourceState.Starting && resource.Restarts > _counts.GetValueOrDefault(resource.Name);
 }

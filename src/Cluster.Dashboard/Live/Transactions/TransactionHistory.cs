@@ -21,12 +21,12 @@ internal sealed class TransactionHistory
         {
             // The totals fall when a silo leaves with its counters, so that interval's rates are unknown.
             var seconds = (at - last.At).TotalSeconds;
-            var isKnown = statistics.Committed >= last.Statistics.Committed && statistics.AllAborted >= last.Statistics.AllAborted;
+            var isAcknowledged = statistics.Committed >= last.Statistics.Committed && statistics.AllAborted >= last.Statistics.AllAborted;
             var sample = new TransactionSample(
                 at,
-                isKnown ? (statistics.Committed - last.Statistics.Committed) / seconds : null,
-                isKnown ? (statistics.AllAborted - last.Statistics.AllAborted) / seconds : null,
-                isKnown ? statistics.Latency.Since(last.Statistics.Latency) : DurationHistogram.Empty);
+                isAcknowledged ? (statistics.Committed - last.Statistics.Committed) / seconds : null,
+                isAcknowledged ? (statistics.AllAborted - last.Statistics.AllAborted) / seconds : null,
+                isAcknowledged ? statistics.Latency.Since(last.Statistics.Latency) : DurationHistogram.Empty);
             _samples = (_samples.Count < Capacity ? _samples : _samples.RemoveAt(0)).Add(sample);
         }
 

@@ -53,7 +53,7 @@ internal sealed class HostedTask(TaskAttempt attempt, HostedJob job) : IDisposab
     }
 
     /// <summary>Reports an output that cannot be fetched any more; the attempt waits for another one.</summary>
-    public void Lose(TaskAttempt output)
+    public void ReportLostOutput(TaskAttempt output)
     {
         if (!_lost.Contains(output))
         {

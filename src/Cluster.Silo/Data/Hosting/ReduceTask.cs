@@ -11,7 +11,7 @@ namespace Cluster.Silo.Data.Hosting;
 /// </summary>
 internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 {
-    private const int ItemsAFetch = 256;
+    private const int ItemsPerFetch = 256;
     private readonly int _shuffle = job.Plan.ShuffleOf(task.Attempt.Task);
     private readonly HashSet<TaskId> _taken = [];
     private readonly Dictionary<string, Task> _fetching = [];
@@ -112,7 +112,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         {
             if (await arriving is not { } fetched)
             {
-                attempts.Skip(next).ToList().ForEach(task.Lose);
+                attempts.Skip(next).ToList().ForEach(task.ReportLostOutput);
                 return;
             }
 
@@ -135,7 +135,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
     {
         if (item.IsMissing)
         {
-            task.Lose(attempts[next]);
+            task.ReportLostOutput(attempts[next]);
             segment.Clear();
             return next + 1;
         }
@@ -164,7 +164,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
 
     private Task<IReadOnlyList<FetchedItem>?> FetchAsync(string host, List<TaskAttempt> attempts, int next, int fromBlock)
     {
-        var items = attempts.Skip(next).Take(ItemsAFetch)
+        var items = attempts.Skip(next).Take(ItemsPerFetch)
             .Select((attempt, i) => new FetchItem(
                 attempt, job.Plan.SegmentOf(_shuffle, job.Plan.PartitionOf(task.Attempt.Task), attempt.Task), i == 0 ? fromBlock : 0))
             .ToList();

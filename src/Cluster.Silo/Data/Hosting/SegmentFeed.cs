@@ -30,7 +30,7 @@ internal sealed class SegmentFeed
     {
         if (await _ahead is not [{ IsMissing: false } item])
         {
-            _task.Lose(_next.Attempt);
+            _task.ReportLostOutput(_next.Attempt);
             throw new OutputLostException();
         }
 

@@ -85,7 +85,7 @@ internal sealed class HostPoller : IDisposable
         }
         catch (Exception e)
         {
-            _driver.BrokeOff(e);
+            _driver.Fail(e);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class HostPoller : IDisposable
         }
         catch (Exception e)
         {
-            _driver.BrokeOff(e);
+            _driver.Fail(e);
         }
     }
 

@@ -11,7 +11,7 @@ namespace Cluster.Silo.Data.Jobs;
 internal sealed class JobDriver
 {
     /// <summary>How long scheduling waits for silos that have not responded and may have outputs from an earlier driver.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan GatherTimeout = TimeSpan.FromSeconds(1.5);
 
     private readonly JobTracker _tracker;
     private readonly SiloCalls<IPartitionHost> _hosts;
@@ -22,7 +22,7 @@ internal sealed class JobDriver
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isFenced;
     private bool _needsAllSilos;
-    private ExceptionDispatchInfo? _breakdown;
+    private ExceptionDispatchInfo? _failure;
 
     public JobDriver(
         JobPlan plan, long epoch, JobProgress? earlier, SiloCalls<IPartitionHost> hosts, IClusterMembershipService membership,
@@ -37,7 +37,7 @@ internal sealed class JobDriver
         _tracker = new JobTracker(plan, epoch, time) { FirstHost = (int)(StableHash.ComputeHash(plan.JobId) >> 1) };
         if (earlier is not null)
         {
-            _tracker.Learn(earlier);
+            _tracker.MergeProgress(earlier);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class JobDriver
             {
                 SendOrders();
                 var changed = _changed.Task;
-                _breakdown?.Throw();
+                _failure?.Throw();
                 if (_isFenced)
                 {
                     throw new DriverFencedException($"Job {Plan.JobId} has a later driver than epoch {Epoch}.");
@@ -177,19 +177,19 @@ internal sealed class JobDriver
     }
 
     /// <summary>Stops the driver with an unexpected exception.</summary>
-    internal void BrokeOff(Exception failure)
+    internal void Fail(Exception failure)
     {
-        _breakdown ??= ExceptionDispatchInfo.Capture(failure);
+        _failure ??= ExceptionDispatchInfo.Capture(failure);
         Changed();
     }
 
     private async Task GatherAsync(CancellationToken cancellationToken)
     {
-        var patience = Task.Delay(Gathering, Time, cancellationToken);
-        while (!patience.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced
-            && _breakdown is null)
+        var timeout = Task.Delay(GatherTimeout, Time, cancellationToken);
+        while (!timeout.IsCompleted && (_pollers.Count == 0 || _pollers.Values.Any(poller => !poller.IsOpen)) && !_isFenced
+            && _failure is null)
         {
-            await Task.WhenAny(_changed.Task, patience);
+            await Task.WhenAny(_changed.Task, timeout);
         }
 
         cancellationToken.ThrowIfCancellationRequested();
@@ -225,7 +225,7 @@ internal sealed class JobDriver
         }
         catch (Exception e)
         {
-            BrokeOff(e);
+            Fail(e);
         }
     }
 

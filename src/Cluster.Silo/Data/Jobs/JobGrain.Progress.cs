@@ -66,7 +66,7 @@ internal sealed partial class JobGrain
         }
         catch (InconsistentStateException)
         {
-            await LearnAsync(tracker);
+            await MergeProgressAsync(tracker);
         }
         catch (Exception e)
         {
@@ -78,11 +78,11 @@ internal sealed partial class JobGrain
     /// <summary>
     /// Merges progress that an earlier driver wrote late. Ignores a later driver's progress, because this driver will then be fenced.
     /// </summary>
-    private async Task LearnAsync(JobTracker tracker)
+    private async Task MergeProgressAsync(JobTracker tracker)
     {
         if (await EarlierProgressAsync() is { } found && found.Epoch < tracker.Epoch)
         {
-            tracker.Learn(found);
+            tracker.MergeProgress(found);
         }
     }
 }

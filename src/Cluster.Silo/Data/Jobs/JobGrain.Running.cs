@@ -41,7 +41,7 @@ internal sealed partial class JobGrain
         {
             // JobWatch reactivates an unfinished job, and the next driver resumes it.
             logger.DrivingFailed(e, Id);
-            await BreakOffAsync(e);
+            await RecordDriverFailureAsync(e);
             if (!IsFinal)
             {
                 DeactivateOnIdle();
@@ -50,7 +50,7 @@ internal sealed partial class JobGrain
     }
 
     /// <summary>Counts a driver failure, and fails the job at the limit so that it is not retried forever. Does not throw.</summary>
-    private async Task BreakOffAsync(Exception failure)
+    private async Task RecordDriverFailureAsync(Exception failure)
     {
         try
         {
@@ -187,7 +187,7 @@ internal sealed partial class JobGrain
         if (tracker is { Epoch: > 1 })
         {
             // The previous driver may have saved its last counts after this one started.
-            await LearnAsync(tracker);
+            await MergeProgressAsync(tracker);
         }
 
         var lostUploads = await FindLostUploadsAsync(state);

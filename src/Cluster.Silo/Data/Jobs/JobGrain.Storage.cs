@@ -11,7 +11,7 @@ internal sealed partial class JobGrain
     private const string ProgressName = "job-progress";
     private const int IndexTries = 20;
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private readonly SemaphoreSlim _saving = new(1);
     private Task _ending = Task.CompletedTask;
@@ -66,7 +66,7 @@ internal sealed partial class JobGrain
         try
         {
             var failed = false;
-            for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+            for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
             {
                 job.WriteTo(storage.State);
                 var wanted = storage.State.Json;
@@ -126,7 +126,7 @@ internal sealed partial class JobGrain
 
             await Task.Delay(pause, time, _stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay;
         }
     }
 }

@@ -42,7 +42,7 @@ internal sealed partial class JobGrain(
     ILogger<JobGrain> logger)
     : Grain, IJobGrain, IDisposable
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     // Signal deactivation and a request to cancel the job, respectively.
     private readonly CancellationTokenSource _stopping = new();
@@ -146,7 +146,7 @@ internal sealed partial class JobGrain(
 
         if (!IsFinal && wait > TimeSpan.Zero)
         {
-            await Task.WhenAny(_running, Task.Delay(wait < LongestWait ? wait : LongestWait, time, cancellationToken));
+            await Task.WhenAny(_running, Task.Delay(wait < MaxWait ? wait : MaxWait, time, cancellationToken));
         }
 
         return Status();

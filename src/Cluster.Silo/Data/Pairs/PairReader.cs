@@ -57,7 +57,7 @@ internal ref struct PairReader(ReadOnlySpan<byte> block)
     private ulong ReadLongVarint()
     {
         ulong value = 0;
-        for (var i = 0; i < PairWriter.LongestVarint && i < _rest.Length; i++)
+        for (var i = 0; i < PairWriter.MaxVarintBytes && i < _rest.Length; i++)
         {
             value |= (ulong)(_rest[i] & 0x7F) << (7 * i);
             if (_rest[i] < 0x80)

@@ -9,13 +9,13 @@ internal sealed class PairWriter(Action<ReadOnlySpan<byte>> store)
     /// <summary>The target size of a block, which is the unit of storage, spilling and transfer.</summary>
     public const int BlockBytes = 64 * 1024;
 
-    internal const int LongestVarint = 10;
+    internal const int MaxVarintBytes = 10;
     private byte[] _buffer = new byte[16 * 1024];
     private int _used;
 
     public void Write(ReadOnlySpan<byte> key, long value)
     {
-        var room = key.Length + (2 * LongestVarint);
+        var room = key.Length + (2 * MaxVarintBytes);
         if (_used > 0 && _used + room > BlockBytes)
         {
             Flush();

@@ -14,9 +14,9 @@ namespace Cluster.Silo.Data.Pipelines;
 internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action counted, Lazy<Stream> scratch) : Receiver<T>
 {
     /// <summary>Matches DuckDB's row group size.</summary>
-    private const int RowsAGroup = 122_880;
+    private const int RowsPerGroup = 122_880;
 
-    private const long TextAGroup = 64 << 20;
+    private const long TextPerGroup = 64 << 20;
     private readonly List<ParquetOutput<T>> _columns = ParquetOutputs.Of<T>();
     private DataField[] _fields = [];
     private ParquetWriter? _file;
@@ -31,7 +31,7 @@ internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action
         }
 
         counted();
-        if (++_rows < RowsAGroup && _textLength <= TextAGroup)
+        if (++_rows < RowsPerGroup && _textLength <= TextPerGroup)
         {
             return;
         }

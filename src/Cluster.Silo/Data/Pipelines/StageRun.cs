@@ -9,7 +9,7 @@ namespace Cluster.Silo.Data.Pipelines;
 /// </summary>
 internal sealed class StageRun
 {
-    private const int PairsALook = 1024;
+    private const int PairsPerCheck = 1024;
     private readonly StageFlow _flow;
     private readonly int _partition;
     private readonly CancellationToken _cancellationToken;
@@ -44,7 +44,7 @@ internal sealed class StageRun
 
     public void Take(ReadOnlySpan<byte> key, long value)
     {
-        if (++_taken % PairsALook == 0)
+        if (++_taken % PairsPerCheck == 0)
         {
             _cancellationToken.ThrowIfCancellationRequested();
         }

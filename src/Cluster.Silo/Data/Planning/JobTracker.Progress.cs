@@ -8,7 +8,7 @@ internal sealed partial class JobTracker
     private StageTimes[] Times => [_mapTimes, _shuffleTimes, _reduceTimes, _writeTimes];
 
     /// <summary>Merges the progress of earlier drivers. May be called again if one of them writes late.</summary>
-    public void Learn(JobProgress earlier)
+    public void MergeProgress(JobProgress earlier)
     {
         Add(_maps, earlier.Maps, _earlier?.Maps);
         Add(_reduces, earlier.Reduces, _earlier?.Reduces);

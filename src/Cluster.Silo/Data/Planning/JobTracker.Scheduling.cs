@@ -130,7 +130,7 @@ internal sealed partial class JobTracker
         {
             if (task.State == TrackedTaskState.Done)
             {
-                host.Tell(task);
+                host.AnnounceOutput(task);
             }
         }
     }

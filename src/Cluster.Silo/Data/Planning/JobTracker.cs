@@ -218,7 +218,7 @@ internal sealed partial class JobTracker
 
         foreach (var lost in report.Lost)
         {
-            Lose(lost);
+            RescheduleLostOutput(lost);
         }
     }
 
@@ -237,7 +237,7 @@ internal sealed partial class JobTracker
     }
 
     /// <summary>Reschedules a task whose output can no longer be fetched.</summary>
-    private void Lose(TaskAttempt lost)
+    private void RescheduleLostOutput(TaskAttempt lost)
     {
         if (Find(lost.Task) is { State: TrackedTaskState.Done } task && task.Attempt == lost.Number && task.Id.Stage != TaskStage.Write)
         {

@@ -36,7 +36,7 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
     public void Commit(TaskAttempt attempt) => _commit = attempt;
 
     /// <summary>Queues an output's location for the silo, unless it was already sent.</summary>
-    public void Tell(TrackedTask task)
+    public void AnnounceOutput(TrackedTask task)
     {
         if (_knownOutputs.GetValueOrDefault(task.Id) != task.Attempt)
         {

@@ -12,7 +12,7 @@ namespace Cluster.Silo.Data.Words;
 /// </summary>
 internal static class UnicodeWords
 {
-    private const int Longest = 3;
+    private const int MaxLength = 3;
 
     public static void Scan<TSink>(ReadOnlySpan<byte> text, ref TSink sink)
         where TSink : struct, IWordSink, allows ref struct
@@ -23,7 +23,7 @@ internal static class UnicodeWords
 
         // White space that began in the last block and reaches into this one.
         ulong carry = 0;
-        for (; i <= text.Length - 64 - (Longest - 1); i += 64)
+        for (; i <= text.Length - 64 - (MaxLength - 1); i += 64)
         {
             var spaces = SpacesIn64(ref Unsafe.Add(ref first, i), ref carry);
             for (; spaces != 0; spaces &= spaces - 1)
@@ -89,10 +89,10 @@ internal static class UnicodeWords
 
         return (lead, text[at + 1], text[at + 2]) switch
         {
-            (0xE1, 0x9A, 0x80) => Longest,
-            (0xE2, 0x80, <= 0x8A and >= 0x80 or 0xA8 or 0xA9 or 0xAF) => Longest,
-            (0xE2, 0x81, 0x9F) => Longest,
-            (0xE3, 0x80, 0x80) => Longest,
+            (0xE1, 0x9A, 0x80) => MaxLength,
+            (0xE2, 0x80, <= 0x8A and >= 0x80 or 0xA8 or 0xA9 or 0xAF) => MaxLength,
+            (0xE2, 0x81, 0x9F) => MaxLength,
+            (0xE3, 0x80, 0x80) => MaxLength,
             _ => 0,
         };
     }

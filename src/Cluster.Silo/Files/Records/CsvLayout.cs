@@ -15,7 +15,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     private static readonly char[] Separators = [',', ';', '\t', '|'];
 
     /// <summary>The minimum number of fields in a row. Some programs end only the header with a separator.</summary>
-    public int LeastFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
+    public int MinFields { get; } = Math.Max(Array.FindLastIndex(Titles, title => title.Length > 0), Columns.Max()) + 1;
 
     /// <summary>Detects a file's layout from its first rows.</summary>
     /// <param name="text">The beginning of the file.</param>
@@ -85,7 +85,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
             }
         }
 
-        return row.ColCount >= LeastFields;
+        return row.ColCount >= MinFields;
     }
 
     private static string[] ValuesOf(SepReader.Row row)

@@ -152,7 +152,7 @@ internal sealed class CsvReader<T> : RecordReader
         var layout = source.Layout;
         if (!layout.Fits(row))
         {
-            var width = row.ColCount > layout.Titles.Length ? layout.Titles.Length : layout.LeastFields;
+            var width = row.ColCount > layout.Titles.Length ? layout.Titles.Length : layout.MinFields;
             throw new InputException(RowFaults.Ragged(_range.File.Path, LineOf(line), row.ColCount, width));
         }
 

@@ -83,7 +83,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
         }
 
         var columns = Array.ConvertAll(layout.Titles, _ => new ColumnSurvey());
-        Span<byte> field = stackalloc byte[4 * (ColumnSurvey.LongestValue + 1)];
+        Span<byte> field = stackalloc byte[4 * (ColumnSurvey.MaxValueLength + 1)];
         using var reader = CsvLayout.Open(head(SurveyBytes[step]), layout.Separator);
         for (var number = 0; reader.MoveNext(); number++)
         {
@@ -93,7 +93,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
             {
                 // The truncated value is still too long to be a number or date.
                 var value = new CsvField(row[column].Span).Text.Trim();
-                value = value[..Math.Min(value.Length, ColumnSurvey.LongestValue + 1)];
+                value = value[..Math.Min(value.Length, ColumnSurvey.MaxValueLength + 1)];
                 columns[column].See(field[..Encoding.UTF8.GetBytes(value, field)], number);
             }
         }

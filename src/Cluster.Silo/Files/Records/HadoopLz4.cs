@@ -10,7 +10,7 @@ namespace Cluster.Silo.Files.Records;
 internal static class HadoopLz4
 {
     /// <summary>A raw block has its count of literals, at least 1, in its first four bits. A frame has zeros there.</summary>
-    private const int LeastRawToken = 0x10;
+    private const int MinRawToken = 0x10;
     private const int FrameBytes = 8;
 
     // Field ids in parquet.thrift. Those of the nested DataPageHeaderV2 are added to 100 times its own id.
@@ -39,7 +39,7 @@ internal static class HadoopLz4
         var levels = header.GetValueOrDefault(DefinitionBytes) + header.GetValueOrDefault(RepetitionBytes);
         stream.Position += levels;
         return header.GetValueOrDefault(IsCompressed, 1) == 1
-            && header[CompressedSize] - levels > FrameBytes && reader.ReadByte() < LeastRawToken;
+            && header[CompressedSize] - levels > FrameBytes && reader.ReadByte() < MinRawToken;
     }
 
     /// <summary>Collects the integers and booleans of a struct in Thrift's compact protocol. The library's reader is internal.</summary>

@@ -47,7 +47,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
     }
 
     /// <summary>Configures another serializer with a type's required properties, and with the known fields to skip.</summary>
-    public void Teach(JsonTypeInfo info)
+    public void Configure(JsonTypeInfo info)
     {
         if (info.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(info.Type) is not null)
         {
@@ -179,7 +179,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
     private sealed class Shape
     {
         private const int MaxKnown = 4096;
-        private const int LongestOnStack = 128;
+        private const int MaxStackLength = 128;
         private readonly ConcurrentDictionary<string, (int, NameMatch)> _known = new(StringComparer.Ordinal);
         private readonly ConcurrentDictionary<string, (int, NameMatch)>.AlternateLookup<ReadOnlySpan<char>> _lookup;
         private readonly NameMatch _least;
@@ -214,7 +214,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         /// <summary>Returns the property that a field matches, or -1. The name is raw JSON text, with its escapes.</summary>
         public (int Index, NameMatch Match) Find(ReadOnlySpan<byte> raw)
         {
-            var key = raw.Length <= LongestOnStack ? stackalloc char[raw.Length] : new char[raw.Length];
+            var key = raw.Length <= MaxStackLength ? stackalloc char[raw.Length] : new char[raw.Length];
             key = key[..Encoding.UTF8.GetChars(raw, key)];
             if (_lookup.TryGetValue(key, out var found))
             {

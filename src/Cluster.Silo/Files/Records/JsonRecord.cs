@@ -23,12 +23,12 @@ internal enum JsonOrigin
 internal sealed class JsonRecord
 {
     /// <summary>The maximum number of rebuilds of the one-pass options. After that, every value is matched first.</summary>
-    private const int MaxLessons = 4;
+    private const int MaxRebuilds = 4;
     private readonly Type _type;
     private readonly JsonSerializerOptions _options;
     private readonly JsonFields _fields;
     private JsonSerializerOptions? _onePass;
-    private int _lessons;
+    private int _rebuilds;
 
     public JsonRecord(Type type, JsonOrigin origin)
     {
@@ -81,7 +81,7 @@ internal sealed class JsonRecord
         if (onePass is not null)
         {
             // A value that needed no renaming only had new fields to skip, and the next values will have them, too.
-            _onePass = matched == json && ++_lessons <= MaxLessons ? OnePass() : null;
+            _onePass = matched == json && ++_rebuilds <= MaxRebuilds ? OnePass() : null;
         }
 
         return record;
@@ -92,7 +92,7 @@ internal sealed class JsonRecord
     {
         AllowDuplicateProperties = false,
         RespectRequiredConstructorParameters = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(_fields.Teach),
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(_fields.Configure),
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 

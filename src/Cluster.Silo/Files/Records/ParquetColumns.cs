@@ -174,7 +174,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
 /// <summary>Chooses the conversion from a column to a property.</summary>
 internal static class ParquetColumns
 {
-    private const long NanosecondsATick = 100;
+    private const long NanosecondsPerTick = 100;
     private const BindingFlags Own = BindingFlags.Static | BindingFlags.NonPublic;
 
     /// <exception cref="ParquetTypeException">The types do not fit.</exception>
@@ -263,9 +263,9 @@ internal static class ParquetColumns
         }
 
         // Never truncate: a column that can hold fractions cannot be read as integers.
-        var keepsFractions = !IsWhole(stored) && IsWhole(type) && field is not DecimalDataField { Scale: 0 };
+        var keepsFractions = !IsInteger(stored) && IsInteger(type) && field is not DecimalDataField { Scale: 0 };
         return IsNumber(stored) && IsNumber(type) && !keepsFractions ? Make(nameof(AsNumber), stored, type)
-            : IsWhole(stored) && type.IsEnum ? Make(nameof(AsNumberedEnum), stored, type)
+            : IsInteger(stored) && type.IsEnum ? Make(nameof(AsNumberedEnum), stored, type)
             : null;
     }
 
@@ -304,15 +304,15 @@ internal static class ParquetColumns
     {
         TimeUnitPrecision.Millis => (TimeSpan.TicksPerMillisecond, 1L),
         TimeUnitPrecision.Micros => (TimeSpan.TicksPerMicrosecond, 1L),
-        _ => (1L, NanosecondsATick),
+        _ => (1L, NanosecondsPerTick),
     };
 
     private static string TextOf(ReadOnlyMemory<char> text) =>
         MemoryMarshal.TryGetString(text, out var whole, out _, out var length) && length == whole.Length ? whole : text.ToString();
 
-    public static bool IsNumber(Type type) => IsWhole(type) || type == typeof(float) || type == typeof(double) || type == typeof(decimal);
+    public static bool IsNumber(Type type) => IsInteger(type) || type == typeof(float) || type == typeof(double) || type == typeof(decimal);
 
-    private static bool IsWhole(Type type) => !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64;
+    private static bool IsInteger(Type type) => !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64;
 
     private static string NameOf(Type stored, DataField field) => field switch
     {

@@ -125,7 +125,7 @@ internal sealed class Learner(
             open.RemoveAll(number => trees[number] is not null);
 
             // The trees of a forest are about equally large, so the first ones predict whether it will fit.
-            CheckSize(trees.Sum(tree => tree?.Nodes ?? 0L) * TreeGraph.FewestNodeBytes * trees.Length / (trees.Length - open.Count));
+            CheckSize(trees.Sum(tree => tree?.Nodes ?? 0L) * TreeGraph.MinNodeBytes * trees.Length / (trees.Length - open.Count));
         }
         return trees;
     }

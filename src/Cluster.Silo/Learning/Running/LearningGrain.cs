@@ -110,13 +110,13 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             services.Trainings.End(id, null);
             if (result is FitResult fitted && fitted.Model.Length > services.Messages.WholeBytes)
                 (_download, result) = (fitted.Model, new LargeFitResult(fitted.Model.Length, fitted.Report));
-            Tell(new LearningAnswer(0, Result: result));
+            Publish(new LearningAnswer(0, Result: result));
         }
         catch (Exception e) when (!_stop.IsCancellationRequested)
         {
             var error = services.Describe(e);
             services.Trainings.End(id, error);
-            Tell(new LearningAnswer(0, Error: error));
+            Publish(new LearningAnswer(0, Error: error));
         }
         catch (Exception) when (_stop.IsCancellationRequested)
         {
@@ -131,7 +131,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
         void ReportProgress(TrainingProgress progress)
         {
             services.Trainings.Add(id, progress);
-            Tell(new LearningAnswer(0, progress));
+            Publish(new LearningAnswer(0, progress));
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed class LearningGrain(LearningServices services) : Grain, ILearnin
             Timeout.InfiniteTimeSpan);
     }
 
-    private void Tell(LearningAnswer answer)
+    private void Publish(LearningAnswer answer)
     {
         _answer = answer with { Version = _answer!.Version + 1 };
         _changed.TrySetResult();

@@ -85,7 +85,7 @@ internal sealed record TreeClassPredictor(TreeClassifier Model) : Predictor
     {
         var probabilities = Model.PredictProbabilities(block);
         var others = Enumerable.Range(0, classes - probabilities.Length).Select(_ => new double[block.Rows]);
-        return (Numbers(TreeClassifier.MostProbable(probabilities, block.Rows)), [.. probabilities, .. others]);
+        return (Numbers(TreeClassifier.LikeliestClasses(probabilities, block.Rows)), [.. probabilities, .. others]);
     }
 
     public override ModelReport Describe(ModelReport report) => report with { FeatureImportances = Model.FeatureImportances() };
@@ -101,7 +101,7 @@ internal sealed record TreePredictor(TreeRegressor Model) : Predictor
 internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape Shape, NetworkState State, double[] LossCurve) : Predictor
 {
     /// <summary>The layers of a network take many times the memory of its input.</summary>
-    private const int RowsAtOnce = 256;
+    private const int RowsPerBatch = 256;
 
     public INetwork Network => Networks.Find(Shape);
 
@@ -113,7 +113,7 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
     {
         TableRange.Of(block).CheckFeatures();
         var outputs = Enumerable.Range(0, Math.Max(1, classes)).Select(_ => new double[block.Rows]).ToArray();
-        foreach (var rows in Enumerable.Range(0, block.Rows).Chunk(RowsAtOnce))
+        foreach (var rows in Enumerable.Range(0, block.Rows).Chunk(RowsPerBatch))
         {
             var values = Network.Predict(State, [.. rows.SelectMany(row => block.Columns.Select(column => (float)column[row]))]);
             if (!Array.TrueForAll(values, float.IsFinite))
@@ -121,7 +121,7 @@ internal sealed record NetworkPredictor(NetworkRegistry Networks, NetworkShape S
             for (var i = 0; i < values.Length; i++)
                 outputs[i % outputs.Length][rows[i / outputs.Length]] = values[i];
         }
-        return classes == 0 ? (outputs[0], null) : (Numbers(TreeClassifier.MostProbable(outputs, block.Rows)), outputs);
+        return classes == 0 ? (outputs[0], null) : (Numbers(TreeClassifier.LikeliestClasses(outputs, block.Rows)), outputs);
     }
 
     public override ModelReport Describe(ModelReport report) =>

@@ -7,7 +7,7 @@ namespace Cluster.Learning.Serving;
 /// <summary>A model that was trained here on a folder: a row is an object with the content of one file, in base64.</summary>
 internal sealed class ServedMediaModel : ServedModel
 {
-    private const int RowsAtOnce = 64;
+    private const int RowsPerBatch = 64;
 
     private readonly StoredModel _model;
     private readonly MediaFormat _format;
@@ -29,8 +29,9 @@ internal sealed class ServedMediaModel : ServedModel
 
     public override ModelDescription Description { get; }
 
-    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) => [.. rows.Select(Decode).Chunk(RowsAtOnce).SelectMany(some =>
-        Predict([.. some.Select(row => row.Values)], _format).Zip(some, (made, row) => made with { Warnings = row.Warnings }))];
+    public override IEnumerable<ModelPrediction> Predict(JsonElement[] rows) =>
+        [.. rows.Select(Decode).Chunk(RowsPerBatch).SelectMany(some =>
+            Predict([.. some.Select(row => row.Values)], _format).Zip(some, (made, row) => made with { Warnings = row.Warnings }))];
 
     public override IEnumerable<ModelPrediction> Predict(float[][] rows, MediaFormat format)
     {

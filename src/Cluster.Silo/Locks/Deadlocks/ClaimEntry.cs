@@ -21,18 +21,18 @@ internal sealed record ClaimEntry(int Shard, long Epoch, LockKey Lock, Contender
         : Contender.Owner != 0 ? FlowId.OfOwner(Contender.Session, Contender.Owner)
         : FlowId.OfClaim(Contender.Session, Contender.Claim);
 
-    public override IReadOnlyList<FlowId> Halts => Transaction is not { } transaction ? [Keeper]
+    public override IReadOnlyList<FlowId> BlockedFlows => Transaction is not { } transaction ? [Keeper]
         : [.. new[] { Keeper, FlowId.Of(transaction.Id) }.Distinct(), .. IsTransactionOver ? [] : ItemEntry.Caller(transaction)];
 
     public override bool IsUpgrade => Contender.IsUpgrade;
 
     public ClaimQuestion Question => new(Shard, Contender.Claim, Holds, Contender.UpgradeAttempt);
 
-    public override bool IsKeptOutBy(GraphEntry holder) => holder is ClaimEntry claim && LockConflict.Between(claim.Contender, Contender);
+    public override bool ConflictsWith(GraphEntry holder) => holder is ClaimEntry claim && LockConflict.Between(claim.Contender, Contender);
 
-    public override bool FitsBeside(IReadOnlyList<GraphEntry> holders) => Contender.Mode == LockMode.Permits
+    public override bool IsCompatibleWith(IReadOnlyList<GraphEntry> holders) => Contender.Mode == LockMode.Permits
         ? holders.OfType<ClaimEntry>().Sum(holder => holder.Contender.Permits) + Contender.Permits <= Contender.Limit
-        : base.FitsBeside(holders);
+        : base.IsCompatibleWith(holders);
 
     public override string ToString() => Contender.ToString();
 }

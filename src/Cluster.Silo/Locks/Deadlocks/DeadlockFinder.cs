@@ -19,7 +19,7 @@ internal sealed class DeadlockFinder
     /// <summary>
     /// Processes a scan, which must have started after the previous one completed. Returns the entries deadlocked in both, or null.
     /// </summary>
-    public WaitGraph? Look(IEnumerable<GraphEntry> collected)
+    public WaitGraph? ProcessScan(IEnumerable<GraphEntry> collected)
     {
         var entries = collected.ToList();
         var graph = new WaitGraph(entries.Where(entry => _last.Contains(entry.Identity)));
@@ -27,7 +27,7 @@ internal sealed class DeadlockFinder
         return graph.Deadlocked();
     }
 
-    /// <summary>Restricts the result of <see cref="Look"/> to the entries that clients and coordinators confirm.</summary>
+    /// <summary>Restricts the result of <see cref="ProcessScan"/> to the entries that clients and coordinators confirm.</summary>
     /// <param name="entries">The entries that appeared to be deadlocked.</param>
     /// <param name="standing">The claims that their clients confirmed.</param>
     /// <param name="running">

@@ -21,7 +21,7 @@ internal abstract record GraphEntry(bool Holds, int Place)
     public abstract FlowId Keeper { get; }
 
     /// <summary>The flows that this wait blocks: its keeper, and those that wait for the keeper to finish.</summary>
-    public abstract IReadOnlyList<FlowId> Halts { get; }
+    public abstract IReadOnlyList<FlowId> BlockedFlows { get; }
 
     /// <summary>The transaction whose code holds or waits; null when there is none.</summary>
     public abstract TransactionOrigin? Transaction { get; }
@@ -30,10 +30,10 @@ internal abstract record GraphEntry(bool Holds, int Place)
     public virtual bool IsUpgrade => false;
 
     /// <summary>Whether the holder conflicts with this entry.</summary>
-    public abstract bool IsKeptOutBy(GraphEntry holder);
+    public abstract bool ConflictsWith(GraphEntry holder);
 
     /// <summary>Whether this entry can be granted alongside these holders.</summary>
-    public virtual bool FitsBeside(IReadOnlyList<GraphEntry> holders) => !holders.Any(IsKeptOutBy);
+    public virtual bool IsCompatibleWith(IReadOnlyList<GraphEntry> holders) => !holders.Any(ConflictsWith);
 
     public static IEnumerable<GraphEntry> Of(ShardWaits waits) => waits.Locks.SelectMany(contended =>
         contended.Holders.Select((holder, place) => new ClaimEntry(waits.Shard, waits.Epoch, contended.Key, holder, true, place))

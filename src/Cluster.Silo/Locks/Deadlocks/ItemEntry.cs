@@ -17,9 +17,9 @@ internal sealed record ItemEntry(string Participant, string Item, ItemContender 
 
     public override FlowId Keeper => FlowId.Of(Transaction.Id);
 
-    public override IReadOnlyList<FlowId> Halts => [Keeper, .. Caller(Transaction)];
+    public override IReadOnlyList<FlowId> BlockedFlows => [Keeper, .. Caller(Transaction)];
 
-    public override bool IsKeptOutBy(GraphEntry holder) =>
+    public override bool ConflictsWith(GraphEntry holder) =>
         holder is ItemEntry item && item.Transaction.Id != Transaction.Id && (item.Contender.Exclusive || Contender.Exclusive);
 
     public override string ToString() => Transaction.ToString();

@@ -26,7 +26,7 @@ internal sealed class WaitGraph
             else
             {
                 queue.Waiters.Add(entry);
-                foreach (var flow in entry.Halts)
+                foreach (var flow in entry.BlockedFlows)
                     _waiting[flow] = _waiting.GetValueOrDefault(flow) + 1;
             }
         }
@@ -88,7 +88,7 @@ internal sealed class WaitGraph
     private List<FlowId> Advance(Queue queue)
     {
         var granted = new List<FlowId>();
-        while (queue.Waiters is [var first, ..] && first.FitsBeside(queue.Holders))
+        while (queue.Waiters is [var first, ..] && first.IsCompatibleWith(queue.Holders))
         {
             End(first);
             if (!first.IsUpgrade)
@@ -97,7 +97,7 @@ internal sealed class WaitGraph
                 Held(first);
             }
 
-            granted.AddRange(first.Halts);
+            granted.AddRange(first.BlockedFlows);
         }
 
         return granted;
@@ -106,7 +106,7 @@ internal sealed class WaitGraph
     private void End(GraphEntry wait)
     {
         QueueOf(wait).Waiters.Remove(wait);
-        foreach (var flow in wait.Halts)
+        foreach (var flow in wait.BlockedFlows)
         {
             if (--_waiting[flow] == 0)
                 _waiting.Remove(flow);
@@ -123,7 +123,7 @@ internal sealed class WaitGraph
     /// <summary>Follows wait-for edges until a wait repeats. After reduction, every waiter waits for a blocked flow.</summary>
     private List<Step> FindCycle()
     {
-        var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.Halts.Select(flow => (flow, wait)))
+        var waits = _queues.Values.SelectMany(queue => queue.Waiters).SelectMany(wait => wait.BlockedFlows.Select(flow => (flow, wait)))
             .ToLookup(pair => pair.flow, pair => pair.wait);
         var walked = new List<Step>();
         var wait = waits.SelectMany(ofFlow => ofFlow).MinBy(first => (first.Resource.Name, first.Place))!;
@@ -171,6 +171,6 @@ internal sealed class WaitGraph
 
         /// <summary>Returns an entry that blocks the waiter: a conflicting holder, or else the waiter just ahead of it.</summary>
         public GraphEntry WaitsFor(GraphEntry wait) =>
-            Holders.Find(wait.IsKeptOutBy) ?? Waiters[Waiters.IndexOf(wait) - 1];
+            Holders.Find(wait.ConflictsWith) ?? Waiters[Waiters.IndexOf(wait) - 1];
     }
 }

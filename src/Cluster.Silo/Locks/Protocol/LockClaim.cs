@@ -25,7 +25,7 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
 
     public bool IsOwned => Owner != 0 || Transaction is not null;
 
-    public bool TellWanted { get; init; }
+    public bool NotifyOnContention { get; init; }
 
     public int TokensWanted { get; init; } = 1;
 
@@ -36,7 +36,7 @@ internal sealed class LockClaim(ShardSession session, long id, LockTerms terms)
     public long Ticket { get; set; }
 
     /// <summary>Whether the waiter's queue position has been sent to its client.</summary>
-    public bool KnowsPlace { get; set; }
+    public bool IsPositionConfirmed { get; set; }
 
     /// <summary>The fencing token of a holder, 0 for a waiter.</summary>
     public long Token { get; set; }

@@ -35,7 +35,7 @@ internal sealed class LockQueue(LockKey key, LockRules rules)
     public long SharedToken { get; private set; }
 
     /// <summary>Whether a new claim can be granted without overtaking a waiter.</summary>
-    public bool IsOpenTo(LockClaim claim) => Upgrading is null && _waiters.Count == 0 && rules.Admits(this, claim);
+    public bool CanGrantImmediately(LockClaim claim) => Upgrading is null && _waiters.Count == 0 && rules.Admits(this, claim);
 
     /// <summary>The claim to be granted next, or null while the first in the queue has to wait.</summary>
     public LockClaim? Next()

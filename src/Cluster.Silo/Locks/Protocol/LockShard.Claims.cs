@@ -6,10 +6,10 @@ namespace Cluster.Silo.Locks.Protocol;
 /// <summary>Creates, grants and ends claims.</summary>
 internal sealed partial class LockShard
 {
-    private const int MaxTokensAtOnce = 1 << 22;
+    private const int MaxTokensPerRequest = 1 << 22;
 
     /// <summary>The activation retires when its epoch has this many tokens left, which is ample for the handover.</summary>
-    private const long CountersSpared = 1L << 32;
+    private const long ReservedTokens = 1L << 32;
 
     private bool _retiring;
 
@@ -48,8 +48,8 @@ internal sealed partial class LockShard
                 GrantNext(claim.Queue, now);
                 if (claim.Queue.Upgrading == claim)
                 {
-                    TellWanted(claim.Queue);
-                    BeganToWait(claim, now);
+                    NotifyContended(claim.Queue);
+                    OnWaitStarted(claim, now);
                 }
 
                 break;
@@ -58,8 +58,8 @@ internal sealed partial class LockShard
                 GrantNext(claim.Queue, now);
                 break;
             case LockOpKind.MoreTokens when claim.Holds && claim.Mode == LockMode.Exclusive && op.Tokens > 0:
-                var more = Math.Min(op.Tokens, MaxTokensAtOnce);
-                Tell(claim, new LockEvent { Kind = LockEventKind.Tokens, Claim = claim.Id, Token = TakeTokens(more), Tokens = more });
+                var more = Math.Min(op.Tokens, MaxTokensPerRequest);
+                Notify(claim, new LockEvent { Kind = LockEventKind.Tokens, Claim = claim.Id, Token = TakeTokens(more), Tokens = more });
                 break;
             default:
                 break; // the client's view of the claim was out of date
@@ -74,7 +74,7 @@ internal sealed partial class LockShard
         {
             Refuse(claim, LockReason.LimitDiffers, $"the semaphore {queue.Key.Name} is in use with a limit of {queue.Limit}");
         }
-        else if (queue.IsOpenTo(claim) && MayGrant(queue, now))
+        else if (queue.CanGrantImmediately(claim) && MayGrant(queue, now))
         {
             Grant(claim, now);
         }
@@ -100,8 +100,8 @@ internal sealed partial class LockShard
             Owner = op.Owner,
             OwnerName = op.OwnerName,
             Transaction = op.Transaction,
-            TellWanted = op.TellWanted,
-            TokensWanted = Math.Clamp(op.Tokens, 1, MaxTokensAtOnce),
+            NotifyOnContention = op.NotifyOnContention,
+            TokensWanted = Math.Clamp(op.Tokens, 1, MaxTokensPerRequest),
             Since = now,
         };
         session.Claims[op.Claim] = claim;
@@ -112,9 +112,9 @@ internal sealed partial class LockShard
     private void Enqueue(LockClaim claim, long known, TimeSpan now)
     {
         claim.Queue.Enqueue(claim);
-        BeganToWait(claim, now);
+        OnWaitStarted(claim, now);
         ConfirmPosition(claim, known, now);
-        TellWanted(claim.Queue);
+        NotifyContended(claim.Queue);
     }
 
     /// <summary>
@@ -124,13 +124,13 @@ internal sealed partial class LockShard
     /// </summary>
     private void ConfirmPosition(LockClaim claim, long known, TimeSpan now)
     {
-        claim.KnowsPlace = _rules.MayConfirmPosition(isAlone: now >= _aloneAt || claim.Ticket == known);
-        if (claim.KnowsPlace || known != 0)
-            NotifyQueued(claim, claim.KnowsPlace ? claim.Ticket : 0);
+        claim.IsPositionConfirmed = _rules.MayConfirmPosition(isAlone: now >= _soleAuthorityAt || claim.Ticket == known);
+        if (claim.IsPositionConfirmed || known != 0)
+            NotifyQueued(claim, claim.IsPositionConfirmed ? claim.Ticket : 0);
     }
 
     private void NotifyQueued(LockClaim claim, long ticket) =>
-        Tell(claim, new LockEvent { Kind = LockEventKind.Queued, Claim = claim.Id, Ticket = ticket });
+        Notify(claim, new LockEvent { Kind = LockEventKind.Queued, Claim = claim.Id, Ticket = ticket });
 
     private void Grant(LockClaim claim, TimeSpan now)
     {
@@ -143,10 +143,10 @@ internal sealed partial class LockShard
             _handOffs++;
         NotifyGranted(claim, count, upgrade: false);
         if (queue.Waiters.Count > 0)
-            TellWanted(queue);
+            NotifyContended(queue);
     }
 
-    private void NotifyGranted(LockClaim claim, int count, bool upgrade) => Tell(claim, new LockEvent
+    private void NotifyGranted(LockClaim claim, int count, bool upgrade) => Notify(claim, new LockEvent
     {
         Kind = LockEventKind.Granted,
         Claim = claim.Id,
@@ -187,7 +187,7 @@ internal sealed partial class LockShard
     {
         claim.Session.Claims.Remove(claim.Id);
         claim.Queue.Remove(claim);
-        Tell(claim, new LockEvent { Kind = kind, Claim = claim.Id, Reason = reason, Detail = detail });
+        Notify(claim, new LockEvent { Kind = kind, Claim = claim.Id, Reason = reason, Detail = detail });
         Forget(claim.Queue);
     }
 
@@ -200,16 +200,16 @@ internal sealed partial class LockShard
             _queues.Remove(queue.Key);
     }
 
-    private static bool WantsToKnow(LockClaim holder) => holder is { TellWanted: true, WasNotifiedOfWaiter: false };
+    private static bool NeedsContentionNotice(LockClaim holder) => holder is { NotifyOnContention: true, WasNotifiedOfWaiter: false };
 
-    private void TellWanted(LockQueue queue)
+    private void NotifyContended(LockQueue queue)
     {
         foreach (var holder in queue.Holders)
         {
-            if (holder == queue.Upgrading || !WantsToKnow(holder))
+            if (holder == queue.Upgrading || !NeedsContentionNotice(holder))
                 continue;
             holder.WasNotifiedOfWaiter = true;
-            Tell(holder, new LockEvent { Kind = LockEventKind.Wanted, Claim = holder.Id });
+            Notify(holder, new LockEvent { Kind = LockEventKind.Wanted, Claim = holder.Id });
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed partial class LockShard
     {
         var first = _counter + 1;
         _counter += count;
-        if (_counter > LockToken.MaxCounter - CountersSpared && !_retiring)
+        if (_counter > LockToken.MaxCounter - ReservedTokens && !_retiring)
         {
             _retiring = true;
             _host.Retire();

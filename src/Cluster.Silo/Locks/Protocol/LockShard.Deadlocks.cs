@@ -45,7 +45,7 @@ internal sealed partial class LockShard
         else
         {
             queue.CancelUpgrade(claim);
-            Tell(claim, new LockEvent
+            Notify(claim, new LockEvent
             {
                 Kind = LockEventKind.Refused,
                 Claim = claim.Id,
@@ -84,7 +84,7 @@ internal sealed partial class LockShard
         claim.Transaction);
 
     /// <summary>Schedules a report to the deadlock detector. The delay saves a message for most waits, which are short.</summary>
-    private void BeganToWait(LockClaim claim, TimeSpan now)
+    private void OnWaitStarted(LockClaim claim, TimeSpan now)
     {
         if (!claim.IsOwned)
             return;
@@ -104,11 +104,11 @@ internal sealed partial class LockShard
         PruneWaitingOwners();
         if (_ownersWaiting.Count == 0)
             return;
-        var began = _ownersWaiting.Select(BeganToWaitAt).ToList();
+        var began = _ownersWaiting.Select(WaitStartOf).ToList();
         if (began.Exists(at => at + _settings.SuspectAfter <= now))
         {
             _host.Suspect();
-            SuspectAt(now + _settings.SuspectAgainAfter); // the detector may crash
+            SuspectAt(now + _settings.SuspectInterval); // the detector may crash
         }
 
         // Coalesce reports that are due at nearly the same time.
@@ -123,7 +123,7 @@ internal sealed partial class LockShard
         WakeAt(_suspectAt);
     }
 
-    private static TimeSpan BeganToWaitAt(LockClaim claim) => claim.Queue.Upgrading == claim ? claim.UpgradingSince : claim.Since;
+    private static TimeSpan WaitStartOf(LockClaim claim) => claim.Queue.Upgrading == claim ? claim.UpgradingSince : claim.Since;
 
     private static TimeSpan Later(TimeSpan a, TimeSpan b) => a > b ? a : b;
 

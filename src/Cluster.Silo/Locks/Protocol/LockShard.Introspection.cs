@@ -42,7 +42,7 @@ internal sealed partial class LockShard
     /// <summary>Returns the first <paramref name="limit"/> matching locks by name, and the total number of matches.</summary>
     public LockList Find(LockFilter filter, int limit, TimeSpan now)
     {
-        var found = Locks().Where(q => IsAskedFor(q, filter)).ToList();
+        var found = Locks().Where(q => Matches(q, filter)).ToList();
         return new LockList(
             [.. found.OrderBy(q => q.Key.Name, StringComparer.Ordinal).Take(limit).Select(q => Describe(q, now))], found.Count);
     }
@@ -56,7 +56,7 @@ internal sealed partial class LockShard
         $"shard {Index} in epoch {Epoch}{(_stopped ? ", stopped" : "")}, {_sessions.Count} clients, {_awaited} awaited, "
         + $"[{string.Join("; ", Locks())}]";
 
-    private static bool IsAskedFor(LockQueue queue, LockFilter filter) =>
+    private static bool Matches(LockQueue queue, LockFilter filter) =>
         queue.Key.Name.StartsWith(filter.Prefix ?? "", StringComparison.Ordinal)
         && (filter.IsSemaphore is null || queue.Key.IsSemaphore == filter.IsSemaphore)
         && (filter.IsWaitedFor is null || (queue.Waiters.Count > 0 || queue.Upgrading is not null) == filter.IsWaitedFor)

@@ -12,7 +12,7 @@ internal sealed partial class LockShard
     private int _awaited;
     private TimeSpan _windowEnd;
     private bool _windowClosed;
-    private TimeSpan _aloneAt = TimeSpan.MinValue;
+    private TimeSpan _soleAuthorityAt = TimeSpan.MinValue;
 
     private void BeginRecovery(LockShardRecord? last, TimeSpan now)
     {
@@ -23,8 +23,8 @@ internal sealed partial class LockShard
         var handedOver = last.Claims is not null;
         if (!handedOver || last.MayHaveRival)
         {
-            _aloneAt = now + _times.AuthorityWait;
-            WakeAt(_aloneAt);
+            _soleAuthorityAt = now + _times.AuthorityWait;
+            WakeAt(_soleAuthorityAt);
         }
 
         var leaseEnd = handedOver ? _times.LeaseEnd(now) : now + _leasesLast;
@@ -62,7 +62,7 @@ internal sealed partial class LockShard
                     Owner = recorded.Owner,
                     OwnerName = recorded.OwnerName,
                     Transaction = recorded.Transaction,
-                    TellWanted = recorded.TellWanted,
+                    NotifyOnContention = recorded.TellWanted,
                     Tokens = recorded.TokensWanted,
                 },
                 _sessions[recorded.Session],
@@ -76,7 +76,7 @@ internal sealed partial class LockShard
             if (recorded.Upgrading)
                 claim.Queue.BeginUpgrade(claim);
             if (claim.Waits)
-                BeganToWait(claim, now);
+                OnWaitStarted(claim, now);
         }
     }
 
@@ -88,14 +88,14 @@ internal sealed partial class LockShard
             known.ConfirmedOn = session.Link;
             if (op.Terms!.Mode == LockMode.Upgradeable)
                 known.Queue.CancelUpgrade(known); // the client resends the upgrade if it still wants it
-            known.KnowsPlace = op.Ticket == known.Ticket;
-            if (op.Token == 0 && known.Ticket != 0 && !known.KnowsPlace)
+            known.IsPositionConfirmed = op.Ticket == known.Ticket;
+            if (op.Token == 0 && known.Ticket != 0 && !known.IsPositionConfirmed)
                 ConfirmPosition(known, op.Ticket, now); // it lost its position before the handover, and was not notified
             if (op.Token == 0 && known.Holds)
                 NotifyGranted(known, 1, upgrade: false);
             known.WasNotifiedOfWaiter = false;
             if (known.Queue.Waiters.Count > 0)
-                TellWanted(known.Queue);
+                NotifyContended(known.Queue);
             return;
         }
 
@@ -110,11 +110,11 @@ internal sealed partial class LockShard
         var key = op.Terms!.Key;
         if (WasBroken(key, op.Token))
         {
-            Lose(op, session, LockReason.Broken);
+            NotifyLost(op, session, LockReason.Broken);
         }
         else if (session.State != SessionState.Awaited)
         {
-            Lose(op, session, LockReason.Expired);
+            NotifyLost(op, session, LockReason.Expired);
         }
         else
         {
@@ -126,7 +126,7 @@ internal sealed partial class LockShard
             if (claim.Mode == LockMode.Exclusive)
                 claim.Queue.IsSettled = true;
             if (claim.Queue.Waiters.Count > 0)
-                TellWanted(claim.Queue);
+                NotifyContended(claim.Queue);
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed partial class LockShard
         if (claim.Queue.Holders.Any(h => h.Token > token))
         {
             claim.Session.Claims.Remove(claim.Id);
-            Tell(claim, new LockEvent { Kind = LockEventKind.Lost, Claim = claim.Id, Reason = LockReason.Broken });
+            Notify(claim, new LockEvent { Kind = LockEventKind.Lost, Claim = claim.Id, Reason = LockReason.Broken });
             return false;
         }
 
@@ -159,7 +159,7 @@ internal sealed partial class LockShard
     /// <summary>Whether the session was a client of an earlier activation, and so may reclaim queue positions.</summary>
     private static bool IsExpected(ShardSession session) => session.State is SessionState.Awaited or SessionState.HandedOver;
 
-    private void Lose(LockOp op, ShardSession session, LockReason reason)
+    private void NotifyLost(LockOp op, ShardSession session, LockReason reason)
     {
         session.Events.Add(new LockEvent { Kind = LockEventKind.Lost, Claim = op.Claim, Reason = reason });
         MarkDirty(session);
@@ -181,10 +181,10 @@ internal sealed partial class LockShard
         session.ResendAt = TimeSpan.MaxValue;
         WakeAt(session.LeaseEnd);
         if (wasAwaited)
-            OneLessAwaited(now);
+            DecrementAwaited(now);
     }
 
-    private void OneLessAwaited(TimeSpan now)
+    private void DecrementAwaited(TimeSpan now)
     {
         if (--_awaited == 0)
             Sweep(now);
@@ -206,27 +206,27 @@ internal sealed partial class LockShard
 
     private void TickPlaces(TimeSpan now)
     {
-        if (_aloneAt == TimeSpan.MinValue)
+        if (_soleAuthorityAt == TimeSpan.MinValue)
             return;
-        if (now < _aloneAt)
+        if (now < _soleAuthorityAt)
         {
-            WakeAt(_aloneAt);
+            WakeAt(_soleAuthorityAt);
             return;
         }
 
-        _aloneAt = TimeSpan.MinValue;
-        foreach (var claim in _queues.Values.SelectMany(queue => queue.Waiters).Where(claim => !claim.KnowsPlace))
+        _soleAuthorityAt = TimeSpan.MinValue;
+        foreach (var claim in _queues.Values.SelectMany(queue => queue.Waiters).Where(claim => !claim.IsPositionConfirmed))
             ConfirmPosition(claim, 0, now);
     }
 
     private void Sweep(TimeSpan now)
     {
         _windowClosed = true;
-        GrantEverywhere(now);
+        GrantDeferred(now);
     }
 
     /// <summary>Makes the grants that were deferred during recovery or a lapse of authority.</summary>
-    private void GrantEverywhere(TimeSpan now)
+    private void GrantDeferred(TimeSpan now)
     {
         foreach (var queue in _queues.Values.ToArray())
         {

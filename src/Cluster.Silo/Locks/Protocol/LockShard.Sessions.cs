@@ -76,8 +76,8 @@ internal sealed partial class LockShard
 
         if (session.State == SessionState.Open)
         {
-            if (request.Beat > session.HeardBeat)
-                session.HeardBeat = request.Beat;
+            if (request.Beat > session.AcknowledgedHeartbeat)
+                session.AcknowledgedHeartbeat = request.Beat;
             session.LeaseEnd = _times.LeaseEnd(now);
         }
 
@@ -133,7 +133,7 @@ internal sealed partial class LockShard
         if (session.IsRecorded)
             AskForSave();
         if (session.State == SessionState.Awaited)
-            OneLessAwaited(now);
+            DecrementAwaited(now);
         session.State = SessionState.Joining; // so that Flush sends it nothing
     }
 

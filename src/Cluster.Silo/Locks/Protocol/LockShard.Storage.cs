@@ -13,12 +13,12 @@ internal sealed partial class LockShard
     private bool _checkWanted;
     private bool _saving;
     private bool _saveWanted;
-    private bool _grantsHeldBack;
-    private long _heardEpoch;
-    private TimeSpan _heardAt;
+    private bool _hasDeferredGrants;
+    private long _observedEpoch;
+    private TimeSpan _observedAt;
 
     /// <summary>Whether storage has lost data: a client reported a higher epoch, but a later check found no successor.</summary>
-    private bool IsOutdated => _heardEpoch > Epoch && _checkedAt > _heardAt;
+    private bool IsOutdated => _observedEpoch > Epoch && _checkedAt > _observedAt;
 
     /// <summary>Called when a check that began at <paramref name="beganAt"/> confirms this activation's epoch.</summary>
     public void Checked(TimeSpan beganAt, TimeSpan now)
@@ -84,10 +84,10 @@ internal sealed partial class LockShard
         var complete = _awaited == 0 && !_stopped;
         Stop();
         if (IsOutdated)
-            return LockShardRecord.AfterLoss([Record() with { Epoch = _heardEpoch }]);
+            return LockShardRecord.AfterLoss([Record() with { Epoch = _observedEpoch }]);
         return Record() with
         {
-            MayHaveRival = now < _aloneAt,
+            MayHaveRival = now < _soleAuthorityAt,
             Claims = complete ? [.. _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values).Select(Recorded)] : null,
         };
     }
@@ -99,7 +99,7 @@ internal sealed partial class LockShard
         claim.Owner,
         claim.Token,
         claim.Ticket,
-        claim.TellWanted,
+        claim.NotifyOnContention,
         claim.TokensWanted,
         claim.Queue.Upgrading == claim,
         claim.Upgraded,
@@ -118,10 +118,10 @@ internal sealed partial class LockShard
             return;
         }
 
-        if (_grantsHeldBack && HasAuthority(now))
+        if (_hasDeferredGrants && HasAuthority(now))
         {
-            _grantsHeldBack = false;
-            GrantEverywhere(now);
+            _hasDeferredGrants = false;
+            GrantDeferred(now);
         }
 
         LockRequest[] waited = [.. _deferred];
@@ -134,8 +134,8 @@ internal sealed partial class LockShard
     /// <summary>Notes an epoch that a client reports. Ignores the upper half of the range, so no client can exhaust it.</summary>
     private void ObserveEpoch(long epoch, TimeSpan now)
     {
-        if (epoch > _heardEpoch && epoch <= LockToken.MaxEpoch / 2 && !IsOutdated)
-            (_heardEpoch, _heardAt) = (epoch, now);
+        if (epoch > _observedEpoch && epoch <= LockToken.MaxEpoch / 2 && !IsOutdated)
+            (_observedEpoch, _observedAt) = (epoch, now);
     }
 
     /// <summary>
@@ -154,7 +154,7 @@ internal sealed partial class LockShard
             return false;
         if (HasAuthority(now))
             return true;
-        _grantsHeldBack = true;
+        _hasDeferredGrants = true;
         return false;
     }
 

@@ -163,7 +163,7 @@ internal sealed partial class LockShard
         _dirty.Add(session);
     }
 
-    private void Tell(LockClaim claim, LockEvent news)
+    private void Notify(LockClaim claim, LockEvent news)
     {
         // Send no events for a handed-over claim until its client reclaims it. The client may instead request the same claim number again
         // on this link, and would mistake the old claim's events for the new one's.
@@ -189,7 +189,7 @@ internal sealed partial class LockShard
                 _host.Send(session.Route, Reply(session, LockReplyKind.Stream) with
                 {
                     OpsThrough = session.OpsThrough,
-                    HeardBeat = session.HeardBeat,
+                    AcknowledgedHeartbeat = session.AcknowledgedHeartbeat,
                     FirstEvent = session.Events.First,
                     Events = session.Events.ToArray(),
                 });

@@ -16,7 +16,7 @@ internal sealed record LockShardSettings
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The interval at which the shard repeats the report while an owner is still waiting.</summary>
-    public TimeSpan SuspectAgainAfter { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan SuspectInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How many breaks the record keeps.</summary>
     public int BreaksKept { get; init; } = 100;

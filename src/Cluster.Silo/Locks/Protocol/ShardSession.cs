@@ -21,7 +21,7 @@ internal sealed class ShardSession(Guid id, SessionState state)
     public TimeSpan LeaseEnd { get; set; }
 
     /// <summary>The latest heartbeat received, on the client's clock. The client measures its lease from this time.</summary>
-    public TimeSpan HeardBeat { get; set; }
+    public TimeSpan AcknowledgedHeartbeat { get; set; }
 
     public long OpsThrough { get; set; }
 
@@ -43,7 +43,7 @@ internal sealed class ShardSession(Guid id, SessionState state)
         Link = link;
         Key = key;
         OpsThrough = 0;
-        HeardBeat = TimeSpan.MinValue;
+        AcknowledgedHeartbeat = TimeSpan.MinValue;
         Events.Restart();
     }
 }

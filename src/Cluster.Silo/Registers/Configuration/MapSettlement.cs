@@ -76,7 +76,7 @@ internal sealed class MapSettlement(
                     isLasting: false);
             }
 
-            return newest is null ? MapVerdict.Found : Continue(newest);
+            return newest is null ? MapVerdict.Create : Continue(newest);
         }
 
         return held.Count == 1 ? Continue(held[0]) : Conflict(held.Select(HoldersOf));

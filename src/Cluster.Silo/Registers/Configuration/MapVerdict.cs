@@ -12,7 +12,7 @@ internal sealed record MapVerdict(MapVerdict.Step Kind, RegisterMap? Map = null,
         Serve,
 
         /// <summary>No map has ever existed, so create the first.</summary>
-        Found,
+        Create,
 
         Store,
 
@@ -21,7 +21,7 @@ internal sealed record MapVerdict(MapVerdict.Step Kind, RegisterMap? Map = null,
 
     public static MapVerdict Serve { get; } = new(Step.Serve);
 
-    public static MapVerdict Found { get; } = new(Step.Found);
+    public static MapVerdict Create { get; } = new(Step.Create);
 
     public static MapVerdict Store(RegisterMap map) => new(Step.Store, map);
 

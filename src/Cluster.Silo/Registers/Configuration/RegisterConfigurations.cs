@@ -12,11 +12,11 @@ namespace Cluster.Silo.Registers.Configuration;
 internal sealed class RegisterConfigurations(
     RegisterMapStorage storage, ReplicaStorage replicas, TimeProvider time, ILogger<RegisterConfigurations> logger)
 {
-    private static readonly TimeSpan ReadAtMostEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinReadInterval = TimeSpan.FromMilliseconds(100);
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<int, (long Epoch, RegisterProblem Problem)> _stalled = new();
     private Task _reading = Task.CompletedTask;
-    private volatile TaskCompletionSource _serving = NotYet();
+    private volatile TaskCompletionSource _serving = NewSignal();
     private volatile RegisterProblem? _problem;
     private volatile RegisterProblem? _lostDisks;
     private long _refused;
@@ -128,14 +128,14 @@ internal sealed class RegisterConfigurations(
         }
     }
 
-    private static TaskCompletionSource NotYet() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Saves the map. If the disk is full, proposers and the master use the new revision, but replicas wait for it.</summary>
     private void Keep(RegisterMap map)
     {
         try
         {
-            replicas.Map.Keep(map);
+            replicas.Map.Save(map);
         }
         catch (IOException full) when (LogFullException.Describes(full) && replicas.Map.Latest is { } kept && kept.Identity == map.Identity)
         {
@@ -165,7 +165,7 @@ internal sealed class RegisterConfigurations(
     private void Stop()
     {
         if (Serving.IsCompleted)
-            _serving = NotYet();
+            _serving = NewSignal();
     }
 
     private void Note(RegisterProblem problem)
@@ -188,6 +188,6 @@ internal sealed class RegisterConfigurations(
             logger.MapUnreadable(failure);
         }
 
-        await Task.Delay(ReadAtMostEvery, time);
+        await Task.Delay(MinReadInterval, time);
     }
 }

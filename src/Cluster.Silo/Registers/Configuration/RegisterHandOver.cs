@@ -31,7 +31,7 @@ internal sealed class RegisterHandOver(
                 return;
             }
 
-            if (!await IsSomebodyStayingAsync())
+            if (!await IsAnySiloStayingAsync())
                 return;
             await Task.Delay(PollInterval, time, CancellationToken.None);
         }
@@ -42,7 +42,7 @@ internal sealed class RegisterHandOver(
             || (!configuration.IsActive && configuration.Sources.Any(member => member.Name == hosts.Local)))
             ?? 0;
 
-    private async Task<bool> IsSomebodyStayingAsync() =>
+    private async Task<bool> IsAnySiloStayingAsync() =>
         (await Task.WhenAll(hosts.Names.Where(name => name != hosts.Local).Select(MayStayAsync))).Contains(true);
 
     /// <summary>Whether a silo may be staying. One that fails to respond counts, since it may still take over.</summary>

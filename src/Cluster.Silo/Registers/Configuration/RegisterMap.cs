@@ -54,7 +54,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     /// <param name="members">The members of each shard.</param>
     /// <param name="zones">The zones of silos.</param>
     /// <param name="now">The current time, which becomes the first epoch.</param>
-    public static RegisterMap Found(
+    public static RegisterMap Create(
         IReadOnlyList<IReadOnlyList<ReplicaMember>> members, IReadOnlyDictionary<string, string> zones, DateTimeOffset now)
     {
         var epoch = now.ToUnixTimeMilliseconds();

@@ -12,20 +12,20 @@ internal sealed partial class RegisterMaster
     public Task WakeFirstAsync()
     {
         Wake();
-        return hosts.Names is [var first, ..] ? TellAsync(first, host => host.WakeAsync()) : Task.CompletedTask;
+        return hosts.Names is [var first, ..] ? NotifyAsync(first, host => host.WakeAsync()) : Task.CompletedTask;
     }
 
     /// <summary>
     /// Whether this silo must act as a second master: its replicas need a new epoch, and the first silo's release cannot detect that.
     /// </summary>
-    private async Task<bool> StandsInForAsync(string first)
+    private async Task<bool> MustActAsMasterAsync(string first)
     {
         if (configurations.Latest is not { } map || replicas.Replicas.IsFull)
             return false;
         for (var shard = 0; shard < RegisterShards.Durable; shard++)
         {
             var configuration = map.Shards[shard];
-            if ((await replicas.Replicas.StandAsync(shard)).Outdated >= configuration.Epoch
+            if ((await replicas.Replicas.GetEpochsAsync(shard)).Outdated >= configuration.Epoch
                 && configuration.Members.Any(member => member.Name == hosts.Local))
             {
                 return await AskAsync(first, host => host.DescribeAsync()) is { Outdated: null };

@@ -30,13 +30,13 @@ internal sealed partial class RegisterMaster(
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Limits concurrent reconfigurations, because a shard accepts no writes while its members change.</summary>
-    private const int ShardsAtOnce = 16;
+    private const int MaxConcurrentShards = 16;
 
     /// <summary>A configuration that is not activated within this time may be replaced.</summary>
     private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a problem must last before it is reported. Silos that start together need time to reach each other.</summary>
-    private static readonly TimeSpan ToldAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _wake = new(0, 1);
     private readonly Dictionary<string, long> _goneSince = new(StringComparer.Ordinal);
@@ -73,7 +73,7 @@ internal sealed partial class RegisterMaster(
         {
             while (true)
             {
-                var isBusy = await LookAsync();
+                var isBusy = await PollAsync();
                 await _wake.WaitAsync(isBusy ? BusyInterval : clock.IntervalOf(Schedule.RegisterMap), stopping);
             }
         }
@@ -84,7 +84,7 @@ internal sealed partial class RegisterMaster(
         }
     }
 
-    private async Task<bool> LookAsync()
+    private async Task<bool> PollAsync()
     {
         try
         {
@@ -92,13 +92,13 @@ internal sealed partial class RegisterMaster(
             var names = hosts.Names;
             if (!names.Contains(hosts.Local))
                 return true;
-            if (names[0] != hosts.Local && !await StandsInForAsync(names[0]))
+            if (names[0] != hosts.Local && !await MustActAsMasterAsync(names[0]))
             {
                 configurations.Refresh();
                 return false;
             }
 
-            return await LookAfterAsync(names);
+            return await ReconcileAsync(names);
         }
         catch (InconsistentStateException)
         {
@@ -113,7 +113,7 @@ internal sealed partial class RegisterMaster(
         }
     }
 
-    private async Task<bool> LookAfterAsync(IList<string> names)
+    private async Task<bool> ReconcileAsync(IList<string> names)
     {
         // Query the silos first. Their maps were stored earlier, so the record read next is at least as new, unless the store lost data.
         var present = await DescribeAsync(names);
@@ -123,7 +123,7 @@ internal sealed partial class RegisterMaster(
             present = await DescribeAsync(names);
             var verdict = await SettleAsync(map, present);
             if (verdict.Kind != MapVerdict.Step.Serve)
-                return await CarryOutAsync(verdict, map, eTag, present);
+                return await ApplyVerdictAsync(verdict, map, eTag, present);
             present.RemoveAll(silo => !MapSettlement.IsFor(silo, map!));
         }
 
@@ -132,7 +132,7 @@ internal sealed partial class RegisterMaster(
         if (map!.Identity is null)
             eTag = await StoreAsync(map = map.Identify(), eTag);
 
-        var planner = new RegisterPlanner(options.Value.Replicas, present, GoneForLong(map, names), map.Zones, map);
+        var planner = new RegisterPlanner(options.Value.Replicas, present, FindLongAbsentSilos(map, names), map.Zones, map);
         var changes = Changes(map, planner);
         _sweeps.Amend(changes, map, planner, names.Count);
         if (changes.Count > 0 || planner.ChangesRing)
@@ -167,7 +167,8 @@ internal sealed partial class RegisterMaster(
         var members = membership.CurrentSnapshot.Members.Values.ToLookup(member => member.Status == SiloStatus.Dead, member => member.Name);
 
         // Orleans generates a random name for an unnamed silo. After that silo exits, the name never returns.
-        var former = members[true].Concat(present.SelectMany(silo => silo.Neighbours ?? [])).Where(name => !IsDrawn().IsMatch(name));
+        var former =
+            members[true].Concat(present.SelectMany(silo => silo.Neighbours ?? [])).Where(name => !GeneratedSiloName().IsMatch(name));
         return
         [
             .. members[false].Concat(former).Except(present.Select(silo => silo.Name).Concat(givenUp), StringComparer.Ordinal)
@@ -175,14 +176,14 @@ internal sealed partial class RegisterMaster(
         ];
     }
 
-    private async Task<bool> CarryOutAsync(MapVerdict verdict, RegisterMap? map, string? eTag, List<ReplicaHostStatus> present)
+    private async Task<bool> ApplyVerdictAsync(MapVerdict verdict, RegisterMap? map, string? eTag, List<ReplicaHostStatus> present)
     {
         if (verdict.Kind != MapVerdict.Step.Wait)
             _waiting = null;
         switch (verdict.Kind)
         {
-            case MapVerdict.Step.Found:
-                return await FoundAsync(present, eTag);
+            case MapVerdict.Step.Create:
+                return await CreateMapAsync(present, eTag);
             case MapVerdict.Step.Store:
                 await StoreAsync(verdict.Map!, eTag);
                 if (verdict.Map!.IsDisputed)
@@ -204,13 +205,13 @@ internal sealed partial class RegisterMaster(
     }
 
     /// <summary>Writes the first record.</summary>
-    private async Task<bool> FoundAsync(List<ReplicaHostStatus> present, string? eTag)
+    private async Task<bool> CreateMapAsync(List<ReplicaHostStatus> present, string? eTag)
     {
         var planner = new RegisterPlanner(options.Value.Replicas, present, new HashSet<string>(), new Dictionary<string, string>());
         var members = Enumerable.Range(0, RegisterShards.Count).Select(shard => planner.Plan(shard, [])).ToList();
         if (members.Contains(null))
             return true;
-        var map = RegisterMap.Found(members!, planner.Zones, time.GetUtcNow()) with { Ring = planner.Ring };
+        var map = RegisterMap.Create(members!, planner.Zones, time.GetUtcNow()) with { Ring = planner.Ring };
         await StoreAsync(map, eTag);
         Report(map.Shards);
         await JoinAsync(map, planner);
@@ -222,8 +223,8 @@ internal sealed partial class RegisterMaster(
     {
         if (_waiting is not { } waiting || waiting.Problem != problem)
             _waiting = (problem, time.GetTimestamp());
-        else if (time.GetElapsedTime(waiting.Since) > ToldAfter)
-            await Task.WhenAll(hosts.Names.Select(name => TellAsync(name, host => host.HoldAsync(problem.Reason, problem.IsLasting))));
+        else if (time.GetElapsedTime(waiting.Since) > ReportAfter)
+            await Task.WhenAll(hosts.Names.Select(name => NotifyAsync(name, host => host.HoldAsync(problem.Reason, problem.IsLasting))));
     }
 
     private Dictionary<int, ReplicaConfiguration> Changes(RegisterMap map, RegisterPlanner planner)
@@ -241,13 +242,13 @@ internal sealed partial class RegisterMaster(
             else if (RegisterShards.IsInMemory(shard)
                 && planner.IsLost(shard, configuration.IsActive ? configuration.Members : configuration.Sources))
             {
-                if (planner.Plan(shard, configuration.Members) is { } anew)
-                    changes.Add(shard, configuration.BeginAnew(anew));
+                if (planner.Plan(shard, configuration.Members) is { } newMembers)
+                    changes.Add(shard, configuration.RestartEmpty(newMembers));
             }
             else if (configuration.IsActive)
             {
                 _inactiveSince.Remove(shard);
-                var isItsTurn = changing < ShardsAtOnce || planner.IsHalted(shard, configuration);
+                var isItsTurn = changing < MaxConcurrentShards || planner.IsHalted(shard, configuration);
                 if (!isItsTurn || !planner.HasQuorum(shard, configuration.Members))
                     continue;
                 var members = planner.Plan(shard, configuration.Members);
@@ -282,7 +283,7 @@ internal sealed partial class RegisterMaster(
                 .Where(member => planner.IsBehind(member, shard, configuration.Epoch))
                 .Select(member => (member.Name, new ShardConfiguration(shard, configuration))))
             .GroupBy(member => member.Name, member => member.Item2, StringComparer.Ordinal);
-        await Task.WhenAll(behind.Select(silo => TellAsync(silo.Key, host => host.JoinAsync([.. silo]))));
+        await Task.WhenAll(behind.Select(silo => NotifyAsync(silo.Key, host => host.JoinAsync([.. silo]))));
     }
 
     private async Task<string?> StoreAsync(RegisterMap map, string? eTag)
@@ -291,7 +292,7 @@ internal sealed partial class RegisterMaster(
         configurations.Take(map);
         var record = map.ToString();
         await Task.WhenAll(
-            hosts.Names.Where(name => name != hosts.Local).Select(name => TellAsync(name, host => host.AnnounceAsync(record))));
+            hosts.Names.Where(name => name != hosts.Local).Select(name => NotifyAsync(name, host => host.AnnounceAsync(record))));
         return stored;
     }
 
@@ -301,16 +302,16 @@ internal sealed partial class RegisterMaster(
     private async Task<TAnswer?> AskAsync<TAnswer>(string name, Func<IReplicaHost, Task<TAnswer>> ask)
     {
         TAnswer? answer = default;
-        await TellAsync(name, async host => answer = await ask(host));
+        await NotifyAsync(name, async host => answer = await ask(host));
         return answer;
     }
 
-    private async Task TellAsync(string name, Func<IReplicaHost, Task> tell)
+    private async Task NotifyAsync(string name, Func<IReplicaHost, Task> notify)
     {
         try
         {
             if (hosts.Find(name) is { } host)
-                await tell(host);
+                await notify(host);
         }
         catch (Exception failure)
         {
@@ -319,7 +320,7 @@ internal sealed partial class RegisterMaster(
         }
     }
 
-    private HashSet<string> GoneForLong(RegisterMap map, IList<string> names)
+    private HashSet<string> FindLongAbsentSilos(RegisterMap map, IList<string> names)
     {
         foreach (var name in names)
             _goneSince.Remove(name);
@@ -331,7 +332,7 @@ internal sealed partial class RegisterMaster(
     }
 
     [GeneratedRegex("^Silo_[0-9a-f]{5}$")]
-    internal static partial Regex IsDrawn();
+    internal static partial Regex GeneratedSiloName();
 
     private void Report(IEnumerable<ReplicaConfiguration> changed)
     {

@@ -10,18 +10,18 @@ namespace Cluster.Silo.Registers.Configuration;
 /// </summary>
 /// <param name="Replicas">How many silos hold each shard.</param>
 /// <param name="Present">The silos that answer.</param>
-/// <param name="GoneForLong">The silos that have been absent long enough to be replaced.</param>
+/// <param name="LongAbsent">The silos that have been absent long enough to be replaced.</param>
 /// <param name="KnownZones">The last known zone of each silo.</param>
 /// <param name="Map">The current map; null when planning the first.</param>
 internal sealed record RegisterPlanner(
     int Replicas,
     IReadOnlyList<ReplicaHostStatus> Present,
-    IReadOnlySet<string> GoneForLong,
+    IReadOnlySet<string> LongAbsent,
     IReadOnlyDictionary<string, string> KnownZones,
     RegisterMap? Map = null)
 {
     private readonly Dictionary<string, ReplicaHostStatus> _present = Present.ToDictionary(host => host.Name, StringComparer.Ordinal);
-    private readonly CopysetRing? _ring = PlanRing(Present, GoneForLong, KnownZones, Map);
+    private readonly CopysetRing? _ring = PlanRing(Present, LongAbsent, KnownZones, Map);
 
     /// <summary>The <see cref="RegisterMap.Ring"/> that the map should have. It stays as it is when all silos leave.</summary>
     public string[]? Ring => Present.All(host => host.IsLeaving) ? Map?.Ring : _ring?.Names;
@@ -54,7 +54,7 @@ internal sealed record RegisterPlanner(
             return null;
 
         var absent = members.Where(member => !_present.ContainsKey(member.Name)).ToList();
-        var waitedFor = absent.Where(member => !GoneForLong.Contains(member.Name));
+        var waitedFor = absent.Where(member => !LongAbsent.Contains(member.Name));
         var candidates = staying.Select(host => new ReplicaCandidate(host.Name, host.Zone))
             .Concat(waitedFor.Select(member => new ReplicaCandidate(member.Name, KnownZones.GetValueOrDefault(member.Name))));
 
@@ -73,11 +73,11 @@ internal sealed record RegisterPlanner(
 
     /// <summary>All shards, first those with a member that is leaving or gone. The others move only to even out the load.</summary>
     public IEnumerable<int> ShardsByUrgency(RegisterMap map) => Enumerable.Range(0, map.Shards.Count)
-        .OrderBy(shard => map.Shards[shard].Members.All(member => IsThere(member, shard) && !_present[member.Name].IsLeaving));
+        .OrderBy(shard => map.Shards[shard].Members.All(member => IsPresent(member, shard) && !_present[member.Name].IsLeaving));
 
     /// <summary>Whether a quorum of members is present with its original disks, so that a later configuration can catch up.</summary>
     public bool HasQuorum(int shard, IReadOnlyList<ReplicaMember> members) =>
-        members.Count(member => IsThere(member, shard)) >= ReplicaConfiguration.QuorumOf(members.Count);
+        members.Count(member => IsPresent(member, shard)) >= ReplicaConfiguration.QuorumOf(members.Count);
 
     /// <summary>Whether a present member needs a new epoch, even if the members stay the same.</summary>
     public bool IsOutdated(int shard, ReplicaConfiguration configuration) =>
@@ -91,15 +91,15 @@ internal sealed record RegisterPlanner(
     /// <summary>Whether so many members restarted without their data that a quorum is permanently lost.</summary>
     public bool IsLost(int shard, IReadOnlyList<ReplicaMember> members) =>
         members.Count > 0
-            && members.Count(member => _present.ContainsKey(member.Name) && !IsThere(member, shard)) > members.Count
+            && members.Count(member => _present.ContainsKey(member.Name) && !IsPresent(member, shard)) > members.Count
                 - ReplicaConfiguration.QuorumOf(members.Count);
 
     /// <summary>Whether a present member has not caught up with the configuration.</summary>
     public bool IsBehind(ReplicaMember member, int shard, long epoch) =>
-        IsThere(member, shard) && _present[member.Name].Complete[shard] < epoch;
+        IsPresent(member, shard) && _present[member.Name].Complete[shard] < epoch;
 
     public bool HasCaughtUp(ReplicaMember member, int shard, long epoch) =>
-        IsThere(member, shard) && _present[member.Name].Complete[shard] == epoch;
+        IsPresent(member, shard) && _present[member.Name].Complete[shard] == epoch;
 
     /// <summary>
     /// Null while a silo of 0.3.0 or earlier may take part. It finds homes by rank, and as the master it would move all shards back.
@@ -123,8 +123,8 @@ internal sealed record RegisterPlanner(
         HasCaughtUp(member, shard, epoch) && !IsOutdated(member, shard, epoch);
 
     private bool IsOutdated(ReplicaMember member, int shard, long epoch) =>
-        IsThere(member, shard) && _present[member.Name].Outdated?[shard] >= epoch;
+        IsPresent(member, shard) && _present[member.Name].Outdated?[shard] >= epoch;
 
-    private bool IsThere(ReplicaMember member, int shard) =>
+    private bool IsPresent(ReplicaMember member, int shard) =>
         _present.TryGetValue(member.Name, out var host) && host.IncarnationOf(shard) == member.Incarnation;
 }

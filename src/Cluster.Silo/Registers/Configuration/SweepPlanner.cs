@@ -8,9 +8,9 @@ namespace Cluster.Silo.Registers.Configuration;
 internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
 {
     /// <summary>Limits concurrent sweeps, because a sweep blocks its shard.</summary>
-    private const int ShardsAtOnce = 4;
+    private const int MaxConcurrentShards = 4;
 
-    private static readonly TimeSpan GivenUpAfter = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SweepTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The cause of a failed sweep would probably block the next shard, too.</summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMinutes(1);
@@ -35,7 +35,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
         }
 
         // Earlier releases do not support floors, as a replica or as the master. A silo with a full disk cannot take part either.
-        var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.Untidy is not null && !silo.IsLeaving);
+        var areAllAble = planner.Present.Count == silos && planner.Present.All(silo => silo.ShardsToSweep is not null && !silo.IsLeaving);
         if (isCalm && areAllAble && !(_failedAt is { } at && time.GetElapsedTime(at) < PauseAfterFailure))
             Begin(changes, map, planner);
     }
@@ -46,9 +46,9 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
     private void Begin(Dictionary<int, ReplicaConfiguration> changes, RegisterMap map, RegisterPlanner planner)
     {
         var before = Garbage.TimeOf(time.GetUtcNow() - removeAfter);
-        var room = ShardsAtOnce - map.Shards.Where((known, shard) => !changes.GetValueOrDefault(shard, known).IsActive).Count();
+        var room = MaxConcurrentShards - map.Shards.Where((known, shard) => !changes.GetValueOrDefault(shard, known).IsActive).Count();
         var due = planner.Present
-            .SelectMany(silo => silo.Untidy!.Where(shard => map.Shards[shard].Members.Contains(silo.Member(shard))))
+            .SelectMany(silo => silo.ShardsToSweep!.Where(shard => map.Shards[shard].Members.Contains(silo.Member(shard))))
             .Distinct()
             .Where(shard => !changes.ContainsKey(shard) && map.Shards[shard].IsActive && HaveAllCaughtUp(shard, map.Shards[shard], planner))
 
@@ -75,7 +75,7 @@ internal sealed class SweepPlanner(TimeSpan removeAfter, TimeProvider time)
         var caughtUp = sweep.Members.Count(member => planner.HasCaughtUp(member, shard, sweep.Epoch));
         if (caughtUp == sweep.Members.Count)
             changes[shard] = sweep.Activate();
-        else if (caughtUp + behind < sweep.Members.Count || time.GetElapsedTime(_running[shard].Since) > GivenUpAfter)
+        else if (caughtUp + behind < sweep.Members.Count || time.GetElapsedTime(_running[shard].Since) > SweepTimeout)
             (changes[shard], _failedAt) = (sweep.Next(sweep.Members), time.GetTimestamp());
         else
             changes.Remove(shard);

@@ -27,15 +27,15 @@ internal sealed class PartitionRun(
 
     private static readonly TimeSpan OperationInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan OpTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan WholeFor = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan AgreeWithin = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan GoOnFor = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CoolDownDuration = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// How much longer a cut lasts if its silo misses the request to heal. Silos start their cuts at different times, and no cut may expire
     /// before the others are healed.
     /// </summary>
-    private static readonly TimeSpan Untold = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CutMargin = TimeSpan.FromSeconds(5);
 
     /// <summary>The time to live of the drill's values.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(10);
@@ -73,14 +73,14 @@ internal sealed class PartitionRun(
         var callers = hosts.SelectMany(host => Callers(host.Key, new SiloRoute(host.Value, () => Now), end.Token)).ToList();
         try
         {
-            await Task.Delay(WholeFor, time, stopping);
+            await Task.Delay(WarmUpDuration, time, stopping);
             await CutAsync(stopping);
             Enter(PartitionPhase.Cut);
             await Task.Delay(cutFor, time, stopping);
             Enter(PartitionPhase.Healed);
             await HealAsync();
             await AgreeAsync(stopping);
-            await Task.Delay(GoOnFor, time, stopping);
+            await Task.Delay(CoolDownDuration, time, stopping);
         }
         catch (Exception failure)
         {
@@ -136,7 +136,7 @@ internal sealed class PartitionRun(
         for (var attempt = 1; ; attempt++)
         {
             var cuts = hosts.ToDictionary(
-                host => host.Key, host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + Untold));
+                host => host.Key, host => host.Value.CutAsync(cutOff.Contains(host.Key) ? others : [.. cutOff], cutFor + CutMargin));
             try
             {
                 if ((await Task.WhenAll(cuts.Values)).Contains(false))
@@ -174,9 +174,9 @@ internal sealed class PartitionRun(
     {
         while (!Agree())
         {
-            if (Now - _healedAt > AgreeWithin)
+            if (Now - _healedAt > ConvergenceTimeout)
                 throw new TimeoutException(
-                    $"The silos did not converge within {AgreeWithin.TotalSeconds:0} s after the partition healed.");
+                    $"The silos did not converge within {ConvergenceTimeout.TotalSeconds:0} s after the partition healed.");
             await Task.Delay(OperationInterval / 5, time, stopping);
         }
     }

@@ -26,11 +26,11 @@ internal sealed class SiloRoute : IRegisterRoute
 
     public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) => _host.CollectAsync(ops);
 
-    public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
+    public void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
     }
 
-    public void Lost(RegisterCall call, Exception failure) => call.EndUnanswered();
+    public void OnNoResponse(RegisterCall call, Exception failure) => call.EndUnanswered();
 
-    public void Forgotten(RegisterCall call) => call.EndUnanswered();
+    public void OnUnknownOperation(RegisterCall call) => call.EndUnanswered();
 }

@@ -40,8 +40,8 @@ internal sealed partial class DurableReplicas
     public bool HasRoom(int shard) => !IsFull || RegisterShards.IsInMemory(shard);
 
     /// <summary>Fails instead of waiting for disk space, because this is called many times a second and calls would pile up.</summary>
-    private Task<ReplicaStanding> StandWhileFullAsync(int shard, LogFullException full) =>
-        Shard(shard).Run(replica => replica.Stand()) is (var standing, null)
+    private Task<ReplicaEpochs> GetEpochsWhileFullAsync(int shard, LogFullException full) =>
+        Shard(shard).Run(replica => replica.GetEpochs()) is (var standing, null)
             ? Task.FromResult(standing)
-            : Task.FromException<ReplicaStanding>(new IOException(full.Message));
+            : Task.FromException<ReplicaEpochs>(new IOException(full.Message));
 }

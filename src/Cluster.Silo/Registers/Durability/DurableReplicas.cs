@@ -110,7 +110,7 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
         var synced = Task.CompletedTask;
         foreach (var (_, _, durable) in unsynced ?? [])
         {
-            if (durable != hurried && _log.HurryAsync(hurried = durable) is { IsCompleted: false } later)
+            if (durable != hurried && _log.RequestFlushAsync(hurried = durable) is { IsCompleted: false } later)
                 synced = later;
         }
 
@@ -157,8 +157,8 @@ internal sealed partial class DurableReplicas : IAsyncDisposable
 
     /// <summary>Returns the epochs of a shard's replica.</summary>
     /// <inheritdoc cref="HandleAsync" path="/exception"/>
-    public Task<ReplicaStanding> StandAsync(int shard) =>
-        _log.Full is { } full ? StandWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.Stand());
+    public Task<ReplicaEpochs> GetEpochsAsync(int shard) =>
+        _log.Full is { } full ? GetEpochsWhileFullAsync(shard, full) : Shard(shard).RunAsync(replica => replica.GetEpochs());
 
     /// <summary>Called under the shard's lock when a replica learns a decided value, before that value is durable.</summary>
     public Action<int, string, Versioned>? Decided { get; set; }

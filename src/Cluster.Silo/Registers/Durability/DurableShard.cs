@@ -38,7 +38,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         var (response, durable) = Run(step);
         if (durable is not null)
         {
-            log!.Hurry(durable);
+            log!.RequestFlush(durable);
             await durable;
             Verify();
         }
@@ -134,7 +134,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
         if (result.Entries.Length > 0)
         {
             Append(result.Entries);
-            Tell(result.Entries);
+            Notify(result.Entries);
         }
 
         return (result.Response, WhenDurable(result.DurableThrough));
@@ -157,7 +157,7 @@ internal sealed class DurableShard(int shard, RegisterReplica replica, WriteAhea
                 $"The replica of shard {shard} has stopped, because a change could not be written: {_failure.Message}", _failure);
     }
 
-    private void Tell(JournalEntry[] entries)
+    private void Notify(JournalEntry[] entries)
     {
         foreach (var entry in entries)
         {

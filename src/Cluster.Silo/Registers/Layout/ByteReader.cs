@@ -59,11 +59,11 @@ internal ref struct ByteReader(ReadOnlySpan<byte> bytes)
     private ReadOnlySpan<byte> Take(int count)
     {
         if ((uint)count > (uint)_left.Length)
-            throw CutShort(count, _left.Length);
+            throw Truncated(count, _left.Length);
         var taken = _left[..count];
         _left = _left[count..];
         return taken;
     }
 
-    private static FormatException CutShort(int count, int left) => new($"Truncated data: expected {count} bytes, but found {left}.");
+    private static FormatException Truncated(int count, int left) => new($"Truncated data: expected {count} bytes, but found {left}.");
 }

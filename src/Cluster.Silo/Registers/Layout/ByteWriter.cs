@@ -7,15 +7,15 @@ namespace Cluster.Silo.Registers.Layout;
 /// <summary>
 /// Writes values to a growable, reusable buffer, in the format of a UTF-8 <see cref="BinaryWriter"/>. Not thread-safe.
 /// </summary>
-internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
+internal sealed class ByteWriter(int capacity = ByteWriter.InitialCapacity)
 {
-    private const int AtFirst = 1 << 10;
-    private const int LongestNumber = 10;
+    private const int InitialCapacity = 1 << 10;
+    private const int MaxNumberLength = 10;
 
     /// <summary>The maximum buffer size kept for reuse, so that one large value does not retain memory.</summary>
     private const int KeptBytes = 1 << 20;
 
-    private byte[] _buffer = new byte[Math.Max(capacity, AtFirst)];
+    private byte[] _buffer = new byte[Math.Max(capacity, InitialCapacity)];
 
     public int Length { get; private set; }
 
@@ -37,7 +37,7 @@ internal sealed class ByteWriter(int capacity = ByteWriter.AtFirst)
     /// <summary>Writes a 7-bit encoded integer, which is short for small nonnegative values.</summary>
     public void WriteCompact(long value)
     {
-        var room = Room(LongestNumber);
+        var room = Room(MaxNumberLength);
         var (left, count) = ((ulong)value, 0);
         for (; left >= 0x80; left >>= 7)
             room[count++] = (byte)(left | 0x80);

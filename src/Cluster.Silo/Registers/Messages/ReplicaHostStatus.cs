@@ -17,7 +17,7 @@ namespace Cluster.Silo.Registers.Messages;
 /// <param name="Revision">The revision of that map; 0 when there is none.</param>
 /// <param name="Neighbours">Other silos that have written logs next to its own. Reported only while it has no map.</param>
 /// <param name="Outdated">For each shard the last epoch in which its replica may not vote; null from earlier releases.</param>
-/// <param name="Untidy">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
+/// <param name="ShardsToSweep">The shards whose replicas are worth a sweep; null from earlier releases, and while its disk is full.</param>
 /// <param name="Voting">For each shard the epoch in which its replica accepts writes, or 0; null from 0.3.0 and earlier.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Registers.ReplicaHostStatus")]
 internal sealed record ReplicaHostStatus(
@@ -33,7 +33,7 @@ internal sealed record ReplicaHostStatus(
     [property: Id(9)] long Revision = 0,
     [property: Id(10)] string[]? Neighbours = null,
     [property: Id(11)] long[]? Outdated = null,
-    [property: Id(20)] int[]? Untidy = null,
+    [property: Id(20)] int[]? ShardsToSweep = null,
     [property: Id(21)] long[]? Voting = null)
 {
     public MapIdentity? Identity => Map is null ? null : MapIdentity.Parse(Map);

@@ -9,9 +9,9 @@ namespace Cluster.Silo.Registers.Promises;
 /// <remarks>
 /// In a conflict, the older transaction aborts the younger immediately, and the younger waits for the older. This prevents deadlock.
 /// </remarks>
-internal abstract class PromiseSettling(RegisterContent met, PromiseRules rules)
+internal abstract class PromiseSettling(RegisterContent blocking, PromiseRules rules)
 {
-    protected RegisterPromise Promise => met.Pending!.Promise;
+    protected RegisterPromise Promise => blocking.Pending!.Promise;
 
     protected abstract TimeSpan Now { get; }
 
@@ -26,16 +26,16 @@ internal abstract class PromiseSettling(RegisterContent met, PromiseRules rules)
         bool? decision = null;
         while (Now < deadline)
         {
-            if (decision is not { } isKept)
+            if (decision is not { } isCommitted)
             {
                 decision = Now < until ? await AskAsync(until - Now) : rules.DecidesBeforeItBreaks ? await BreakAsync() : false;
             }
             else if (isRead && !rules.SettlesBeforeItAnswers)
             {
-                Answer(isKept ? new RegisterContent(met.Pending!.At, met.Pending.After, null) : met);
+                Answer(isCommitted ? new RegisterContent(blocking.Pending!.At, blocking.Pending.After, null) : blocking);
                 return;
             }
-            else if (await SettleAsync(isKept))
+            else if (await SettleAsync(isCommitted))
             {
                 return;
             }
@@ -49,7 +49,7 @@ internal abstract class PromiseSettling(RegisterContent met, PromiseRules rules)
     protected abstract Task<bool?> BreakAsync();
 
     /// <summary>Commits or aborts the promise if it is still pending. Returns false if the outcome is unknown.</summary>
-    protected abstract Task<bool> SettleAsync(bool isKept);
+    protected abstract Task<bool> SettleAsync(bool isCommitted);
 
     /// <summary>Completes the blocked read. Only a planted fault does this.</summary>
     protected abstract void Answer(RegisterContent content);

@@ -12,7 +12,7 @@ internal sealed class PromisedRegister(PromiseRules rules)
     /// <param name="found">The content that the operation found.</param>
     /// <param name="isRead">Whether the operation is a read.</param>
     /// <param name="own">The operation's own promise, which never blocks it.</param>
-    public bool IsInTheWay(RegisterContent found, bool isRead, RegisterPromise? own) =>
+    public bool IsBlocked(RegisterContent found, bool isRead, RegisterPromise? own) =>
         found.Pending is { } pending && pending.Promise != own && (!isRead || rules.ReadsWait);
 
     /// <summary>Writes a value computed from the current content, unless a promise is pending.</summary>
@@ -38,10 +38,10 @@ internal sealed class PromisedRegister(PromiseRules rules)
     }
 
     /// <summary>Commits or rolls back the given promise if it is still pending.</summary>
-    public RegisterChange? Settle(Versioned current, RegisterPromise promise, bool isKept)
+    public RegisterChange? Settle(Versioned current, RegisterPromise promise, bool isCommitted)
     {
         var content = RegisterContent.Of(current);
         var isPending = content.Pending is { } pending && (pending.Promise == promise || !rules.LooksBeforeItSettles);
-        return isPending ? new RegisterChange(content.Settled(isKept)) : null;
+        return isPending ? new RegisterChange(content.Settled(isCommitted)) : null;
     }
 }

@@ -59,9 +59,9 @@ internal sealed record RegisterContent(Carstamp Version, byte[]? Stored, Pending
     }
 
     /// <summary>Returns the bytes to store when the promise commits or aborts; null for a deletion.</summary>
-    public byte[]? Settled(bool isKept)
+    public byte[]? Settled(bool isCommitted)
     {
-        if (isKept)
+        if (isCommitted)
             return Pending!.After;
         var (before, bytes) = (Stored ?? [], new byte[RestoredHeader + (Stored?.Length ?? 0)]);
         bytes[0] = RestoredLayout;

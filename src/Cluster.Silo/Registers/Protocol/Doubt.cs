@@ -4,7 +4,7 @@ namespace Cluster.Silo.Registers.Protocol;
 internal enum Recall
 {
     /// <summary>Unknown: the replica has not checked yet, or its release does not report this.</summary>
-    Untold,
+    Unknown,
 
     /// <summary>The replica has run without a break since it caught up.</summary>
     Whole,
@@ -25,7 +25,7 @@ internal enum Recall
 internal readonly record struct Doubt(Recall Recall, long Through)
 {
     /// <summary>The state of a replica that has not yet checked its log against grain storage.</summary>
-    public static Doubt Unchecked { get; } = new(Recall.Untold, long.MaxValue);
+    public static Doubt Unchecked { get; } = new(Recall.Unknown, long.MaxValue);
 
     /// <summary>The doubt of a replica after a start.</summary>
     /// <param name="found">What this start shows of the log.</param>

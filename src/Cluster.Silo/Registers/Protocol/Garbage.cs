@@ -10,7 +10,7 @@ internal static class Garbage
     public static long TimeOf(DateTimeOffset time) => (time.UtcTicks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Whether a register is deleted or has a time to live. False while it holds a pending promise.</summary>
-    public static bool IsMortal(ReadOnlySpan<byte> held) => EndOf(held) is not null;
+    public static bool IsDeletedOrExpiring(ReadOnlySpan<byte> held) => EndOf(held) is not null;
 
     /// <summary>Whether a register was changed last before a time, and was deleted or had expired by then.</summary>
     public static bool IsOver(ReadOnlySpan<byte> held, long changedAt, long before) => changedAt < before && EndOf(held) <= before / 1000;

@@ -13,7 +13,7 @@ internal sealed partial class RegisterReplica
     /// <summary>Joiners of earlier releases know only <see cref="FetchAnswer.Page"/>, and so count no replica that is in doubt.</summary>
     private FetchAnswer PageAnswer => Doubt is null ? FetchAnswer.Page : FetchAnswer.DoubtedPage;
 
-    private ReplicaStanding Standing => Doubt is { } doubt
-        ? new ReplicaStanding(Epoch, Complete: 0, CompleteEpoch, doubt.Recall == Recall.Untold ? 0 : doubt.Through)
-        : new ReplicaStanding(Epoch, CompleteEpoch);
+    private ReplicaEpochs Epochs => Doubt is { } doubt
+        ? new ReplicaEpochs(Epoch, Complete: 0, CompleteEpoch, doubt.Recall == Recall.Unknown ? 0 : doubt.Through)
+        : new ReplicaEpochs(Epoch, CompleteEpoch);
 }

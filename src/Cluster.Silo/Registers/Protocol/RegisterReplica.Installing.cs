@@ -59,7 +59,7 @@ internal sealed partial class RegisterReplica
         var (configuration, merged) = (transfer.Configuration, transfer.Merged);
         if (configuration.SourceEpoch == 0)
         {
-            BeginAnew();
+            RestartEmpty();
             return;
         }
 
@@ -92,7 +92,7 @@ internal sealed partial class RegisterReplica
     }
 
     /// <summary>Clears a shard that restarts empty. Weaker readers still see this replica's values until the next writes.</summary>
-    private void BeginAnew()
+    private void RestartEmpty()
     {
         SetFloor(FloorEntry.None);
         foreach (var (register, state) in _table.All.ToList())

@@ -33,7 +33,7 @@ internal sealed partial class RegisterReplica
             return Respond(new FetchResponse(FetchAnswer.StaleEpoch, Epoch, [], IsLast: false), 0);
 
         Seal(request.Epoch);
-        if (CompleteEpoch < request.SourceEpoch || Recall == Recall.Untold)
+        if (CompleteEpoch < request.SourceEpoch || Recall == Recall.Unknown)
             return Respond(new FetchResponse(FetchAnswer.Incomplete, Epoch, [], IsLast: false, Recall), 0);
 
         var page = Page(request);
@@ -57,7 +57,7 @@ internal sealed partial class RegisterReplica
     }
 
     /// <summary>Returns the replica's epochs. The response waits until they are durable.</summary>
-    public ReplicaResult<ReplicaStanding> Stand() => Respond(Standing, 0);
+    public ReplicaResult<ReplicaEpochs> GetEpochs() => Respond(Epochs, 0);
 
     private void Seal(long epoch)
     {

@@ -20,13 +20,13 @@ internal sealed partial class RegisterReplica
     /// Whether weaker values from non-members may be merged now. During a sweep, only one member would receive them, and the others would
     /// reject them afterward.
     /// </summary>
-    public bool HearsFormerMembers => IsServing && _sweep.Epoch == 0;
+    public bool AcceptsFormerMembers => IsServing && _sweep.Epoch == 0;
 
     /// <summary>About how much memory the registers take, of all types.</summary>
     public long Bytes => _table.Bytes + Weak.Bytes;
 
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
-    public long MortalBytes => _table.MortalBytes + Weak.MortalBytes;
+    public long DeletedOrExpiringBytes => _table.DeletedOrExpiringBytes + Weak.DeletedOrExpiringBytes;
 
     /// <summary>Estimates how much memory a sweep would free. Scans every register.</summary>
     /// <param name="before">See <see cref="ReplicaConfiguration.SweepBefore"/>.</param>

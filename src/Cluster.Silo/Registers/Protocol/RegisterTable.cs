@@ -36,7 +36,7 @@ internal sealed class RegisterTable
     public long Bytes { get; private set; }
 
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
-    public long MortalBytes { get; private set; }
+    public long DeletedOrExpiringBytes { get; private set; }
 
     /// <summary>In no order.</summary>
     public IEnumerable<string> Names => _table.Cells.Select(cell => cell.Name);
@@ -127,7 +127,7 @@ internal sealed class RegisterTable
         var current = state.Current;
         var bytes = sign * SizeOf(cell.Name, current.Value.Length + (state.Open?.Result.Value?.Length ?? 0));
         Bytes += bytes;
-        MortalBytes += Garbage.IsMortal(state.Latest.Value) ? bytes : 0;
+        DeletedOrExpiringBytes += Garbage.IsDeletedOrExpiring(state.Latest.Value) ? bytes : 0;
         return current.IsBlank ? null : current.Version;
     }
 

@@ -44,7 +44,7 @@ internal sealed record ReplicaConfiguration(
     /// <summary>
     /// Returns a configuration without sources, which discards the shard's data. Use it only if the quorum is permanently lost.
     /// </summary>
-    public ReplicaConfiguration BeginAnew(IReadOnlyList<ReplicaMember> members) => new(Epoch + 1, members, false, 0, [], Epoch + 1);
+    public ReplicaConfiguration RestartEmpty(IReadOnlyList<ReplicaMember> members) => new(Epoch + 1, members, false, 0, [], Epoch + 1);
 
     /// <summary>
     /// The next configuration of an active one, which removes deleted and expired registers. Each member catches up from all members, and

@@ -17,13 +17,13 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     where T : class, IConvergent<T>
 {
     private const int HintsPerTick = 32;
-    private const int LeavesAtOnce = 256;
+    private const int LeavesPerBatch = 256;
     private readonly HintStore _hints = new(hintLimit);
     private readonly Dictionary<(string Replica, long Change), (string Register, Hint? Hint)> _unconfirmed = [];
     private readonly List<(string To, ConvergentMessage Message)> _out = [];
     private readonly Dictionary<string, T> _merged = store.Unwritten;
-    private readonly Dictionary<string, T> _news = new(StringComparer.Ordinal);
-    private HashSet<(string Replica, long Change)> _waitedLong = [];
+    private readonly Dictionary<string, T> _unsent = new(StringComparer.Ordinal);
+    private HashSet<(string Replica, long Change)> _overdue = [];
     private string[] _others = [];
     private long _changes;
 
@@ -36,16 +36,16 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     public ConvergentStore<T> Store => store;
 
     /// <summary>The number of pending hints for all other replicas.</summary>
-    public int Owed => _others.Sum(_hints.Count);
+    public int HintCount => _others.Sum(_hints.Count);
 
     /// <summary>The number of registers with changes not yet sent to the other replicas.</summary>
-    public int Untold => _news.Count;
+    public int UnsentCount => _unsent.Count;
 
     /// <summary>Whether a change or a hint was sent and is not confirmed yet.</summary>
     public bool AwaitsConfirmation => _unconfirmed.Count > 0;
 
     /// <summary>Whether <see cref="Take"/> has anything to return.</summary>
-    public bool HasSomethingToTake => _merged.Count > 0 || _news.Count > 0 || _out.Count > 0;
+    public bool HasOutput => _merged.Count > 0 || _unsent.Count > 0 || _out.Count > 0;
 
     /// <summary>Sets the members, and drops the hints for former members.</summary>
     public void Configure(IEnumerable<string> members)
@@ -63,7 +63,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     public void Write(string register, T delta)
     {
         Merge(register, delta);
-        Join(_news, register, delta);
+        Join(_unsent, register, delta);
     }
 
     /// <summary>Merges a state without logging or sending it. Returns false if it added nothing.</summary>
@@ -129,13 +129,13 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     {
         if (withNews)
         {
-            foreach (var (register, delta) in _news)
+            foreach (var (register, delta) in _unsent)
             {
                 foreach (var other in _others)
                     Send(other, register, delta, hint: null);
             }
 
-            _news.Clear();
+            _unsent.Clear();
         }
 
         (IReadOnlyList<(string, T)>, IReadOnlyList<(string, ConvergentMessage)>) taken =
@@ -165,13 +165,13 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
     /// <summary>Turns changes that are still unacknowledged after two ticks into hints.</summary>
     private void TurnIntoHints()
     {
-        foreach (var late in _waitedLong)
+        foreach (var late in _overdue)
         {
             if (_unconfirmed.Remove(late, out var missed) && missed.Hint is null && _others.Contains(late.Replica))
                 _hints.Add(late.Replica, missed.Register);
         }
 
-        _waitedLong = [.. _unconfirmed.Keys];
+        _overdue = [.. _unconfirmed.Keys];
     }
 
     private void Compare(string from, TreeDigest theirs)
@@ -179,7 +179,7 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
         if (theirs.Level == MerkleTree.LeafLevel)
         {
             // An empty replica differs in every leaf. Limit the leaves per exchange to bound the message size.
-            var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesAtOnce)
+            var differing = theirs.Nodes.Where(node => Store.Tree.Node(theirs.Level, node.Key) != node.Value).Take(LeavesPerBatch)
                 .ToDictionary();
             var registers = AntiEntropy.DifferingLeaves(Store, theirs with { Nodes = differing });
             if (differing.Count > 0)

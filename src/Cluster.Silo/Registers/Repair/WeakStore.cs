@@ -28,7 +28,7 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
     public long Bytes { get; private set; }
 
     /// <summary>The part of <see cref="Bytes"/> that is deleted or has a time to live.</summary>
-    public long MortalBytes { get; private set; }
+    public long DeletedOrExpiringBytes { get; private set; }
 
     /// <summary>Whether weaker readers see no register, not even a deleted one.</summary>
     public bool IsEmpty => Table.Count == 0 && !strong.Names.Any(register => strong.HasDecided(register));
@@ -148,7 +148,7 @@ internal sealed class WeakStore(RegisterTable strong) : ConvergentStore<Converge
         {
             var bytes = sign * SizeOf(cell.Name, value);
             Bytes += bytes;
-            MortalBytes += Garbage.IsMortal(value.Value) ? bytes : 0;
+            DeletedOrExpiringBytes += Garbage.IsDeletedOrExpiring(value.Value) ? bytes : 0;
             return;
         }
 

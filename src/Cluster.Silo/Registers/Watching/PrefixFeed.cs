@@ -43,7 +43,7 @@ internal sealed class PrefixFeed(Guid id, Func<int, IEnumerable<string>> names, 
     /// <summary>Completes when there are changes or listings that the cursor has not seen.</summary>
     /// <param name="cursor">The watcher's cursor.</param>
     /// <param name="epochs">For each shard, the epoch in which the replica votes; else 0.</param>
-    public Task WhenNews(PrefixCursor? cursor, long[] epochs)
+    public Task WhenChanged(PrefixCursor? cursor, long[] epochs)
     {
         lock (_gate)
         {

@@ -13,10 +13,10 @@ internal sealed class PrefixFeeds : IDisposable
     public const int MaxPrefixes = 10_000;
 
     /// <summary>The long-poll timeout. A watcher treats a longer silence as a lost silo.</summary>
-    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongPollTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Changes and unused feeds are kept for one to two of these periods.</summary>
-    private static readonly TimeSpan AgeEvery = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AgingInterval = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, PrefixFeed> _onDisk = new(StringComparer.Ordinal);
@@ -32,7 +32,7 @@ internal sealed class PrefixFeeds : IDisposable
     public PrefixFeeds(ReplicaStorage storage, RegisterConfigurations configurations, TimeProvider time)
     {
         (_storage, _configurations, _time) = (storage, configurations, time);
-        _ageing = time.CreateTimer(_ => Age(), null, AgeEvery, AgeEvery);
+        _ageing = time.CreateTimer(_ => Age(), null, AgingInterval, AgingInterval);
     }
 
     /// <summary>Responds as soon as there are changes, or after one second.</summary>
@@ -42,9 +42,9 @@ internal sealed class PrefixFeeds : IDisposable
         var first = question.Durability == RegisterDurability.Durable ? 0 : RegisterShards.Durable;
         var feed = FeedOf(question.Prefix, first);
         var (epochs, quorums) = await VotesAsync(first);
-        if (feed.WhenNews(question.Cursor, epochs) is { IsCompleted: false } news)
+        if (feed.WhenChanged(question.Cursor, epochs) is { IsCompleted: false } news)
         {
-            await news.WaitAsync(Hold, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await news.WaitAsync(LongPollTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             (epochs, quorums) = await VotesAsync(first);
         }
 
@@ -61,7 +61,7 @@ internal sealed class PrefixFeeds : IDisposable
             return (epochs, quorums);
         for (var shard = 0; shard < epochs.Length; shard++)
         {
-            var (configuration, standing) = (map.Shards[first + shard], await _storage.Replicas.StandAsync(first + shard));
+            var (configuration, standing) = (map.Shards[first + shard], await _storage.Replicas.GetEpochsAsync(first + shard));
             if (configuration.IsActive && standing.Epoch == configuration.Epoch && standing.Complete == configuration.Epoch)
                 (epochs[shard], quorums[shard]) = (configuration.Epoch, configuration.Quorum);
         }

@@ -29,13 +29,13 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
         return names.Take();
     }
 
-    public async Task<ReplicaViews> LookAsync(string[] keys)
+    public async Task<ReplicaViews> InspectAsync(string[] keys)
     {
-        var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.StandAsync));
+        var shardEpochs = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.GetEpochsAsync));
         return new ReplicaViews(
             hosts.Local,
-            [.. keys.Select(Look)],
-            [.. standings.Select(standing => standing.Epoch > 0 && standing.Epoch == standing.Complete)]);
+            [.. keys.Select(Inspect)],
+            [.. shardEpochs.Select(epochs => epochs.Epoch > 0 && epochs.Epoch == epochs.Complete)]);
     }
 
     private static bool Exists(ConvergentState state, DateTimeOffset now) => state.Value is { } value
@@ -46,11 +46,11 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
     private static byte[]? Stored(LastWriterWins value) =>
         value.Version.At == default ? RegisterContent.Of(new Versioned(value.Version.Over, default, value.Value)).Stored : value.Value;
 
-    private ReplicaView? Look(string key)
+    private ReplicaView? Inspect(string key)
     {
         var name = RegisterKeys.NameOf(key);
         var shard = RegisterKeys.ShardOf(key);
-        var (state, since, staleness) = convergent.Shard(shard).Look(key);
+        var (state, since, staleness) = convergent.Shard(shard).Inspect(key);
         if (state == ConvergentState.Empty)
             return null;
         return new ReplicaView(

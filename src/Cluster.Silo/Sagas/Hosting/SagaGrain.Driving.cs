@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sagas.Hosting;
 internal sealed partial class SagaGrain
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     private readonly List<(long Write, TaskCompletionSource<bool> Signal)> _waiting = [];
     private RegisterVersion _version;
@@ -36,8 +36,8 @@ internal sealed partial class SagaGrain
                 case SagaEffect.Withdraw withdraw:
                     _runs.GetValueOrDefault(withdraw.Step)?.Withdraw();
                     break;
-                case SagaEffect.Hurry hurry:
-                    _runs.GetValueOrDefault(hurry.Step)?.Hurry();
+                case SagaEffect.RetryNow hurry:
+                    _runs.GetValueOrDefault(hurry.Step)?.RetryNow();
                     break;
                 case SagaEffect.Deliver deliver:
                     _ = ObserveAsync(DeliverAsync(driver, deliver.Message));
@@ -226,8 +226,8 @@ internal sealed partial class SagaGrain
         var changed = _changed;
         _changed = NewSignal();
         changed.TrySetResult();
-        Note();
+        ReportStatus();
     }
 
-    private static TimeSpan Longer(TimeSpan pause) => pause * 2 < LongestPause ? pause * 2 : LongestPause;
+    private static TimeSpan Longer(TimeSpan pause) => pause * 2 < MaxDelay ? pause * 2 : MaxDelay;
 }

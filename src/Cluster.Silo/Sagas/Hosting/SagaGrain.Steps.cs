@@ -16,7 +16,7 @@ internal sealed partial class SagaGrain
     /// <summary>The room in a saga's record for the type descriptions of its undelivered messages.</summary>
     private const int MaxDescriptionBytes = 4 << 10;
 
-    private const int LongestError = 500;
+    private const int MaxErrorLength = 500;
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<int, StepRun> _runs = [];
@@ -29,11 +29,11 @@ internal sealed partial class SagaGrain
     private async Task RunAsync(SagaDriver driver, int step, bool isCompensation)
     {
         var defined = _definition!.Steps[step];
-        if (driver.Wanted.Steps[step].Signal is { } signal)
+        if (driver.Desired.Steps[step].Signal is { } signal)
             defined = defined.Receiving(signal);
         var mustSucceed = isCompensation || defined.IsPivot || defined.Stage >= _definition.PointOfNoReturn;
         var operation = isCompensation ? SagaOperation.Compensate : defined.Operation;
-        var record = driver.Wanted;
+        var record = driver.Desired;
         var identity = new SagaStepIdentity(Id, defined.Branch, $"{Id}.{record.Incarnation}/{defined.Branch}", operation);
         using var run = new StepRun(
             new RetryStrategyOptions<AttemptResult>
@@ -84,13 +84,13 @@ internal sealed partial class SagaGrain
         CancellationToken cancellationToken)
     {
         var began = services.Time.GetTimestamp();
-        using var activity = services.Telemetry.StartAttempt(driver.Wanted, Id, defined, identity.Operation, run.Attempts);
+        using var activity = services.Telemetry.StartAttempt(driver.Desired, Id, defined, identity.Operation, run.Attempts);
         var (end, failure) = await CallAsync(driver, defined, identity, run, cancellationToken);
         var error = end is null ? null : await PostAsync(() => TryFinish(driver, step, end));
-        var result = await JudgeAsync(driver, step, run, mustSucceed, failure, error);
+        var result = await ClassifyAttemptAsync(driver, step, run, mustSucceed, failure, error);
         activity?.SetStatus(result == AttemptResult.Done ? ActivityStatusCode.Ok : ActivityStatusCode.Error, run.LastError);
         services.Telemetry.Attempted(
-            driver.Wanted.Kind, defined, identity.Operation, result.ToString(), services.Time.GetElapsedTime(began));
+            driver.Desired.Kind, defined, identity.Operation, result.ToString(), services.Time.GetElapsedTime(began));
         if (result != AttemptResult.Done)
             logger.AttemptFailed(failure, Id, run.Attempts, identity.Operation.ToString(), defined.Name, run.LastError!);
         return result;
@@ -104,8 +104,8 @@ internal sealed partial class SagaGrain
         var body = identity.Operation == SagaOperation.Compensate ? defined.CompensateAsync! : defined.RunAsync;
         try
         {
-            var given = driver.Wanted;
-            run.Given(given.LastRun());
+            var given = driver.Desired;
+            run.RecordInput(given.LastRun());
             var (number, token) = (run.Attempts, attempt.Token);
 
             // The code may block before its first await.
@@ -139,7 +139,7 @@ internal sealed partial class SagaGrain
         byte[] data;
         try
         {
-            data = end.Change(driver.Wanted.Data);
+            data = end.Change(driver.Desired.Data);
         }
         catch (Exception e)
         {
@@ -149,7 +149,7 @@ internal sealed partial class SagaGrain
 
         const int MaxBytes = SagaDefinition.MaxStateBytes;
         List<OutboxMessage> messages = [.. end.Messages.Select(message => new OutboxMessage(message.Key, message.Content))];
-        List<byte[]> pending = [.. driver.Wanted.Outbox.Concat(messages).Select(message => message.Content)];
+        List<byte[]> pending = [.. driver.Desired.Outbox.Concat(messages).Select(message => message.Content)];
         var bytes = TypedValue.LengthOf(data) + pending.Sum(content => TypedValue.LengthOf(content));
         if (bytes > MaxBytes)
             return $"The saga's state and messages may have at most {MaxBytes:N0} bytes when they are serialized; these have {bytes:N0}.";
@@ -159,7 +159,7 @@ internal sealed partial class SagaGrain
             messages = messages.ConvertAll(message => message with { Content = message.Content[..TypedValue.LengthOf(message.Content)] });
         }
 
-        var (delta, hasLostChange) = Difference(driver.Wanted, data);
+        var (delta, hasLostChange) = Difference(driver.Desired, data);
         driver.Succeeded(step, _ => data, messages, Now, delta, hasLostChange);
         return null;
     }
@@ -170,7 +170,8 @@ internal sealed partial class SagaGrain
         : Json(record) is { } before && Json(record with { Data = data }) is { } after ? (StateDelta.Between(before, after), false)
         : (null, true);
 
-    private Task<AttemptResult> JudgeAsync(SagaDriver driver, int step, StepRun run, bool mustSucceed, Exception? failure, string? error)
+    private Task<AttemptResult> ClassifyAttemptAsync(
+        SagaDriver driver, int step, StepRun run, bool mustSucceed, Exception? failure, string? error)
     {
         if (failure is null && error is null)
             return Task.FromResult(AttemptResult.Done);
@@ -185,7 +186,8 @@ internal sealed partial class SagaGrain
             {
                 // An operation that must succeed is retried. A refusal ends a pivot only if none of its attempts can have taken effect.
                 if (!isCompensationOrBeyond
-                    && (!mustSucceed || (driver.Wanted.State == SagaState.Running && driver.IsSure(step, run.HadUnknown, run.IsClosed))))
+                    && (!mustSucceed
+                        || (driver.Desired.State == SagaState.Running && driver.IsRefusalConclusive(step, run.HadUnknown, run.IsClosed))))
                     return AttemptResult.Refused;
                 NoteFailure(driver, step, run, text);
                 return AttemptResult.Unknown;
@@ -220,8 +222,8 @@ internal sealed partial class SagaGrain
                 Delay = FirstPause,
                 MaxDelay = TimeSpan.FromSeconds(30),
             },
-            (run, cancellationToken) => driver == _driver && driver.Wanted.Outbox.Contains(message) // it may have been dropped
-                ? HandOverAsync(driver.Wanted, message, cancellationToken)
+            (run, cancellationToken) => driver == _driver && driver.Desired.Outbox.Contains(message) // it may have been dropped
+                ? AttemptDeliveryAsync(driver.Desired, message, cancellationToken)
                 : Task.FromResult(AttemptResult.Withdrawn),
             static () => { },
             services.Time,
@@ -233,7 +235,7 @@ internal sealed partial class SagaGrain
         }
     }
 
-    private async Task<AttemptResult> HandOverAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
+    private async Task<AttemptResult> AttemptDeliveryAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
@@ -274,5 +276,5 @@ internal sealed partial class SagaGrain
         _ => $"{failure.GetType().Name}: {failure.Message}",
     };
 
-    private static string Short(string error) => error.Length <= LongestError ? error : error[..LongestError];
+    private static string Short(string error) => error.Length <= MaxErrorLength ? error : error[..MaxErrorLength];
 }

@@ -20,7 +20,7 @@ internal sealed partial class SagaGrain
 
     /// <summary>The time until which the saga needs no activation, or null if it needs one now.</summary>
     private DateTimeOffset? SleepsUntil =>
-        _driver is { IsIdle: true, IsPaused: false, Wanted.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
+        _driver is { IsIdle: true, IsPaused: false, Desired.DueAt: { } due } && due > Now + WakeAhead ? due - WakeAhead : null;
 
     public Task SignalAsync(SagaSignal signal, CancellationToken cancellationToken) => DecideAsync(
         record =>
@@ -62,7 +62,7 @@ internal sealed partial class SagaGrain
             }
 
             Pump();
-            if ((_driver?.Wanted ?? Known) is not { } record)
+            if ((_driver?.Desired ?? Known) is not { } record)
             {
                 DeactivateIfUnknown();
                 throw new SagaNotFoundException($"The cluster has no saga {Id}.");
@@ -122,18 +122,18 @@ internal sealed partial class SagaGrain
     /// <summary>Sets the timer for at most one tick, so that it follows adjustments of the clock.</summary>
     private void SetAlarm()
     {
-        if (_driver is not { IsPaused: false, Wanted.DueAt: { } due })
+        if (_driver is not { IsPaused: false, Desired.DueAt: { } due })
             return;
         var never = Timeout.InfiniteTimeSpan;
-        _alarm ??= services.Time.CreateTimer(_ => Post(Ring), null, never, never);
+        _alarm ??= services.Time.CreateTimer(_ => Post(OnTimer), null, never, never);
         _alarm.Change(TimeSpan.FromMilliseconds(Math.Clamp(Math.Ceiling((due - Now).TotalMilliseconds), 1, Tick.TotalMilliseconds)), never);
     }
 
-    private void Ring()
+    private void OnTimer()
     {
         if (_driver is null || _stopping.IsCancellationRequested)
             return;
-        if (_driver.Wanted.DueAt <= Now)
+        if (_driver.Desired.DueAt <= Now)
         {
             Pump();
         }

@@ -20,7 +20,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 {
     private const string TerminatedRevision = "terminated";
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
     /// <summary>The status that the index assumes for an unsettled saga until the saga reports another.</summary>
     private static readonly (SagaState State, bool NeedsAttention) AsListed = (SagaState.Running, false);
@@ -114,7 +114,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             throw new ClusterException($"The saga {Id} has no result. {record.Failure}");
         if (known == Revision && !record.IsFinal && wait > TimeSpan.Zero)
         {
-            await Task.WhenAny(_changed.Task, Task.Delay(wait < LongestWait ? wait : LongestWait, services.Time, cancellationToken));
+            await Task.WhenAny(_changed.Task, Task.Delay(wait < MaxWait ? wait : MaxWait, services.Time, cancellationToken));
             cancellationToken.ThrowIfCancellationRequested();
         }
 
@@ -171,7 +171,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
 
         // Report the status again. The shard keeps it only in memory and may have lost it.
         _noted = AsListed;
-        Note();
+        ReportStatus();
         return SleepsUntil;
     }
 
@@ -254,8 +254,8 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         {
             // Another silo may have the saga's code, or this one after a restart. The shard's next check tries again.
             logger.Blocked(Id, _problem!);
-            Note();
-            this.DeactivateSoon(() => _driver?.Wanted.Outbox is not [{ Purpose: MessagePurpose.ReportToParent }]);
+            ReportStatus();
+            this.DeactivateSoon(() => _driver?.Desired.Outbox is not [{ Purpose: MessagePurpose.ReportToParent }]);
             if (record.Outbox.Any(message => message.Purpose == MessagePurpose.ReportToParent))
             {
                 CreateDriver(SagaPlan.Missing, record, isNew: false);
@@ -296,7 +296,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
     private StepTrace? TraceOf(int step) => _runs.GetValueOrDefault(step)?.Trace;
 
     /// <summary>Reports the saga's status to its index shard, for searches.</summary>
-    private void Note()
+    private void ReportStatus()
     {
         if (_stopping.IsCancellationRequested || Known is not { IsSettled: false } record)
             return;

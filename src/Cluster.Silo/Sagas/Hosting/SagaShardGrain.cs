@@ -64,10 +64,10 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
         var forgotten = services.Time.GetUtcNow() - services.KeepFor;
         var found = new List<SagaEntry>();
         foreach (var entry in index.All.Where(
-            entry => filter.Takes(entry.Id, entry.Kind, entry.StartedAt) && !(entry.IsSettled && entry.EndedAt < forgotten)))
+            entry => filter.Matches(entry.Id, entry.Kind, entry.StartedAt) && !(entry.IsSettled && entry.EndedAt < forgotten)))
         {
             var (state, needsAttention) = !entry.IsSettled && _notes.TryGetValue(entry.Id, out var note) ? note : (entry.State, false);
-            if (filter.Takes(state, needsAttention))
+            if (filter.Matches(state, needsAttention))
                 found.Add(entry with { State = state });
         }
 

@@ -21,7 +21,7 @@ internal sealed class StepRun : IDisposable
     private readonly TimeProvider _time;
     private readonly Lock _gate = new();
     private readonly Queue<SagaAttempt> _ended = new();
-    private SagaAttempt? _underWay;
+    private SagaAttempt? _inFlight;
     private int? _input;
     private CancellationTokenSource? _pause;
     private bool _isWaiting;
@@ -68,7 +68,7 @@ internal sealed class StepRun : IDisposable
         get
         {
             lock (_gate)
-                return new StepTrace(Attempts, [.. _ended.Concat(_underWay is null ? [] : [_underWay]).TakeLast(KeptAttempts)], _input);
+                return new StepTrace(Attempts, [.. _ended.Concat(_inFlight is null ? [] : [_inFlight]).TakeLast(KeptAttempts)], _input);
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class StepRun : IDisposable
     }
 
     /// <summary>Ends the current backoff delay, if any, so that the next attempt starts now.</summary>
-    public void Hurry()
+    public void RetryNow()
     {
         lock (_gate)
         {
@@ -113,7 +113,7 @@ internal sealed class StepRun : IDisposable
     public void Withdraw() => _withdrawn.Cancel();
 
     /// <summary>Records the number of the run that produced the current attempt's input state.</summary>
-    public void Given(int input)
+    public void RecordInput(int input)
     {
         lock (_gate)
             _input = input;
@@ -125,9 +125,9 @@ internal sealed class StepRun : IDisposable
         HadUnknown |= isUnknown;
         lock (_gate)
         {
-            if (_underWay is not { } attempt)
+            if (_inFlight is not { } attempt)
                 return;
-            _underWay = null;
+            _inFlight = null;
             _ended.Enqueue(attempt with { EndedAt = _time.GetUtcNow(), Error = error });
             if (_ended.Count > KeptAttempts)
                 _ended.Dequeue();
@@ -141,7 +141,7 @@ internal sealed class StepRun : IDisposable
         lock (_gate)
         {
             (_isWaiting, NextAttemptAt) = (false, null);
-            _underWay = new SagaAttempt(++Attempts, _time.GetUtcNow(), null, null);
+            _inFlight = new SagaAttempt(++Attempts, _time.GetUtcNow(), null, null);
         }
 
         _changed();

@@ -4,7 +4,7 @@ namespace Cluster.Silo.Sagas.Protocol;
 internal interface IAttempts
 {
     /// <summary>Whether this driver is currently attempting the step.</summary>
-    bool IsUnderWay(int step);
+    bool IsInFlight(int step);
 
     /// <summary>Whether this driver or an earlier one may have attempted the step.</summary>
     bool MayHaveBegun(int step);

@@ -16,9 +16,9 @@ internal sealed partial class SagaDriver
         int step, Func<byte[], byte[]> change, IReadOnlyList<OutboxMessage> messages, DateTimeOffset now, StateDelta? delta = null,
         bool hasLostChange = false)
     {
-        if (!_underWay.Remove(step) && !_wanted.Steps[step].AwaitsChild)
+        if (!_inFlight.Remove(step) && !_desired.Steps[step].AwaitsChild)
             return;
-        var next = _wanted.Steps[step].State switch
+        var next = _desired.Steps[step].State switch
         {
             SagaStepState.Running => SagaStepState.Done,
             SagaStepState.Compensating => SagaStepState.Compensated,
@@ -27,12 +27,12 @@ internal sealed partial class SagaDriver
         if (next is null)
             return; // an operator skipped it meanwhile
 
-        _wanted = _wanted.End(
+        _desired = _desired.End(
             step, old => old with { State = next.Value, Error = next == SagaStepState.Done ? null : old.Error, IsStuck = false }, now,
             TraceOf(step, now), delta, hasLostChange) with
         {
-            Data = change(_wanted.Data),
-            Outbox = messages.Count == 0 ? _wanted.Outbox : [.. _wanted.Outbox, .. messages],
+            Data = change(_desired.Data),
+            Outbox = messages.Count == 0 ? _desired.Outbox : [.. _desired.Outbox, .. messages],
         };
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class SagaDriver
     /// step. An earlier attempt by this driver (<paramref name="hadUnknown"/>) or a previous one may have arrived, or may still be in
     /// flight.
     /// </summary>
-    public bool IsSure(int step, bool hadUnknown, bool isClosed) =>
+    public bool IsRefusalConclusive(int step, bool hadUnknown, bool isClosed) =>
         isClosed || !_rules.DoubtsRefusals || !(hadUnknown || _inherited.Contains(step));
 
     /// <summary>
@@ -49,7 +49,7 @@ internal sealed partial class SagaDriver
     /// Those steps must be retried.
     /// </summary>
     public void Refused(int step, string error, bool hadUnknown, bool isClosed, DateTimeOffset now) =>
-        Fail(step, IsSure(step, hadUnknown, isClosed) ? SagaStepState.Refused : SagaStepState.Failed, error, now);
+        Fail(step, IsRefusalConclusive(step, hadUnknown, isClosed) ? SagaStepState.Refused : SagaStepState.Failed, error, now);
 
     /// <summary>Records that the step ran out of attempts or was withdrawn. Its outcome is unknown.</summary>
     public void GaveUp(int step, string error, DateTimeOffset now) => Fail(step, SagaStepState.Failed, error, now);
@@ -65,9 +65,9 @@ internal sealed partial class SagaDriver
     /// <summary>Flags an operation that must succeed but keeps failing, so that operators see it. Retries continue.</summary>
     public void Stuck(int step, string error)
     {
-        if (_wanted.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
-            && !(_wanted.Steps[step] is { IsStuck: true } noted && noted.Error == error))
-            _wanted = _wanted.With(step, old => old with { IsStuck = true, Error = error });
+        if (_desired.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
+            && !(_desired.Steps[step] is { IsStuck: true } noted && noted.Error == error))
+            _desired = _desired.With(step, old => old with { IsStuck = true, Error = error });
     }
 
     /// <summary>
@@ -75,9 +75,9 @@ internal sealed partial class SagaDriver
     /// can still roll back. Otherwise an operator has to decide.
     /// </summary>
     public void ChildFailed(int step, SagaState outcome, string error, DateTimeOffset now) =>
-        _wanted = outcome == SagaState.Compensated && !_plan.MustSucceed(step)
-            ? _wanted.EndWait(step, SagaStepState.Refused, error, now)
-            : _wanted.With(step, old => old with
+        _desired = outcome == SagaState.Compensated && !_plan.MustSucceed(step)
+            ? _desired.EndWait(step, SagaStepState.Refused, error, now)
+            : _desired.With(step, old => old with
             {
                 Child = ChildPhase.Failed,
                 IsStuck = true,
@@ -88,13 +88,13 @@ internal sealed partial class SagaDriver
     public void Delivered(string key)
     {
         _delivering.Remove(key);
-        _wanted = _wanted with { Outbox = [.. _wanted.Outbox.Where(message => message.Key != key)] };
+        _desired = _desired with { Outbox = [.. _desired.Outbox.Where(message => message.Key != key)] };
     }
 
     private void Fail(int step, SagaStepState state, string error, DateTimeOffset now)
     {
-        if (_underWay.Remove(step) && _wanted.Steps[step].State == SagaStepState.Running)
-            _wanted = _wanted.End(step, old => old with { State = state, Error = error }, now, TraceOf(step, now));
+        if (_inFlight.Remove(step) && _desired.Steps[step].State == SagaStepState.Running)
+            _desired = _desired.End(step, old => old with { State = state, Error = error }, now, TraceOf(step, now));
     }
 
     /// <summary>Returns the trace of a step whose last attempt has just ended.</summary>

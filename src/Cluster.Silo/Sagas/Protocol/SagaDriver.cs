@@ -17,13 +17,13 @@ internal sealed partial class SagaDriver : IAttempts
     private readonly List<SagaEffect> _effects = [];
 
     // The steps with an unfinished Run or Compensate effect. The value is true once the effect is withdrawn.
-    private readonly Dictionary<int, bool> _underWay = [];
+    private readonly Dictionary<int, bool> _inFlight = [];
     private readonly HashSet<string> _delivering = new(StringComparer.Ordinal);
 
     // The steps that were running when this driver took over. The outcome of their earlier attempts is unknown.
     private readonly HashSet<int> _inherited = [];
     private readonly HashSet<int> _begun = [];
-    private SagaRecord _wanted;
+    private SagaRecord _desired;
     private SagaRecord? _saving;
     private long _writes;
     private bool _isFenced;
@@ -38,17 +38,17 @@ internal sealed partial class SagaDriver : IAttempts
     /// <param name="traceOf">Returns the attempts of a running step, for the history.</param>
     public SagaDriver(Guid id, SagaPlan plan, SagaRecord record, bool isNew, SagaRules? rules = null, Func<int, StepTrace?>? traceOf = null)
     {
-        (_id, _plan, _rules, _wanted, _traceOf) = (id, plan, rules ?? SagaRules.Standard, record, traceOf);
+        (_id, _plan, _rules, _desired, _traceOf) = (id, plan, rules ?? SagaRules.Standard, record, traceOf);
 
         // An idle saga needs no claim: whatever this driver does next begins with a write.
         Durable = isNew || (_rules.ClaimsFirst && !record.IsIdle) ? null : record;
         _inherited.UnionWith(Enumerable.Range(0, record.Steps.Count)
             .Where(step => record.Steps[step] is { State: SagaStepState.Running, Kind: SagaStepKind.Action }));
         if (!_rules.KeepsDueTimes)
-            _wanted = record with { Steps = [.. record.Steps.Select(step => step.IsAsleep ? step with { DueAt = null } : step)] };
+            _desired = record with { Steps = [.. record.Steps.Select(step => step.IsAsleep ? step with { DueAt = null } : step)] };
         if (!IsPaused && !record.IsFinal)
         {
-            _wanted = SagaBuilds.Adopt(plan, _wanted);
+            _desired = SagaBuilds.Adopt(plan, _desired);
         }
 
         _isSettled = !isNew && record.IsSettled;
@@ -58,7 +58,7 @@ internal sealed partial class SagaDriver : IAttempts
     public SagaRecord? Durable { get; private set; }
 
     /// <summary>The desired record, including changes that are not yet durable.</summary>
-    public SagaRecord Wanted => _wanted;
+    public SagaRecord Desired => _desired;
 
     /// <summary>The number of the write that covers all changes so far.</summary>
     public long NextWrite => NeedsSaving ? _writes + 1 : _writes;
@@ -70,29 +70,29 @@ internal sealed partial class SagaDriver : IAttempts
     public bool IsFenced => _isFenced;
 
     /// <summary>Whether the saga is durably waiting, so that this driver can be dropped and another created later.</summary>
-    public bool IsIdle => _saving is null && _underWay.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
+    public bool IsIdle => _saving is null && _inFlight.Count == 0 && Durable is { IsIdle: true } && !NeedsSaving;
 
     /// <summary>The driver has no plan. It stores signals and terminations and reports to the parent, but runs no step.</summary>
     public bool IsPaused => _plan.Steps.Count == 0;
 
-    private bool NeedsSaving => (_saving ?? Durable) is not { } written || !SameButStamp(written, _wanted);
+    private bool NeedsSaving => (_saving ?? Durable) is not { } written || !EqualsIgnoringStamp(written, _desired);
 
     /// <summary>Advances the saga and returns the effects to execute.</summary>
     public IReadOnlyList<SagaEffect> Advance(DateTimeOffset now)
     {
         if (_isFenced || _isSettled)
             return [];
-        _wanted = SagaChildren.Advance(IsPaused ? _wanted : SagaCourse.Advance(_plan, _wanted, this, now, _rules), _rules);
-        if (_wanted.State == SagaState.Compensating)
+        _desired = SagaChildren.Advance(IsPaused ? _desired : SagaTransitions.Advance(_plan, _desired, this, now, _rules), _rules);
+        if (_desired.State == SagaState.Compensating)
             WithdrawForward();
         if (_saving is null && NeedsSaving)
         {
-            _saving = _wanted = _wanted.Fitted() with { Stamp = new WriteStamp(_id, ++_writes) };
+            _saving = _desired = _desired.Fitted() with { Stamp = new WriteStamp(_id, ++_writes) };
             _effects.Add(new SagaEffect.Save(_saving));
         }
 
         Begin();
-        if (_saving is null && Durable is { IsSettled: true } && !NeedsSaving && _underWay.Count == 0)
+        if (_saving is null && Durable is { IsSettled: true } && !NeedsSaving && _inFlight.Count == 0)
         {
             _isSettled = true;
             _effects.Add(new SagaEffect.Settle());
@@ -114,50 +114,50 @@ internal sealed partial class SagaDriver : IAttempts
     /// <summary>Records that the pending write failed because another driver has written.</summary>
     public void Fenced() => _isFenced = true;
 
-    bool IAttempts.IsUnderWay(int step) => _underWay.ContainsKey(step);
+    bool IAttempts.IsInFlight(int step) => _inFlight.ContainsKey(step);
 
     bool IAttempts.MayHaveBegun(int step) => _begun.Contains(step) || _inherited.Contains(step);
 
     /// <summary>Emits the attempts and deliveries that the durable record allows and that are not already running.</summary>
     private void Begin()
     {
-        if ((_rules.RunsDurableStepsOnly ? Durable : _wanted) is not { } allowed)
+        if ((_rules.RunsDurableStepsOnly ? Durable : _desired) is not { } allowed)
             return;
-        for (var step = 0; step < _wanted.Steps.Count; step++)
+        for (var step = 0; step < _desired.Steps.Count; step++)
         {
-            var state = _wanted.Steps[step].State;
-            if (IsPaused || _underWay.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
+            var state = _desired.Steps[step].State;
+            if (IsPaused || _inFlight.ContainsKey(step) || allowed.Steps[step].State != state || allowed.Steps[step].IsAsleep)
                 continue;
-            if (state == SagaStepState.Running && _wanted.State == SagaState.Running)
+            if (state == SagaStepState.Running && _desired.State == SagaState.Running)
             {
-                _underWay.Add(step, false);
+                _inFlight.Add(step, false);
                 _begun.Add(step);
                 _effects.Add(new SagaEffect.Run(step, _inherited.Contains(step)));
             }
             else if (state == SagaStepState.Compensating)
             {
-                _underWay.Add(step, false);
+                _inFlight.Add(step, false);
                 _effects.Add(new SagaEffect.Compensate(step));
             }
         }
 
         var deliverable = allowed.Outbox.Where(message => !IsPaused || message.Purpose == MessagePurpose.ReportToParent);
-        foreach (var message in deliverable.Where(message => _wanted.Outbox.Contains(message) && _delivering.Add(message.Key)))
+        foreach (var message in deliverable.Where(message => _desired.Outbox.Contains(message) && _delivering.Add(message.Key)))
             _effects.Add(new SagaEffect.Deliver(message));
     }
 
     private void WithdrawForward()
     {
-        foreach (var step in _underWay.Where(attempt => !attempt.Value && _wanted.Steps[attempt.Key].State == SagaStepState.Running)
+        foreach (var step in _inFlight.Where(attempt => !attempt.Value && _desired.Steps[attempt.Key].State == SagaStepState.Running)
             .Select(attempt => attempt.Key).ToArray())
             Withdraw(step);
     }
 
     private void Withdraw(int step)
     {
-        _underWay[step] = true;
+        _inFlight[step] = true;
         _effects.Add(new SagaEffect.Withdraw(step));
     }
 
-    private static bool SameButStamp(SagaRecord one, SagaRecord other) => one == other with { Stamp = one.Stamp };
+    private static bool EqualsIgnoringStamp(SagaRecord one, SagaRecord other) => one == other with { Stamp = one.Stamp };
 }

@@ -25,7 +25,7 @@ internal abstract record SagaEffect
     public sealed record Withdraw(int Step) : SagaEffect;
 
     /// <summary>Skip the delay before the next attempt.</summary>
-    public sealed record Hurry(int Step) : SagaEffect;
+    public sealed record RetryNow(int Step) : SagaEffect;
 
     /// <summary>Deliver a message, retrying until it is accepted. Then call <see cref="SagaDriver.Delivered"/>.</summary>
     public sealed record Deliver(OutboxMessage Message) : SagaEffect;

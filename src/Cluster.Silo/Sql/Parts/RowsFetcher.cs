@@ -7,7 +7,7 @@ namespace Cluster.Silo.Sql.Parts;
 /// <summary>Fetches stored rows from the silos that hold them, for a local query worker.</summary>
 internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
 {
-    private const int AtOnce = 4;
+    private const int MaxConcurrentFetches = 4;
 
     private int _files;
     private long _bytes;
@@ -47,7 +47,7 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
         // Shuffle, so that the silos do not all fetch from the same few sources concurrently.
         await Parallel.ForEachAsync(
             files.Shuffle(),
-            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentFetches, CancellationToken = cancellationToken },
             async (file, stop) => await FetchAsync(file.Part, file.File, file.Path, stop).ConfigureAwait(false)).ConfigureAwait(false);
         return [.. files.Select(file => new RowsFile(file.Part.Table, file.Path))];
     }

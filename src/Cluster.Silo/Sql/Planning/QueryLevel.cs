@@ -133,9 +133,9 @@ internal sealed class QueryLevel
     private static long? Bound(JsonNode? condition, Func<JsonObject, bool> isRank) => condition?.Type() switch
     {
         "CONJUNCTION_AND" => condition.Items("children").Min(part => Bound(part, isRank)),
-        "COMPARE_EQUAL" or "COMPARE_LESSTHANOREQUALTO" when isRank(condition["left"]!.AsObject()) => condition["right"]!.WholeNumber(),
-        "COMPARE_LESSTHAN" when isRank(condition["left"]!.AsObject()) => condition["right"]!.WholeNumber() - 1,
-        "COMPARE_BETWEEN" when isRank(condition["input"]!.AsObject()) => condition["upper"]!.WholeNumber(),
+        "COMPARE_EQUAL" or "COMPARE_LESSTHANOREQUALTO" when isRank(condition["left"]!.AsObject()) => condition["right"]!.IntegerValue(),
+        "COMPARE_LESSTHAN" when isRank(condition["left"]!.AsObject()) => condition["right"]!.IntegerValue() - 1,
+        "COMPARE_BETWEEN" when isRank(condition["input"]!.AsObject()) => condition["upper"]!.IntegerValue(),
         _ => null,
     };
 

@@ -144,7 +144,7 @@ internal sealed class AggregateSteps
     /// <summary>Resolves GROUP BY 1 or GROUP BY alias. A table column takes precedence over an alias.</summary>
     private JsonObject Resolve(JsonObject group)
     {
-        if (group.WholeNumber() is { } position)
+        if (group.IntegerValue() is { } position)
         {
             return _names.Items[(int)position - 1];
         }
@@ -212,7 +212,7 @@ internal sealed class AggregateSteps
 
     private JsonObject SortedBy(JsonObject by)
     {
-        if (by.Class() == "STAR" || by.WholeNumber() is not null)
+        if (by.Class() == "STAR" || by.IntegerValue() is not null)
         {
             return by.DeepClone().AsObject();
         }

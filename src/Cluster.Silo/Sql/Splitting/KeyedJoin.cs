@@ -8,7 +8,7 @@ namespace Cluster.Silo.Sql.Splitting;
 /// </summary>
 internal sealed class KeyedJoin
 {
-    private static readonly HashSet<string> WholeNumbers =
+    private static readonly HashSet<string> IntegerTypes =
         ["TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT", "UTINYINT", "USMALLINT", "UINTEGER", "UBIGINT"];
 
     private readonly IReadOnlyList<JoinSide> _sides;
@@ -52,8 +52,8 @@ internal sealed class KeyedJoin
                     columns.Side(table, second, type, own.Find(other => other.Node == common).Keeps));
 
                 // Unless partitioning is required, each silo can just read a much smaller table whole.
-                var isLarge = RowsOf(table) is { } rows && RowsOf(largest) is { } most
-                    ? rows * sharing.Silos >= most
+                var isLarge = RowsOf(table) is { } rows && RowsOf(largest) is { } largestRows
+                    ? rows * sharing.Silos >= largestRows
                     : table.Files.Bytes * sharing.Silos >= largest.Files.Bytes;
                 var pays = sharing.ExchangesAll || table.Files.IsText ? isNeeded || isLarge : isLarge && join.IsCheap(columns, sharing);
                 return pays ? join : null;
@@ -117,7 +117,7 @@ internal sealed class KeyedJoin
 
     /// <summary>Returns a type in which equal values of two columns have the same hash, or null if none is guaranteed.</summary>
     private static string? CommonType(string first, string second) =>
-        first == second ? first : WholeNumbers.Contains(first) && WholeNumbers.Contains(second) ? "HUGEINT" : null;
+        first == second ? first : IntegerTypes.Contains(first) && IntegerTypes.Contains(second) ? "HUGEINT" : null;
 }
 
 /// <summary>A table that is divided by a key.</summary>

@@ -58,7 +58,7 @@ internal sealed class NestedQuery
             }
         }
 
-        return found.Where(nested => nested.IsMost(largest!.Files.Bytes));
+        return found.Where(nested => nested.IsDominant(largest!.Files.Bytes));
     }
 
     /// <summary>Returns the whole query with this nested query replaced.</summary>
@@ -80,7 +80,7 @@ internal sealed class NestedQuery
         return copy;
     }
 
-    private bool IsMost(long bytes)
+    private bool IsDominant(long bytes)
     {
         var inside = _node.Nodes().ToHashSet();
         return _root.Nodes().Where(node => !inside.Contains(node)).Select(PartitionedTable.At)

@@ -109,7 +109,7 @@ internal sealed class RowSteps
             // ORDER BY ALL
             column = by.DeepClone().AsObject();
         }
-        else if (by.WholeNumber() is { } position)
+        else if (by.IntegerValue() is { } position)
         {
             column = Tree.Column(Column((int)position - 1));
         }

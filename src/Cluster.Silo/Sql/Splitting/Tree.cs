@@ -23,7 +23,7 @@ internal static class Tree
         node.Class() == "COLUMN_REF" && node["column_names"] is JsonArray { Count: 1 } names ? (string?)names[0] : null;
 
     /// <summary>The value of an integer literal; null for any other node.</summary>
-    public static long? WholeNumber(this JsonNode node) =>
+    public static long? IntegerValue(this JsonNode node) =>
         node.Class() == "CONSTANT" && node["value"] is JsonObject value && value["type"].Text("id") is "INTEGER" or "BIGINT"
             && node["value"]!["value"] is JsonValue number && number.TryGetValue<long>(out var whole)
             ? whole

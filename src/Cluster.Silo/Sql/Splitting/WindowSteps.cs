@@ -123,7 +123,7 @@ internal sealed class WindowSteps
 
     private JsonObject SortedBy(JsonObject by, List<JsonObject> items)
     {
-        if (by.Class() == "STAR" || by.WholeNumber() is not null)
+        if (by.Class() == "STAR" || by.IntegerValue() is not null)
         {
             return by.DeepClone().AsObject();
         }

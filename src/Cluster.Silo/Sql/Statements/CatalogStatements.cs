@@ -13,7 +13,7 @@ namespace Cluster.Silo.Sql.Statements;
 internal sealed class CatalogStatements(
     TableCatalog catalog, QueryRunner queries, QueryWorkers workers, FileStores stores, WriteRules rules, TimeProvider time)
 {
-    private const int Looks = 40;
+    private const int MaxAttempts = 40;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
@@ -31,7 +31,7 @@ internal sealed class CatalogStatements(
             // The statement that won the race for the first commit adds the name to the catalog shortly afterward.
             for (var look = 1; !await IsKeptAsync().ConfigureAwait(false); look++)
             {
-                if (!attempt.IsPermitted || look == Looks)
+                if (!attempt.IsPermitted || look == MaxAttempts)
                 {
                     throw;
                 }

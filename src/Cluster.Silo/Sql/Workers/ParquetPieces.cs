@@ -13,7 +13,7 @@ internal static class ParquetPieces
     private const int MaxFooterBytes = 16 << 20;
 
     /// <summary>The minimum average chunk size that justifies separate requests.</summary>
-    private const int LeastChunkBytes = 32 << 10;
+    private const int MinChunkBytes = 32 << 10;
 
     /// <summary>Returns adjoining pieces in file order; none if the file should be fetched whole.</summary>
     public static async Task<FilePiece[]> FindAsync(FileStore store, StoredFile file, CancellationToken cancellationToken)
@@ -60,7 +60,7 @@ internal static class ParquetPieces
         var stated = chunks.SelectMany(chunk => Stated(chunk, end)).OrderBy(piece => piece.Start).ToList();
         var pieces = stated.Select((piece, i) => piece with { End = i + 1 < stated.Count ? stated[i + 1].Start : end }).ToArray();
         var areApart = stated.Zip(pieces).All(pair => pair.First.Start > 0 && pair.First.End <= pair.Second.End);
-        return areApart && footer / LeastChunkBytes >= chunks.Length ? pieces : [];
+        return areApart && footer / MinChunkBytes >= chunks.Length ? pieces : [];
     }
 
     private static IEnumerable<FilePiece> Stated(ColumnChunk chunk, long end)

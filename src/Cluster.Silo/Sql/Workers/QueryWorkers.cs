@@ -18,7 +18,7 @@ internal sealed class QueryWorkers(
     /// <summary>Orleans sends messages of up to 100 MB.</summary>
     private const int MaxInOneMessage = 64 << 20;
 
-    private static readonly TimeSpan LongestIdle = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ClusterSqlOptions _options = options.Value;
     private readonly SemaphoreSlim _places = new(options.Value.Queries);
@@ -182,7 +182,7 @@ internal sealed class QueryWorkers(
 
     private async Task EndWhenIdleAsync(QueryWorker worker, int queries)
     {
-        await Task.Delay(LongestIdle, time).ConfigureAwait(false);
+        await Task.Delay(IdleTimeout, time).ConfigureAwait(false);
         lock (_idle)
         {
             if (worker.Queries == queries && !(_options.KeepWorker && _idle.Count == 1) && _idle.Remove(worker))

@@ -3,10 +3,10 @@ using Cluster.Sql.Protocol;
 namespace Cluster.Silo.Sql.Workers;
 
 /// <summary>Collects <see cref="ScriptStep"/>s and the files that they read.</summary>
-/// <param name="mostBytes">The maximum number of bytes that its steps may write.</param>
-internal sealed class SqlScript(long mostBytes)
+/// <param name="maxBytes">The maximum number of bytes that its steps may write.</param>
+internal sealed class SqlScript(long maxBytes)
 {
-    public long MaxBytes { get; } = mostBytes;
+    public long MaxBytes { get; } = maxBytes;
 
     public Dictionary<string, ReadOnlyMemory<byte>> Inputs { get; } = [];
 

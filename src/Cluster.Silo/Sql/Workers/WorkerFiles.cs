@@ -12,7 +12,7 @@ namespace Cluster.Silo.Sql.Workers;
 /// </summary>
 internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposable
 {
-    private const int AtOnce = 8;
+    private const int MaxConcurrentFetches = 8;
 
     private readonly ConcurrentDictionary<string, CachedFile> _pinned = [];
 
@@ -49,7 +49,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
 
         try
         {
-            var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
+            var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentFetches, CancellationToken = cancellationToken };
             await Parallel.ForEachAsync(paths, options, (path, stop) => LinkAsync(path, inputs.Files[path], without, stop))
                 .ConfigureAwait(false);
             return new WorkerFrame(WorkerFrameKind.Fetch, []);

@@ -20,8 +20,8 @@ internal sealed partial class WriteAheadLog
         AppendAsync(stream, payload.Span, canWait: false, cancellationToken);
 
     /// <summary>
-    /// Appends a record without triggering a sync. It is written with the next urgent record, when <see cref="Hurry(Task)"/> is called, or
-    /// after a second.
+    /// Appends a record without triggering a sync. It is written with the next urgent record, when <see cref="RequestFlush(Task)"/> is
+    /// called, or after a second.
     /// </summary>
     /// <inheritdoc cref="AppendAsync(byte, ReadOnlyMemory{byte}, CancellationToken)"/>
     public Task<long> AppendLaterAsync(byte stream, ReadOnlySpan<byte> payload, CancellationToken cancellationToken = default) =>
@@ -29,13 +29,13 @@ internal sealed partial class WriteAheadLog
 
     /// <summary>Flushes a deferred append as soon as possible. Call this after a series of appends, so that they share one sync.</summary>
     /// <param name="durable">The task of the append.</param>
-    public void Hurry(Task durable)
+    public void RequestFlush(Task durable)
     {
         lock (_gate)
         {
             // Any other append is already being written, or is queued and urgent.
             if (_filling.Durable.Task == durable)
-                Hurry();
+                RequestFlush();
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed partial class WriteAheadLog
     /// block that thread, and must still await the append for its outcome.
     /// </summary>
     /// <param name="durable">The task of the append.</param>
-    public Task HurryAsync(Task durable)
+    public Task RequestFlushAsync(Task durable)
     {
         lock (_gate)
         {
@@ -52,7 +52,7 @@ internal sealed partial class WriteAheadLog
                 return Task.CompletedTask;
             var waiter = new TaskCompletionSource();
             (_filling.Waiters ??= []).Add(waiter);
-            Hurry();
+            RequestFlush();
             return waiter.Task;
         }
     }
@@ -71,7 +71,7 @@ internal sealed partial class WriteAheadLog
             if (cancellationToken.IsCancellationRequested)
                 return Task.FromCanceled<long>(cancellationToken);
             _waiting.Enqueue(waiting = new WaitingAppend(stream, payload.ToArray()));
-            Hurry();
+            RequestFlush();
         }
 
         return AppendWhenAdmittedAsync(waiting, cancellationToken);
@@ -115,13 +115,13 @@ internal sealed partial class WriteAheadLog
         _newest = durable;
         _pendingBytes += size;
         if (!canWait)
-            Hurry();
+            RequestFlush();
         else if (_isAsleep)
             Monitor.Pulse(_gate);
         return true;
     }
 
-    private void Hurry()
+    private void RequestFlush()
     {
         if (_filling.IsUrgent)
             return;

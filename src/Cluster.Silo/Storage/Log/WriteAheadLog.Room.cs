@@ -2,7 +2,7 @@ namespace Cluster.Silo.Storage.Log;
 
 internal sealed partial class WriteAheadLog
 {
-    private static readonly TimeSpan LooksForRoomEvery = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan DiskFullRetryInterval = TimeSpan.FromMilliseconds(250);
 
     // Only the flushing thread uses these, except that other threads read _full.
     private LogBatch? _kept;
@@ -35,7 +35,7 @@ internal sealed partial class WriteAheadLog
     private LogBatch TakeKept(LogBatch kept, bool wait)
     {
         if (wait && !_stopping)
-            Monitor.Wait(_gate, LooksForRoomEvery);
+            Monitor.Wait(_gate, DiskFullRetryInterval);
         _kept = null;
         return kept;
     }

@@ -6,7 +6,7 @@ namespace Cluster.Silo.Stores.Results;
 /// <summary>Buffers bytes and passes them to <c>take</c> in large chunks. Not thread-safe.</summary>
 internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
 {
-    private const int LongestNumber = 20;
+    private const int MaxNumberLength = 20;
     private readonly byte[] _buffer = new byte[256 * 1024];
     private int _used;
 
@@ -46,7 +46,7 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
             return;
         }
 
-        if (_buffer.Length - _used < LongestNumber)
+        if (_buffer.Length - _used < MaxNumberLength)
         {
             Flush();
         }

@@ -17,7 +17,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
 {
     private const string StateName = "stream";
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private readonly JsonRow _row = new(storage, StateName, stream);
     private (string? Json, string? ETag) _state;
 
@@ -35,7 +35,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
     {
         var wanted = JsonSerializer.Serialize(next);
         var hasFailed = false;
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try
             {

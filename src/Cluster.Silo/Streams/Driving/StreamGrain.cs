@@ -20,7 +20,7 @@ internal sealed class StreamGrain(
     StreamServices services, BuildStore builds, SourceCleanup cleanup, TableOutputCheck tables, IClusterMembershipService membership)
     : Grain, IStreamGrain, IDisposable
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
     private readonly CancellationTokenSource _stopping = new();
     private readonly SemaphoreSlim _changing = new(1);
     private StreamStorage _storage = null!;
@@ -316,7 +316,7 @@ internal sealed class StreamGrain(
     /// <summary>
     /// Starts before the call queues for its turn. A client repeats a slow call every second, so the waits would otherwise add up.
     /// </summary>
-    private Task StartStopTimeout() => Task.Delay(LongestWait, services.Time);
+    private Task StartStopTimeout() => Task.Delay(MaxWait, services.Time);
 
     /// <summary>Asks the driver to stop, and waits until the timeout. Aborts a driver that is stuck.</summary>
     private async Task TryStopAsync(Task timeout)

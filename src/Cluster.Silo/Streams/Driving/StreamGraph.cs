@@ -122,7 +122,7 @@ internal sealed class StreamGraph
     private IEnumerable<Node> OriginsOf(Node node) => node switch
     {
         IEventNode or IGatheringNode => [node],
-        IWindowNode { Settings.IsLate: true } when _code.JudgeOf(node) is { } judge => [(Node)_code.NodeOf(judge)],
+        IWindowNode { Settings.IsLate: true } when _code.LatenessTaskOf(node) is { } judge => [(Node)_code.NodeOf(judge)],
         _ => node.Parts.Inputs.SelectMany(OriginsOf),
     };
 

@@ -16,7 +16,7 @@ internal sealed class StreamSilos(
     private static readonly TimeSpan EpochInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private readonly StreamPlan _plan = stream.Plan with { StartedAt = stream.StartedAt };
     private readonly StreamDocuments _documents = services.Documents(stream.Plan.Name, stopping);
     private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -213,7 +213,7 @@ internal sealed class StreamSilos(
     /// <summary>Retries an operation until it succeeds, for example while a database is down. The status shows the error.</summary>
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
-        for (var pause = Pause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = Pause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try
             {

@@ -12,8 +12,8 @@ internal sealed class HostedStream : IAsyncDisposable
     /// <summary>The maximum number of messages per edge in one call.</summary>
     private const int MessageLimit = 4;
 
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(500);
     private readonly StreamServices _services;
     private readonly StreamCode _code;
@@ -120,18 +120,18 @@ internal sealed class HostedStream : IAsyncDisposable
 
     private async Task ReadAsync()
     {
-        var (pause, next) = (ShortestPause, 0);
+        var (pause, next) = (MinDelay, 0);
         var failures = new Dictionary<int, (string Message, long At)>();
         while (!_stopping.IsCancellationRequested)
         {
             var changed = _changed.Task;
             if (!_member.HasRoom)
             {
-                await Task.WhenAny(changed, Task.Delay(LongestPause, _services.Time, _stopping.Token));
+                await Task.WhenAny(changed, Task.Delay(MaxDelay, _services.Time, _stopping.Token));
                 continue;
             }
 
-            var most = 0;
+            var max = 0;
             for (var (turn, parts) = (0, _member.PartCount); turn < parts && _member.HasRoom; turn++)
             {
                 // Rotate through the parts, even if every read triggers back-pressure.
@@ -144,7 +144,7 @@ internal sealed class HostedStream : IAsyncDisposable
 
                 try
                 {
-                    most = Math.Max(most, await _member.ReadAsync(part, ReadLimit, _stopping.Token));
+                    max = Math.Max(max, await _member.ReadAsync(part, ReadLimit, _stopping.Token));
                 }
                 catch (Exception e) when (!_stopping.IsCancellationRequested)
                 {
@@ -159,15 +159,15 @@ internal sealed class HostedStream : IAsyncDisposable
             }
 
             // While there is a backlog, keep buffering so that more pairs are folded before they are sent.
-            if (most < ReadLimit || !_member.HasRoom)
+            if (max < ReadLimit || !_member.HasRoom)
             {
                 _member.Flush();
                 Changed();
             }
 
-            if (most > 0)
+            if (max > 0)
             {
-                pause = ShortestPause;
+                pause = MinDelay;
 
                 // Otherwise a source that always completes synchronously would never release this pool thread.
                 await Task.Yield();
@@ -175,7 +175,7 @@ internal sealed class HostedStream : IAsyncDisposable
             }
 
             await Task.WhenAny([Task.Delay(pause, _services.Time, _stopping.Token), .. _member.Arrivals()]);
-            pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+            pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay;
         }
     }
 
@@ -197,14 +197,14 @@ internal sealed class HostedStream : IAsyncDisposable
             var messages = share is null ? [] : _member.MessagesTo(to, MessageLimit);
             if (share is null || messages.Count == 0 || messages[0].Run != share.Run)
             {
-                await Task.WhenAny(changed, Task.Delay(LongestPause, _services.Time, _stopping.Token));
+                await Task.WhenAny(changed, Task.Delay(MaxDelay, _services.Time, _stopping.Token));
                 continue;
             }
 
             try
             {
                 var next = await host.DeliverAsync(Plan.Name, messages);
-                _member.Taken(share.Run, to, next);
+                _member.Acknowledge(share.Run, to, next);
                 if (next.Count > 0 && messages.Any(message => next.GetValueOrDefault(message.Edge) > message.Number))
                 {
                     Changed();
@@ -217,7 +217,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 _services.Logger.SiloDoesNotAnswer(e, Plan.Name, silo);
             }
 
-            await Task.Delay(ShortestPause, _services.Time, _stopping.Token);
+            await Task.Delay(MinDelay, _services.Time, _stopping.Token);
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
 
     private static readonly GrainType Type = GrainType.Create("streamdocument");
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
     public Task WriteAsync(string name, byte[] content) => WriteAsync(name, new StoredContent { Content = content });
 
@@ -119,7 +119,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
 
     private async Task<T> RepeatAsync<T>(Func<Task<T>> act)
     {
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = FirstPause; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try
             {

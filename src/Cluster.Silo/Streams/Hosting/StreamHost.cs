@@ -8,7 +8,7 @@ namespace Cluster.Silo.Streams.Hosting;
 internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, StreamServices services)
     : GrainService(id, silo, loggers), IStreamHost
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
     private readonly Dictionary<string, HostedStream> _streams = [];
 
     public override async Task Stop()
@@ -98,7 +98,7 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
     /// <summary>Responds before the caller times out. The caller then polls again and waits for the same work.</summary>
     private async Task<HostAnswer> WaitAsync<T>(Task<T> work, Func<T, HostAnswer> answer)
     {
-        await Task.WhenAny(work, Task.Delay(LongestWait, services.Time));
+        await Task.WhenAny(work, Task.Delay(MaxWait, services.Time));
         return work.IsCompleted ? answer(await work) : new HostAnswer(false);
     }
 }

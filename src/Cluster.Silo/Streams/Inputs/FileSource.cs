@@ -21,7 +21,7 @@ internal abstract class FileSource<T>(
     string path, string? encoding, LineFormat<T> format, ClusterDataOptions options, ILogger logger, TimeProvider? time, FileGuard? guard)
     : IStreamSource<T>, IFileSource
 {
-    private readonly FoundFiles _files = new(path, encoding, format.IsTitle, time ?? TimeProvider.System, logger, guard)
+    private readonly FoundFiles _files = new(path, encoding, format.IsHeader, time ?? TimeProvider.System, logger, guard)
     {
         IsTable = format.IsTable,
         Workbooks = format.Workbooks,
@@ -49,7 +49,8 @@ internal abstract class FileSource<T>(
             progress => new TrackedFile<T>(progress, part, _files, format, options.MaxLineBytes, time ?? TimeProvider.System));
 
         // The silo that found a new part may have listed the files later than this one.
-        reader.Look(refresh: position is null && !_files.Find(refresh: false, cancellationToken).Contains(part), cancellationToken);
+        reader.UpdateTrackedFiles(
+            refresh: position is null && !_files.Find(refresh: false, cancellationToken).Contains(part), cancellationToken);
         return ValueTask.FromResult<IStreamReader<T>>(reader);
     }
 }

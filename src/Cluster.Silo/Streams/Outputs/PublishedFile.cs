@@ -55,7 +55,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         var marks = Marks();
         if (marks.Find(IsOthers) is { } other)
         {
-            throw Taken(other);
+            throw OwnedByOtherOutput(other);
         }
 
         if (marks.Count == 0)
@@ -72,7 +72,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             {
                 File.Delete(PathOf(_mark!));
                 _mark = null;
-                throw Taken(rival);
+                throw OwnedByOtherOutput(rival);
             }
 
             return 0;
@@ -98,7 +98,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             int done;
             do
             {
-                done = WasEmptied(file) ? BeginAnew(file, epoch, text, starts) : ItemsRotated(epoch);
+                done = WasEmptied(file) ? ContinueAfterRotation(file, epoch, text, starts) : ItemsRotated(epoch);
                 rest = Rest(text, starts, done);
                 Complete(file, _mark!.Length, rest);
             }
@@ -130,7 +130,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     }
 
     /// <summary>Moves the mark to the file that follows a rotated one. Returns how many of the epoch's items rotated files have.</summary>
-    private int BeginAnew(SafeFileHandle file, long epoch, ReadOnlySpan<byte> text, int[] starts)
+    private int ContinueAfterRotation(SafeFileHandle file, long epoch, ReadOnlySpan<byte> text, int[] starts)
     {
         var before = ItemsRotated(epoch);
         var rest = Rest(text, starts, before);
@@ -268,7 +268,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
     private bool IsOthers(Mark mark) => mark.Output != output.ToString();
 
-    private ResultException Taken(Mark other) => new(
+    private ResultException OwnedByOtherOutput(Mark other) => new(
         $"The output {path} belongs to the stream output {other.Output}. Name another file. "
         + $"If that stream is permanently gone, delete {PathOf(other)} and move the file away.");
 

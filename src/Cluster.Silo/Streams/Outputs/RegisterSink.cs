@@ -8,7 +8,7 @@ namespace Cluster.Silo.Streams.Outputs;
 internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput output, ClusterClient cluster)
     : IKeyedSink<KeyValuePair<string, T>>
 {
-    private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
+    private static readonly TransactionOptions LongTimeout = new() { Timeout = TimeSpan.FromMinutes(1) };
     private readonly Register<long> _published = cluster.Registers.Get<long>($"streams/{output}/published");
 
     public async ValueTask<long> LastPublishedAsync(CancellationToken cancellationToken) =>
@@ -57,7 +57,7 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
 
                 transaction.Write(_published, epoch);
             },
-            Patient,
+            LongTimeout,
             cancellationToken);
     }
 

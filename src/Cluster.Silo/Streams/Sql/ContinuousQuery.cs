@@ -328,9 +328,9 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     }
 
     /// <summary>Begins a script with the joined tables that some queries name.</summary>
-    private SqlScript Script(long mostBytes, string queries)
+    private SqlScript Script(long maxBytes, string queries)
     {
-        var script = new SqlScript(mostBytes);
+        var script = new SqlScript(maxBytes);
         foreach (var table in plan.Tables.Where(table => queries.Contains(table.Name, StringComparison.Ordinal)))
         {
             script.Files(table.Name, [script.Input(table.Rows)]);

@@ -5,8 +5,8 @@ namespace Cluster.Silo.Streams.Sql;
 /// <summary>Keeps the rows of a SQL stream that no longer change, for its view.</summary>
 /// <param name="settings">The stream.</param>
 /// <param name="hasSink">Whether a sink has the rows, too.</param>
-/// <param name="mostBytes">The maximum size of the view.</param>
-internal sealed class KeptRows(SqlSettings settings, bool hasSink, int mostBytes = 64 << 20)
+/// <param name="maxBytes">The maximum size of the view.</param>
+internal sealed class KeptRows(SqlSettings settings, bool hasSink, int maxBytes = 64 << 20)
 {
     /// <summary>The number of steps per retention period. Rows expire in steps so that many epochs can share a segment.</summary>
     private const int Steps = 16;
@@ -28,7 +28,7 @@ internal sealed class KeptRows(SqlSettings settings, bool hasSink, int mostBytes
             return kept;
         }
 
-        if (kept.Sum(segment => (long)segment.Bytes.Length) + lines.Length > mostBytes)
+        if (kept.Sum(segment => (long)segment.Bytes.Length) + lines.Length > maxBytes)
         {
             return hasSink || settings.Keep is not null ? [new SqlSegment(SegmentKind.Dropped, [], Time: end)] : throw TooMany();
         }
@@ -52,7 +52,7 @@ internal sealed class KeptRows(SqlSettings settings, bool hasSink, int mostBytes
         ? now - (now % step) + step + keep
         : long.MaxValue;
 
-    private ClusterException TooMany() => new($"The view {settings.Stream} would have more than {mostBytes >> 20} MiB of rows. "
+    private ClusterException TooMany() => new($"The view {settings.Stream} would have more than {maxBytes >> 20} MiB of rows. "
         + (hasSink ? "Read the stream's sink, which has all of them" : "Write them to a sink with INTO")
         + ", or create the stream with a shorter KEEP.");
 }

@@ -29,7 +29,7 @@ internal sealed partial class SqlPartInput(
     private IStreamReader<SqlEvent>? _reader;
     private ReadEnd? _end;
     private int _count;
-    private long? _restsSince;
+    private long? _idleSince;
 
     /// <summary>The events left in a failed batch. Each read then gets its own step, as a reader locates only its latest events.</summary>
     private int _suspect;
@@ -43,7 +43,7 @@ internal sealed partial class SqlPartInput(
 
     public override Task? Arrival => IsResting ? null : _reader?.Arrival;
 
-    private bool IsResting => _restsSince is { } since && time.GetElapsedTime(since) < Rest;
+    private bool IsResting => _idleSince is { } since && time.GetElapsedTime(since) < Rest;
 
     public override async ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken)
     {
@@ -78,7 +78,7 @@ internal sealed partial class SqlPartInput(
         foreach (var block in _blocks)
         {
             flow.BranchesOf(node).Take(new SqlEvent(block.Bytes));
-            flow.Fates.Add(new EventCounts { Filtered = block.Filtered });
+            flow.Outcomes.Add(new EventCounts { Filtered = block.Filtered });
             if (block.Time is { } latest)
             {
                 Clocks.Advance(0, latest - flow.Code.Timelines.SettingsOf(0).Lateness);
@@ -89,7 +89,7 @@ internal sealed partial class SqlPartInput(
         _letters.ForEach(flow.SetAside);
         NoteRead(end, _count, now);
         (_end, _suspect) = (null, Math.Max(0, _suspect - _count));
-        _restsSince = _count > 0 && !end.HasMore ? time.GetTimestamp() : null;
+        _idleSince = _count > 0 && !end.HasMore ? time.GetTimestamp() : null;
         return _count;
     }
 

@@ -9,7 +9,7 @@ namespace Cluster.Silo.Tables;
 /// <remarks>Writers differ in which fields are optional and in the inner names of lists and maps, so this works on raw levels.</remarks>
 internal static class Checkpoints
 {
-    private const int RowsAGroup = 10_000;
+    private const int RowsPerGroup = 10_000;
 
     public static async Task<byte[]> WriteAsync(IEnumerable<LogAction> actions, CancellationToken cancellationToken)
     {
@@ -17,7 +17,7 @@ internal static class Checkpoints
         using var bytes = new MemoryStream();
         await using (var file = await ParquetWriter.CreateAsync(schema, bytes, cancellationToken: cancellationToken))
         {
-            foreach (var chunk in actions.Chunk(RowsAGroup))
+            foreach (var chunk in actions.Chunk(RowsPerGroup))
             {
                 using var group = file.CreateRowGroup();
                 var rows = Array.ConvertAll(chunk, action => new Cell(JsonSerializer.SerializeToNode(action, LogAction.Json), 0, 0));

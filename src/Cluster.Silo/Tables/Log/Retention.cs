@@ -12,7 +12,7 @@ internal static class Retention
     public static readonly TimeSpan Standard = TimeSpan.FromDays(7);
 
     /// <summary>Vacuum may delete the files of an older write. The one-day margin allows for clock skew.</summary>
-    public static readonly TimeSpan LongestWrite = Standard - TimeSpan.FromDays(1);
+    public static readonly TimeSpan MaxWriteDuration = Standard - TimeSpan.FromDays(1);
 
     /// <summary>A stream's file that is merged within this time leaves no tombstone. Vacuum uses the file's age instead.</summary>
     public static readonly TimeSpan ShortLife = TimeSpan.FromHours(1);

@@ -61,7 +61,7 @@ internal abstract class ColumnBuffer(TableColumn column, DataField described)
 internal sealed class ColumnBuffer<TStored>(TableColumn column, DataField described) : ColumnBuffer(column, described)
     where TStored : struct
 {
-    private const int BytesAValue = 16;
+    private const int BytesPerValue = 16;
     private readonly List<TStored?> _values = [];
     private TStored? _least;
     private TStored? _greatest;
@@ -75,13 +75,13 @@ internal sealed class ColumnBuffer<TStored>(TableColumn column, DataField descri
         if (value is not { } present)
         {
             _nulls++;
-            return BytesAValue;
+            return BytesPerValue;
         }
 
         _hasNaN |= present is double.NaN or float.NaN;
         _least = _least is { } least && Compare(least, present) <= 0 ? least : present;
         _greatest = _greatest is { } greatest && Compare(greatest, present) >= 0 ? greatest : present;
-        return BytesAValue + (present is ReadOnlyMemory<char> text ? text.Length * (long)sizeof(char) : 0);
+        return BytesPerValue + (present is ReadOnlyMemory<char> text ? text.Length * (long)sizeof(char) : 0);
     }
 
     public override async Task<long> AddAsync(ParquetRowGroupReader group, DataField? source, CancellationToken cancellationToken)

@@ -8,9 +8,9 @@ namespace Cluster.Silo.Tables;
 /// <remarks>A file is built in memory and put in one request, so a silo that dies leaves no open upload.</remarks>
 internal sealed class DataFileWriter(FileStore store, string root, TableSchema schema, string stem) : IDisposable
 {
-    private const int RowsAGroup = 122_880;
-    private const long BytesAGroup = 16 << 20;
-    private const long BytesAFile = 32 << 20;
+    private const int RowsPerGroup = 122_880;
+    private const long BytesPerGroup = 16 << 20;
+    private const long BytesPerFile = 32 << 20;
     private readonly MemoryStream _content = new();
     private ParquetWriter? _file;
     private long _fileRows;
@@ -61,7 +61,7 @@ internal sealed class DataFileWriter(FileStore store, string root, TableSchema s
     {
         _groupRows += rows;
         _groupBytes += bytes;
-        return _groupRows < RowsAGroup && _groupBytes < BytesAGroup ? Task.CompletedTask : FlushAsync(BytesAFile, cancellationToken);
+        return _groupRows < RowsPerGroup && _groupBytes < BytesPerGroup ? Task.CompletedTask : FlushAsync(BytesPerFile, cancellationToken);
     }
 
     public Task EndFileAsync(CancellationToken cancellationToken) => FlushAsync(0, cancellationToken);

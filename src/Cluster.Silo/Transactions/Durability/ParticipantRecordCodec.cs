@@ -14,7 +14,9 @@ internal static class ParticipantRecordCodec
 {
     private const byte Layout = 2;
 
-    /// <summary>The older layout, which lacks <c>IsKnown</c> for commits, and <c>IsWhole</c> and <c>After</c> for promises.</summary>
+    /// <summary>
+    /// The older layout, which lacks <c>IsAcknowledged</c> for commits, and <c>HasAllWriters</c> and <c>Dependencies</c> for promises.
+    /// </summary>
     private const byte LayoutBefore = 1;
 
     /// <summary>
@@ -68,9 +70,9 @@ internal static class ParticipantRecordCodec
                 WriteValue(writer, value);
             }
 
-            writer.Write(prepared.IsWhole);
-            writer.WriteCompact(prepared.After.Count);
-            foreach (var before in prepared.After)
+            writer.Write(prepared.HasAllWriters);
+            writer.WriteCompact(prepared.Dependencies.Count);
+            foreach (var before in prepared.Dependencies)
                 Write(writer, before);
         }
 
@@ -80,7 +82,7 @@ internal static class ParticipantRecordCodec
             Write(writer, committed.Transaction);
             Write(writer, committed.Session);
             Write(writer, committed.Writers);
-            writer.Write(committed.IsKnown);
+            writer.Write(committed.IsAcknowledged);
         }
 
         return writer.Written.ToArray();

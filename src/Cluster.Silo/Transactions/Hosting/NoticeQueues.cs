@@ -25,7 +25,7 @@ internal sealed class NoticeQueues<T>
     }
 
     /// <summary>Serves a silo in each of the next rounds: a hot participant's record grows while it waits for notices.</summary>
-    public void Hurry(string silo) => _urgentUntil[silo] = _round + UrgentRounds;
+    public void Prioritize(string silo) => _urgentUntil[silo] = _round + UrgentRounds;
 
     /// <summary>Removes and returns the notices to send in this round, by silo.</summary>
     public KeyValuePair<string, List<T>>[] TakeRound()

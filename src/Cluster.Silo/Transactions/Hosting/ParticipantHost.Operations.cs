@@ -12,7 +12,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 internal sealed partial class ParticipantHost
 {
     /// <summary>How often a call that waits for a lock checks whether the activation still accepts calls.</summary>
-    private static readonly TimeSpan LookAfter = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan DeactivationCheckInterval = TimeSpan.FromMilliseconds(400);
 
     /// <summary>
     /// Null when empty. A busy participant can have thousands of ended sessions, too many for an <see cref="ArrayMap{TKey, TValue}"/>.
@@ -52,7 +52,7 @@ internal sealed partial class ParticipantHost
             case SessionEndedReply ended:
                 scope.Doom(ended.Cause);
                 throw new TransactionAbortedException(
-                    $"Transaction {scope.Context.Id.Name} can't continue: at {name} it {ClusterTransactions.Tell(ended.Cause)}.",
+                    $"Transaction {scope.Context.Id.Name} can't continue: at {name} it {ClusterTransactions.Describe(ended.Cause)}.",
                     ClusterTransactions.Public(ended.Cause));
             default:
                 throw new InvalidOperationException($"An operation was answered with {reply.GetType().Name}.");
@@ -134,13 +134,13 @@ internal sealed partial class ParticipantHost
 
     private async ValueTask<ParticipantReply> WaitAsync(TransactionContext context, Task<ParticipantReply> answer)
     {
-        for (var left = context.Left; left > TimeSpan.Zero; left -= LookAfter)
+        for (var left = context.Left; left > TimeSpan.Zero; left -= DeactivationCheckInterval)
         {
-            await ((Task)answer).WaitAsync(left < LookAfter ? left : LookAfter, services.Runner.Time)
+            await ((Task)answer).WaitAsync(left < DeactivationCheckInterval ? left : DeactivationCheckInterval, services.Runner.Time)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (answer.IsCompleted)
                 return await answer;
-            if (left > LookAfter && !await TakesCallsAsync())
+            if (left > DeactivationCheckInterval && !await TakesCallsAsync())
                 Do(participant => participant.Retire(Now));
         }
 
@@ -157,7 +157,7 @@ internal sealed partial class ParticipantHost
     private async Task<bool> TakesCallsAsync()
     {
         var ping = services.Grains.GetGrain(grain.GrainId).AsReference<ITransactionParticipantExtension>().PingAsync();
-        await ping.WaitAsync(LookAfter, services.Runner.Time)
+        await ping.WaitAsync(DeactivationCheckInterval, services.Runner.Time)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (ping.IsCompletedSuccessfully)
             return true;

@@ -16,7 +16,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// </summary>
 internal sealed partial class ParticipantHost(string name, ParticipantServices services, IGrainContext grain)
 {
-    private static readonly TimeSpan LoadAgainAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LoadRetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Lock _gate = new();
     private readonly long _owner = services.Owners.Next();
@@ -42,7 +42,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
         var from = new Address(route, call.Asker);
         var request = call.ToRequest();
         if (call is { Writers: { } writers, Silos: { } silos })
-            services.Tells.Learn(writers, silos);
+            services.Notices.CacheLocations(writers, silos);
         if (request is OperationRequest operation && !_items.Contains(operation.Item))
         {
             Refuse(from, operation);
@@ -68,7 +68,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>Receives the response to a request that this participant sent.</summary>
-    public void Hear(ParticipantAnswer answer) => Do(participant => participant.Learn(answer.ToReply(), Now));
+    public void ReceiveReply(ParticipantAnswer answer) => Do(participant => participant.ReceiveReply(answer.ToReply(), Now));
 
     /// <summary>Adds this participant's current transaction counts to the statistics.</summary>
     public TransactionStatistics Count(TransactionStatistics to)
@@ -93,10 +93,10 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
     }
 
     /// <summary>Starts resolving the transaction immediately if it is prepared here.</summary>
-    public void Hasten(string transaction) => Do(participant =>
+    public void ResolveNow(string transaction) => Do(participant =>
     {
         if (participant.FindPromise(transaction) is { } found)
-            participant.Hasten(found, Now);
+            participant.ResolveNow(found, Now);
     });
 
     /// <summary>Handles a scheduled wakeup, unless it was superseded by an earlier one.</summary>
@@ -173,7 +173,7 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
             lock (_gate)
             {
                 _isToLoad = true;
-                WakeAt(Now + LoadAgainAfter);
+                WakeAt(Now + LoadRetryDelay);
             }
 
             return;
@@ -273,8 +273,8 @@ internal sealed partial class ParticipantHost(string name, ParticipantServices s
                 case AskEffect ask:
                     services.Runner.Messenger.Send(ask.Participant, null, ask.Request, asker: name);
                     break;
-                case NotifyEffect tell:
-                    services.Tells.Send(ParticipantCall.Of(tell.Participant, tell.Request, asker: null));
+                case NotifyEffect notice:
+                    services.Notices.Send(ParticipantCall.Of(notice.Participant, notice.Request, asker: null));
                     break;
                 case SyncEffect sync:
                     Sync(sync);

@@ -24,10 +24,10 @@ internal sealed class ParticipantHosts : ILocalParticipants
         [.. _hosts.Values.Select(host => host.Waits(least)).OfType<ParticipantWaits>().Where(waits => waits.Items.Length > 0)];
 
     /// <summary>Makes the participants that have prepared the transaction start resolving it immediately.</summary>
-    public void Hasten(string transaction)
+    public void ResolveNow(string transaction)
     {
         foreach (var host in _hosts.Values)
-            host.Hasten(transaction);
+            host.ResolveNow(transaction);
     }
 
     /// <summary>Lists the transactions that are prepared on this silo and still undecided.</summary>
@@ -41,9 +41,9 @@ internal sealed class ParticipantHosts : ILocalParticipants
         return true;
     }
 
-    public void Hear(string asker, ParticipantAnswer answer)
+    public void Receive(string asker, ParticipantAnswer answer)
     {
         if (_hosts.TryGetValue(asker, out var host))
-            host.Hear(answer);
+            host.ReceiveReply(answer);
     }
 }

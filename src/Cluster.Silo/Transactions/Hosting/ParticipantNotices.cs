@@ -21,7 +21,7 @@ internal sealed class ParticipantNotices(
     private const int CallsPerMessage = 1024;
 
     private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(40);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, string> _places = new(StringComparer.Ordinal);
     private readonly LoopPause _pause = new(SendInterval, time);
@@ -34,7 +34,7 @@ internal sealed class ParticipantNotices(
         () => new(Departure.AtOnce, Sort, (calls, failure) => logger.WorkFailed(failure, calls.Length)) { CanWait = _ => true });
 
     /// <summary>Caches the participant locations that a coordinator sent with a prepare request.</summary>
-    public void Learn(ParticipantSession[] participants, string?[] silos)
+    public void CacheLocations(ParticipantSession[] participants, string?[] silos)
     {
         for (var index = 0; index < participants.Length && index < silos.Length; index++)
         {
@@ -48,7 +48,7 @@ internal sealed class ParticipantNotices(
     public void Send(ParticipantCall call)
     {
         Outbox.Add(call);
-        _pause.Tell();
+        _pause.Signal();
     }
 
     /// <summary>
@@ -61,13 +61,13 @@ internal sealed class ParticipantNotices(
             foreach (var call in calls)
             {
                 if (call is { IsUrgent: true, Asker: { } writer } && _places.TryGetValue(writer, out var silo))
-                    _queues.Hurry(silo);
+                    _queues.Prioritize(silo);
             }
         }
 
-        Pass.Together(calls, told =>
+        Pass.Together(calls, notices =>
         {
-            foreach (var call in told)
+            foreach (var call in notices)
                 hosts.TryDeliver(string.Empty, call);
         }, isFree: true);
     }
@@ -76,7 +76,7 @@ internal sealed class ParticipantNotices(
     {
         while (true)
         {
-            await _pause.WaitAsync(LongestPause, stopping);
+            await _pause.WaitAsync(MaxDelay, stopping);
             Outbox.Flush();
             SendRound();
             if (_places.Count > MaxPlaces)
@@ -95,7 +95,7 @@ internal sealed class ParticipantNotices(
             {
                 _queues.Add(silo, call);
                 if (call.IsUrgent)
-                    _queues.Hurry(silo);
+                    _queues.Prioritize(silo);
             }
         }
     }
@@ -107,7 +107,7 @@ internal sealed class ParticipantNotices(
         {
             due = _queues.TakeRound();
             if (!_queues.IsEmpty)
-                _pause.Tell();
+                _pause.Signal();
         }
 
         foreach (var (silo, calls) in due)
@@ -118,6 +118,6 @@ internal sealed class ParticipantNotices(
     {
         var members = membership.CurrentSnapshot.Members.Values;
         if (members.FirstOrDefault(member => member.Status == SiloStatus.Active && member.Name == silo) is { } found)
-            await Task.WhenAll(calls.Chunk(CallsPerMessage).Select(watches.On(found.SiloAddress).TellAsync));
+            await Task.WhenAll(calls.Chunk(CallsPerMessage).Select(watches.On(found.SiloAddress).NotifyAsync));
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ParticipantServices(
     IGrainFactory grains,
     ParticipantStore store,
     PeerSender answers,
-    ParticipantNotices tells,
+    ParticipantNotices notices,
     RecordOwners owners,
     Wakeups wakeups,
     Lazy<TransactionRunner> runner,
@@ -31,7 +31,7 @@ internal sealed class ParticipantServices(
     public PeerSender Answers => answers;
 
     /// <summary>Sends deferred one-way notices to other participants.</summary>
-    public ParticipantNotices Tells => tells;
+    public ParticipantNotices Notices => notices;
 
     public RecordOwners Owners => owners;
 
@@ -50,7 +50,7 @@ internal sealed class ParticipantServices(
     public ParticipantSettings Settings { get; } = new()
     {
         IdleTimeout = options.Value.IdleTimeout,
-        InDoubtPatience = options.Value.InDoubtPatience,
+        InDoubtTimeout = options.Value.InDoubtPatience,
         LazyWrite = options.Value.LazyWrite,
         RememberFor = options.Value.RememberFor,
     };

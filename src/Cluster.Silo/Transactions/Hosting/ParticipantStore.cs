@@ -28,7 +28,7 @@ internal sealed class ParticipantStore
 
     public ParticipantStore(RegisterDispatcher dispatcher, ILogger<ParticipantStore> logger)
     {
-        _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Tell(end.Ended, end.Reply, logger)), (ended, failure) =>
+        _ended = new(Departure.AfterPass, ended => Array.ForEach(ended, end => Notify(end.Ended, end.Reply, logger)), (ended, failure) =>
             logger.WorkFailed(failure, ended.Length));
         _asked = new(
             Departure.AfterPass,
@@ -61,7 +61,7 @@ internal sealed class ParticipantStore
         return written.Task;
     }
 
-    private static void Tell(Action<RegisterReply> ended, RegisterReply reply, ILogger logger)
+    private static void Notify(Action<RegisterReply> ended, RegisterReply reply, ILogger logger)
     {
         try
         {

@@ -45,7 +45,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
     public void Send(Address to, ParticipantAnswer answer)
     {
         if (to.Route == Here.Route)
-            Here.Hear(answer);
+            Here.Receive(answer);
         else
             _answers.Add((to.Route, answer));
     }
@@ -62,7 +62,7 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
         {
             var (peer, answers) = (PeerAt(group.Key), group.ToArray());
             if (!_links.TryNotify(peer.Back, LinkKind.ParticipantAnswers, answers))
-                peer.Observer.HearAsync(answers).Ignore();
+                peer.Observer.ReceiveAsync(answers).Ignore();
         }
     }
 
@@ -92,15 +92,15 @@ internal sealed class PeerSender : ILifecycleParticipant<ISiloLifecycle>
         private static readonly TimeSpan TrustedFor = TimeSpan.FromMilliseconds(250);
 
         private readonly LinkRoute _route = new(links, observer.OfferLinkAsync);
-        private long _heardAt;
+        private long _lastReceivedAt;
 
         public ITransactionPeer Observer => observer;
 
         /// <summary>The link on which the process recently sent a request, if any.</summary>
         public Link? Back
         {
-            get => links.Time.GetElapsedTime(_heardAt) < TrustedFor ? field : null;
-            set => (field, _heardAt) = (value, links.Time.GetTimestamp());
+            get => links.Time.GetElapsedTime(_lastReceivedAt) < TrustedFor ? field : null;
+            set => (field, _lastReceivedAt) = (value, links.Time.GetTimestamp());
         }
 
         public void Send(RoutedCalls calls) => _route.AskAsync(LinkKind.ParticipantRequests, calls, RoutedCalls.CallTimeout, async sent =>

@@ -14,7 +14,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 /// </summary>
 internal sealed class PromiseWatch : SiloLoop
 {
-    private const int WokenAtOnce = 512;
+    private const int WakeBatchSize = 512;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
@@ -26,20 +26,20 @@ internal sealed class PromiseWatch : SiloLoop
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1.5);
 
     /// <summary>How long the other replicas' silos wait before they act as a fallback for the record's home.</summary>
-    private static readonly TimeSpan LaterBy = TimeSpan.FromMilliseconds(800);
+    private static readonly TimeSpan FallbackDelay = TimeSpan.FromMilliseconds(800);
 
-    private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
 
     /// <summary>Keyed by the name of the record's register.</summary>
-    private readonly Dictionary<string, Standing> _standing = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TrackedRecord> _tracked = new(StringComparer.Ordinal);
     private readonly ReplicaHosts _hosts;
     private readonly RegisterHomes _homes;
     private readonly IGrainFactory _grains;
     private readonly IClusterMembershipService _membership;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _inDoubtTimeout;
     private readonly LoopPause _pause;
 
     public PromiseWatch(
@@ -48,9 +48,9 @@ internal sealed class PromiseWatch : SiloLoop
         : base(fatal)
     {
         (_hosts, _homes, _grains, _membership, _time) = (hosts, homes, grains, membership, time);
-        _patience = options.Value.LazyWrite + GracePeriod;
+        _inDoubtTimeout = options.Value.LazyWrite + GracePeriod;
         _pause = new LoopPause(CheckInterval, time);
-        replicas.Learned += Learn;
+        replicas.Learned += OnRegisterChanged;
     }
 
     /// <summary>
@@ -62,8 +62,8 @@ internal sealed class PromiseWatch : SiloLoop
         lock (_gate)
             return
             [
-                .. _standing.Where(standing => _time.GetElapsedTime(standing.Value.Since) >= age && !silos.Contains(standing.Value.Silo))
-                    .Select(standing => ParticipantOf(standing.Key)),
+                .. _tracked.Where(tracked => _time.GetElapsedTime(tracked.Value.Since) >= age && !silos.Contains(tracked.Value.Silo))
+                    .Select(tracked => ParticipantOf(tracked.Key)),
             ];
     }
 
@@ -72,7 +72,7 @@ internal sealed class PromiseWatch : SiloLoop
         get
         {
             lock (_gate)
-                return _standing.Count == 0;
+                return _tracked.Count == 0;
         }
     }
 
@@ -89,27 +89,27 @@ internal sealed class PromiseWatch : SiloLoop
 
     private static string ParticipantOf(string register) => register[ParticipantStore.Prefix.Length..];
 
-    private void Learn(string register, byte[]? stored)
+    private void OnRegisterChanged(string register, byte[]? stored)
     {
         if (!register.StartsWith(ParticipantStore.Prefix, StringComparison.Ordinal))
             return;
         if (!StoredValue.HasBytes(stored, ParticipantRecordCodec.HasPromises))
         {
             lock (_gate)
-                _standing.Remove(register);
+                _tracked.Remove(register);
             return;
         }
 
         var (now, silo) = (_time.GetTimestamp(), RecordOwners.SiloOf(StoredValue.Read(stored, ParticipantRecordCodec.OwnerOf)));
         lock (_gate)
         {
-            ref var standing = ref CollectionsMarshal.GetValueRefOrAddDefault(_standing, register, out var isKnown);
-            standing = isKnown
-                ? standing with { ChangedAt = now, Silo = silo, LeftAt = silo == standing.Silo ? standing.LeftAt : null }
-                : new Standing(now, now, silo);
+            ref var tracked = ref CollectionsMarshal.GetValueRefOrAddDefault(_tracked, register, out var isAcknowledged);
+            tracked = isAcknowledged
+                ? tracked with { ChangedAt = now, Silo = silo, LeftAt = silo == tracked.Silo ? tracked.LeftAt : null }
+                : new TrackedRecord(now, now, silo);
         }
 
-        _pause.Tell();
+        _pause.Signal();
     }
 
     private void Wake()
@@ -126,22 +126,22 @@ internal sealed class PromiseWatch : SiloLoop
         var (now, due) = (_time.GetTimestamp(), new List<string>());
         lock (_gate)
         {
-            foreach (var (register, seen) in _standing)
+            foreach (var (register, seen) in _tracked)
             {
-                var isKept = living.Contains(seen.Silo);
-                if (isKept && _time.GetElapsedTime(seen.ChangedAt, now) < _patience)
+                var isCommitted = living.Contains(seen.Silo);
+                if (isCommitted && _time.GetElapsedTime(seen.ChangedAt, now) < _inDoubtTimeout)
                     continue;
-                ref var standing = ref CollectionsMarshal.GetValueRefOrNullRef(_standing, register);
-                if (!isKept)
-                    standing.LeftAt ??= now;
-                if (standing.WokenAt is { } last && _time.GetElapsedTime(last, now) < AgainAfter)
+                ref var tracked = ref CollectionsMarshal.GetValueRefOrNullRef(_tracked, register);
+                if (!isCommitted)
+                    tracked.LeftAt ??= now;
+                if (tracked.WokenAt is { } last && _time.GetElapsedTime(last, now) < RetryInterval)
                     continue;
-                if (standing.LeftAt is { } left && _time.GetElapsedTime(left, now) < LaterBy
+                if (tracked.LeftAt is { } left && _time.GetElapsedTime(left, now) < FallbackDelay
                     && homes[RegisterShards.Of(register)] != _hosts.Local)
                     continue;
-                standing.WokenAt = now;
+                tracked.WokenAt = now;
                 due.Add(register);
-                if (due.Count == WokenAtOnce)
+                if (due.Count == WakeBatchSize)
                     break;
             }
         }
@@ -154,5 +154,5 @@ internal sealed class PromiseWatch : SiloLoop
     /// <param name="Silo">The silo that wrote it.</param>
     /// <param name="LeftAt">When that silo was first seen to be gone.</param>
     /// <param name="WokenAt">When this silo woke the participant last.</param>
-    private record struct Standing(long Since, long ChangedAt, int Silo, long? LeftAt = null, long? WokenAt = null);
+    private record struct TrackedRecord(long Since, long ChangedAt, int Silo, long? LeftAt = null, long? WokenAt = null);
 }

@@ -17,7 +17,7 @@ internal sealed class UndecidedTransactions(
     ITransactionWatchClient silos, TimeProvider time,
     ILogger<UndecidedTransactions> logger)
 {
-    private const int AskedAtOnce = 64;
+    private const int MaxConcurrentRequests = 64;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
@@ -38,10 +38,10 @@ internal sealed class UndecidedTransactions(
     }
 
     /// <summary>Lists the undecided transactions in records replicated here, except records last written by the given silos.</summary>
-    public async Task<UndecidedTransaction[]> LeftByAllButAsync(TimeSpan age, IReadOnlySet<int> writers)
+    public async Task<UndecidedTransaction[]> ListOrphanedAsync(TimeSpan age, IReadOnlySet<int> writers)
     {
         var found = new List<UndecidedTransaction>();
-        foreach (var some in promises.OlderThan(age, writers).Chunk(AskedAtOnce))
+        foreach (var some in promises.OlderThan(age, writers).Chunk(MaxConcurrentRequests))
             found.AddRange(
                 (await Task.WhenAll(some.Select(participant => OfAsync(participant, writers)))).SelectMany(undecided => undecided));
         var now = time.GetUtcNow();
@@ -51,7 +51,7 @@ internal sealed class UndecidedTransactions(
     private async Task<IEnumerable<UndecidedTransaction>> OfAsync(string participant, IReadOnlySet<int> writers)
     {
         var read = await store.ReadAsync(participant);
-        var bytes = read.Kind == RegisterReplyKind.Done ? read.Value : AsHere(participant);
+        var bytes = read.Kind == RegisterReplyKind.Done ? read.Value : ReadLocalRecord(participant);
         if (bytes is null || writers.Contains(RecordOwners.SiloOf(ParticipantRecordCodec.OwnerOf(bytes))))
             return [];
         return ParticipantRecordCodec.Decode(bytes).Prepared.Values
@@ -59,7 +59,7 @@ internal sealed class UndecidedTransactions(
                 prepared.Transaction.Name, participant, new DateTimeOffset(prepared.Transaction.StartedAt, TimeSpan.Zero)));
     }
 
-    private byte[]? AsHere(string participant)
+    private byte[]? ReadLocalRecord(string participant)
     {
         var register = ParticipantStore.Prefix + participant;
         var state = storage.Replicas.Peek(RegisterShards.Of(register), register);

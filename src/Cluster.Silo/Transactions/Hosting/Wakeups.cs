@@ -6,7 +6,7 @@ namespace Cluster.Silo.Transactions.Hosting;
 internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : SiloLoop(fatal)
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
 
     private readonly long _began = time.GetTimestamp();
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : Sil
                 return;
         }
 
-        _pause.Tell();
+        _pause.Signal();
     }
 
     protected override async Task RunAsync(CancellationToken stopping)
@@ -48,7 +48,7 @@ internal sealed class Wakeups(TimeProvider time, IFatalErrorHandler fatal) : Sil
         lock (_gate)
         {
             var now = Now;
-            _next = _queue.TryPeek(out _, out var at) && at - now < LongestPause ? at : now + LongestPause;
+            _next = _queue.TryPeek(out _, out var at) && at - now < MaxDelay ? at : now + MaxDelay;
             return _next - now;
         }
     }

@@ -20,11 +20,11 @@ internal sealed class OutboxDelivery : SiloLoop
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>How long silos other than the home wait before they deliver.</summary>
-    private static readonly TimeSpan LaterBy = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FallbackDelay = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan HandlerTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan IdlePause = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, Waiting> _waiting = new(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ internal sealed class OutboxDelivery : SiloLoop
     {
         (_hosts, _homes, _registers, _routes, _time, _logger, _pause) =
             (hosts, homes, registers, routes, time, logger, new LoopPause(TickInterval, time));
-        replicas.Learned += Learn;
+        replicas.Learned += OnRegisterChanged;
     }
 
     /// <summary>Whether this silo knows of no undelivered messages.</summary>
@@ -61,13 +61,13 @@ internal sealed class OutboxDelivery : SiloLoop
             foreach (var (outbox, waiting) in _waiting)
             {
                 var isHome = homes[RegisterShards.Of(outbox)] == _hosts.Local;
-                if (waiting.IsDue(_time, isHome ? TimeSpan.Zero : LaterBy))
+                if (waiting.IsDue(_time, isHome ? TimeSpan.Zero : FallbackDelay))
                     _ = DeliverAsync(outbox, waiting, stopping);
             }
         }
     }
 
-    private void Learn(string register, byte[]? stored)
+    private void OnRegisterChanged(string register, byte[]? stored)
     {
         if (!register.StartsWith(DecisionRegisters.OutboxPrefix, StringComparison.Ordinal))
             return;
@@ -85,7 +85,7 @@ internal sealed class OutboxDelivery : SiloLoop
             waiting.Change();
         }
         while (!_waiting.TryGetValue(register, out var known) || known != waiting);
-        _pause.Tell();
+        _pause.Signal();
     }
 
     private async Task DeliverAsync(string outbox, Waiting waiting, CancellationToken stopping)
@@ -164,7 +164,7 @@ internal sealed class OutboxDelivery : SiloLoop
         private long _since = since;
         private long _notBefore;
         private TimeSpan _pause;
-        private bool _isUnderWay;
+        private bool _isInFlight;
 
         public int Changes { get; private set; }
 
@@ -181,9 +181,9 @@ internal sealed class OutboxDelivery : SiloLoop
         {
             lock (_gate)
             {
-                if (_isUnderWay || time.GetTimestamp() < _notBefore || time.GetElapsedTime(_since) < after)
+                if (_isInFlight || time.GetTimestamp() < _notBefore || time.GetElapsedTime(_since) < after)
                     return false;
-                return _isUnderWay = true;
+                return _isInFlight = true;
             }
         }
 
@@ -191,11 +191,11 @@ internal sealed class OutboxDelivery : SiloLoop
         {
             lock (_gate)
             {
-                _isUnderWay = false;
+                _isInFlight = false;
                 _pause = isDone ? TimeSpan.Zero
-                    : _pause == TimeSpan.Zero ? ShortestPause
-                    : _pause * 2 < LongestPause ? _pause * 2
-                    : LongestPause;
+                    : _pause == TimeSpan.Zero ? MinDelay
+                    : _pause * 2 < MaxDelay ? _pause * 2
+                    : MaxDelay;
                 _since = time.GetTimestamp();
                 _notBefore = _since + (long)(_pause.TotalSeconds * time.TimestampFrequency);
             }

@@ -56,9 +56,9 @@ internal readonly struct ArrayMap<TKey, TValue> : IReadOnlyDictionary<TKey, TVal
     IEnumerator IEnumerable.GetEnumerator() => Entries.AsEnumerable().GetEnumerator();
 
     /// <summary>The key's index, or the complement of the index where it belongs.</summary>
-    private int IndexOf(TKey key) => _entries.AsSpan().BinarySearch(new Sought(key));
+    private int IndexOf(TKey key) => _entries.AsSpan().BinarySearch(new SearchKey(key));
 
-    private readonly struct Sought(TKey key) : IComparable<KeyValuePair<TKey, TValue>>
+    private readonly struct SearchKey(TKey key) : IComparable<KeyValuePair<TKey, TValue>>
     {
         // The default string comparison depends on the culture and treats some distinct strings as equal.
         public int CompareTo(KeyValuePair<TKey, TValue> other) =>

@@ -7,7 +7,7 @@ namespace Cluster.Silo.Transactions.Protocol;
 internal interface IParticipantWatch
 {
     /// Records an event. A lock event includes the item and any blocking transactions. An abort includes its cause, if known.
-    void Saw(
+    void Record(
         TransactionId transaction, TransactionEventKind kind, string? item = null, IReadOnlyList<TransactionId>? waitsFor = null,
         AbortCause? cause = null);
 }

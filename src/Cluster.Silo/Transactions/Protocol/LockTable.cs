@@ -15,7 +15,7 @@ internal sealed class LockTable(ParticipantRules rules, Predicate<string>? isLen
     private LockOwner? _passedOver;
 
     /// <summary>Whether <see cref="TakeGranted"/>, <see cref="TakeWounded"/> or <see cref="TakePassedOver"/> has anything.</summary>
-    public bool HasNews => _granted is not null || _wounded is not null || _passedOver is not null;
+    public bool HasEvents => _granted is not null || _wounded is not null || _passedOver is not null;
 
     /// <summary>Whether the owner holds the item's lock in the given mode or a stronger one.</summary>
     public bool Holds(LockOwner owner, string item, bool exclusive) =>

@@ -12,7 +12,7 @@ internal sealed record ReplyEffect(object To, ParticipantReply Reply) : Particip
 
 /// <summary>
 /// Send a request to another participant, and pass its reply, such as an <see cref="InquiryReply"/>, to
-/// <see cref="TransactionParticipant.Learn"/>.
+/// <see cref="TransactionParticipant.ReceiveReply"/>.
 /// </summary>
 internal sealed record AskEffect(string Participant, ParticipantRequest Request) : ParticipantEffect;
 

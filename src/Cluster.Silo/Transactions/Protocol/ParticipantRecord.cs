@@ -60,8 +60,8 @@ internal sealed record ParticipantRecord
     /// <summary>Applies a transaction's writes.</summary>
     /// <param name="prepared">The transaction.</param>
     /// <param name="remembers">Whether to retain the commit for later inquiries.</param>
-    /// <param name="isKnown">Whether the coordinator knows the outcome.</param>
-    public ParticipantRecord Commit(PreparedTransaction prepared, bool remembers, bool isKnown)
+    /// <param name="isAcknowledged">Whether the coordinator knows the outcome.</param>
+    public ParticipantRecord Commit(PreparedTransaction prepared, bool remembers, bool isAcknowledged)
     {
         var items = Items;
         foreach (var (item, value) in prepared.Writes)
@@ -72,18 +72,18 @@ internal sealed record ParticipantRecord
             Prepared = Prepared.Without(prepared.Session),
             Committed = remembers
                 ? Committed.With(
-                    prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isKnown))
+                    prepared.Session, new CommittedTransaction(prepared.Transaction, prepared.Session, prepared.Writers, isAcknowledged))
                 : Committed,
         };
     }
 
     /// <summary>Records that the coordinator knows the outcome and will not ask again.</summary>
-    public ParticipantRecord Know(CommittedTransaction committed) =>
-        this with { Committed = Committed.With(committed.Session, committed with { IsKnown = true }) };
+    public ParticipantRecord Acknowledge(CommittedTransaction committed) =>
+        this with { Committed = Committed.With(committed.Session, committed with { IsAcknowledged = true }) };
 
     public ParticipantRecord Forget(SessionId session) => this with { Committed = Committed.Without(session) };
 
     /// <summary>Forgets an unacknowledged commit. If the coordinator asks later, it gets an unknown outcome.</summary>
-    public ParticipantRecord ForgetUnasked(SessionId session) =>
+    public ParticipantRecord ForgetUnacknowledged(SessionId session) =>
         Forget(session) with { ForgottenThrough = session > ForgottenThrough ? session : ForgottenThrough };
 }

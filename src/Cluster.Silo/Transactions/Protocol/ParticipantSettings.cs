@@ -12,7 +12,7 @@ internal sealed record ParticipantSettings
     /// <summary>
     /// How long a prepared transaction waits for its coordinator before the participant resolves it. Also the retry interval.
     /// </summary>
-    public TimeSpan InDoubtPatience { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan InDoubtTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long a change may stay in memory if no reply waits for it. The next vote usually writes it sooner. If a crash loses the change,
@@ -24,7 +24,7 @@ internal sealed record ParticipantSettings
     public TimeSpan AwaitedWrite { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Above this many retained commits, a participant asks the other writers to flush their applied commits soon.</summary>
-    public int RememberedBeforeHurry { get; init; } = 16;
+    public int UrgentFlushThreshold { get; init; } = 16;
 
     /// <summary>
     /// How long to wait for the other writers to confirm a commit that the coordinator has acknowledged, before sending inquiries.
@@ -41,10 +41,10 @@ internal sealed record ParticipantSettings
     public TimeSpan SuspectAfter { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The interval at which deadlock detection is triggered again while the wait continues.</summary>
-    public TimeSpan SuspectAgainAfter { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan SuspectInterval { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a transaction waits for a lent item before the sequencer is asked again.</summary>
-    public TimeSpan RecallAgainAfter { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan RecallInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The timeout after which a sync of the record is retried.</summary>
     public TimeSpan SyncTimeout { get; init; } = TimeSpan.FromSeconds(1);

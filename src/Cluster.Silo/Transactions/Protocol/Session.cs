@@ -28,12 +28,12 @@ internal sealed class Session(TransactionId transaction, SessionId id, object co
     public HashSet<string> WaitedFor { get; } = [];
 
     /// <summary>The dependencies: undecided sessions whose prepared writes this session has read or will overwrite.</summary>
-    public HashSet<SessionId> After { get; } = [];
+    public HashSet<SessionId> Dependencies { get; } = [];
 
     /// <summary>The prepare or validate request that is deferred until all dependencies are decided.</summary>
     public (object From, ParticipantRequest Request)? Deferred { get; set; }
 
-    public TimeSpan HeardAt { get; set; }
+    public TimeSpan LastActiveAt { get; set; }
 
     /// <summary>See <see cref="OperationRequest.IsBrief"/>.</summary>
     public bool IsBrief { get; set; }

@@ -41,14 +41,14 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>Delays notifying the deadlock detector, because most waits end quickly.</summary>
-    private void BeganToWait() => SuspectAt(_now + _settings.SuspectAfter);
+    private void OnWaitStarted() => SuspectAt(_now + _settings.SuspectAfter);
 
     private void TickDeadlocks()
     {
         if (_now < _suspectAt)
             return;
         _suspectAt = TimeSpan.MaxValue;
-        var isTold = false;
+        var isReported = false;
         foreach (var since in _sessions.Values.SelectMany(session => session.Waiting).Select(waiting => waiting.Since))
         {
             if (since + _settings.SuspectAfter > _now)
@@ -57,11 +57,11 @@ internal sealed partial class TransactionParticipant
                 var at = _now + (_settings.SuspectAfter / 4);
                 SuspectAt(since + _settings.SuspectAfter > at ? since + _settings.SuspectAfter : at);
             }
-            else if (!isTold)
+            else if (!isReported)
             {
-                isTold = true;
+                isReported = true;
                 Emit(new SuspectEffect());
-                SuspectAt(_now + _settings.SuspectAgainAfter); // the deadlock detector may have crashed
+                SuspectAt(_now + _settings.SuspectInterval); // the deadlock detector may have crashed
             }
         }
     }

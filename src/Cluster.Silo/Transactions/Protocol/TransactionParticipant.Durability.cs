@@ -10,9 +10,9 @@ internal sealed partial class TransactionParticipant
 {
     private List<Action>? _awaitingThis;
     private List<Action>? _awaitingNext;
-    private List<CommittedTransaction>? _tellingThis;
-    private List<CommittedTransaction>? _tellingNext;
-    private ParticipantRecord _held;
+    private List<CommittedTransaction>? _notifyAfterThisSync;
+    private List<CommittedTransaction>? _notifyAfterNextSync;
+    private ParticipantRecord _durable;
     private ParticipantRecord? _syncing;
     private TimeSpan _retryAt;
     private TimeSpan? _dueAt;
@@ -41,15 +41,15 @@ internal sealed partial class TransactionParticipant
 
         if (_syncing is null || attempt < _firstAttempt || stamp != _syncing.Stamp)
             return;
-        _held = _syncing;
+        _durable = _syncing;
         _syncing = null;
-        _awaitingThis?.ForEach(say => say());
-        _tellingThis?.ForEach(applied =>
+        _awaitingThis?.ForEach(notify => notify());
+        _notifyAfterThisSync?.ForEach(applied =>
         {
             NotifyOtherWriters(applied);
             ForgetIfConfirmed(applied.Session);
         });
-        (_awaitingThis, _tellingThis) = (null, null);
+        (_awaitingThis, _notifyAfterThisSync) = (null, null);
         StartSyncIfDue();
     }
 
@@ -61,7 +61,7 @@ internal sealed partial class TransactionParticipant
         _now = now;
         if (IsStopped || _syncing is not null || !_record.Prepared.IsEmpty)
             return;
-        if (ReferenceEquals(_record, _held))
+        if (ReferenceEquals(_record, _durable))
             _record = _record with { Stamp = _record.Stamp };
         _dueAt = _now;
         StartSyncIfDue();
@@ -70,16 +70,16 @@ internal sealed partial class TransactionParticipant
     /// <summary>
     /// Defers a reply until a sync that starts after this call proves that the state is durable and no other activation has taken over.
     /// </summary>
-    private void AfterSync(ParticipantRequest request, Action say, bool isUrgent = true)
+    private void AfterSync(ParticipantRequest request, Action notify, bool isUrgent = true)
     {
         if (!_rules.WaitsForSync(request))
         {
-            say();
+            notify();
             WriteLazily();
             return;
         }
 
-        (_awaitingNext ??= []).Add(say);
+        (_awaitingNext ??= []).Add(notify);
         if (isUrgent)
             _dueAt = _now;
         else
@@ -88,10 +88,10 @@ internal sealed partial class TransactionParticipant
 
     private void WriteLazily() => WriteWithin(_settings.LazyWrite);
 
-    private void WriteWithin(TimeSpan patience)
+    private void WriteWithin(TimeSpan timeout)
     {
-        if (_dueAt is not { } due || due > _now + patience)
-            _dueAt = _now + patience;
+        if (_dueAt is not { } due || due > _now + timeout)
+            _dueAt = _now + timeout;
     }
 
     private void TickSync()
@@ -106,11 +106,11 @@ internal sealed partial class TransactionParticipant
         if (IsStopped || _syncing is not null || _dueAt is not { } due || due > _now)
             return;
         _dueAt = null;
-        if (!ReferenceEquals(_record, _held))
-            _record = _record with { Stamp = _record.Stamp with { Write = _held.Stamp.Write + 1 } };
+        if (!ReferenceEquals(_record, _durable))
+            _record = _record with { Stamp = _record.Stamp with { Write = _durable.Stamp.Write + 1 } };
         _syncing = _record;
         (_awaitingThis, _awaitingNext) = (_awaitingNext, null);
-        (_tellingThis, _tellingNext) = (_tellingNext, null);
+        (_notifyAfterThisSync, _notifyAfterNextSync) = (_notifyAfterNextSync, null);
         _firstAttempt = _attempts + 1;
         EmitSync();
     }
@@ -118,6 +118,6 @@ internal sealed partial class TransactionParticipant
     private void EmitSync()
     {
         _retryAt = _now + _settings.SyncTimeout;
-        Emit(new SyncEffect(++_attempts, _held.Stamp, _syncing!));
+        Emit(new SyncEffect(++_attempts, _durable.Stamp, _syncing!));
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class TransactionParticipant
     {
         if (_recallAt != TimeSpan.MaxValue)
             return;
-        _recallAt = _now + _settings.RecallAgainAfter;
+        _recallAt = _now + _settings.RecallInterval;
         Emit(new RecallEffect(waiting.StartedAt));
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        session.HeardAt = _now;
+        session.LastActiveAt = _now;
         (session.IsBrief, session.Owner.CanBorrow) = (request.IsBrief, request.CanBorrow);
         if (session.Results.TryGetValue(request.Number, out var result))
         {
@@ -36,9 +36,9 @@ internal sealed partial class TransactionParticipant
         _locks.Acquire(session.Owner, request.Item, exclusive);
         if (_locks.Holds(session.Owner, request.Item, exclusive))
             return;
-        BeganToWait();
+        OnWaitStarted();
         if (_watch is not null && session.WaitedFor.Add(request.Item))
-            _watch.Saw(request.Transaction, TransactionEventKind.Waits, request.Item, _locks.BlockersOf(session.Owner, request.Item));
+            _watch.Record(request.Transaction, TransactionEventKind.Waits, request.Item, _locks.BlockersOf(session.Owner, request.Item));
     }
 
     private Session? Find(object from, OperationRequest request)
@@ -49,7 +49,7 @@ internal sealed partial class TransactionParticipant
             return null;
         session = new Session(request.Transaction, new SessionId(Epoch, ++_sessionNumber), from) { Origin = request.Origin };
         _sessions = _sessions.With(request.Transaction, session);
-        _watch?.Saw(request.Transaction, TransactionEventKind.Begun);
+        _watch?.Record(request.Transaction, TransactionEventKind.Begun);
         return session;
     }
 
@@ -64,7 +64,7 @@ internal sealed partial class TransactionParticipant
         }
 
         if (promised is not null && _rules.WaitsForDependencies)
-            session.After.Add(promised.Session);
+            session.Dependencies.Add(promised.Session);
         if (request.Access == Access.Write)
             session.Writes = session.Writes.With(request.Item, request.Value);
         var value = request.Access == Access.Write ? null : session.Writes.TryGetValue(request.Item, out var own) ? own : latest;
@@ -76,7 +76,7 @@ internal sealed partial class TransactionParticipant
     /// <summary>Runs the operations whose locks were granted, aborts wounded sessions, and recalls lent items that have waiters.</summary>
     private void FollowLocks()
     {
-        while (_locks.HasNews)
+        while (_locks.HasEvents)
         {
             foreach (var (owner, item) in _locks.TakeGranted())
             {
@@ -87,7 +87,7 @@ internal sealed partial class TransactionParticipant
                 {
                     session.Waiting.Remove(waiting);
                     if (_watch is not null && session.WaitedFor.Remove(item))
-                        _watch.Saw(owner.Transaction, TransactionEventKind.Granted, item);
+                        _watch.Record(owner.Transaction, TransactionEventKind.Granted, item);
                     Perform(session, waiting.Request, waiting.From);
                 }
             }

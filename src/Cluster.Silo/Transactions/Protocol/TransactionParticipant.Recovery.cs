@@ -9,7 +9,7 @@ internal sealed partial class TransactionParticipant
     private TimeSpan _confirmAt = TimeSpan.MaxValue;
 
     /// <summary>Handles another participant's reply to an <see cref="AskEffect"/>.</summary>
-    public void Learn(ParticipantReply reply, TimeSpan now)
+    public void ReceiveReply(ParticipantReply reply, TimeSpan now)
     {
         _now = now;
         if (IsStopped || reply.Session is not { } theirs)
@@ -17,10 +17,10 @@ internal sealed partial class TransactionParticipant
         var writer = new ParticipantSession(reply.Participant, theirs);
         if (_promises.Values.FirstOrDefault(
             promise => promise.Prepared.Transaction == reply.Transaction && promise.Prepared.Writers.Contains(writer)) is { } doubted)
-            LearnOutcome(doubted, reply);
+            OnOutcome(doubted, reply);
         else if (_record.Committed.Values.FirstOrDefault(
             known => known.Transaction == reply.Transaction && known.Writers.Contains(writer)) is { } committed)
-            LearnThatApplied(committed, reply);
+            OnApplied(committed, reply);
         FollowLocks();
         StartSyncIfDue();
     }
@@ -54,21 +54,22 @@ internal sealed partial class TransactionParticipant
         {
             // The inquirer may lack the full writer list and rely on this participant to resolve the transaction, so start now.
             if (_promises.TryGetValue(request.Session, out var promise)
-                && promise is { IsDoubted: false, Prepared: { IsWhole: true, Writers.Count: > 2 } })
-                promise.AskedAt = _now - _settings.InDoubtPatience - TimeSpan.FromMilliseconds(1);
+                && promise is { IsResolving: false, Prepared: { HasAllWriters: true, Writers.Count: > 2 } })
+                promise.AskedAt = _now - _settings.InDoubtTimeout - TimeSpan.FromMilliseconds(1);
 
             // Report the synced state and ignore later changes. A commit that exists only in memory could be lost here after the other
             // writers have forgotten it.
             AfterSync(request, () => WhenBinding(promise, isBinding =>
             {
                 var standing = !isBinding ? Standing.Refused
-                    : _held.Prepared.ContainsKey(request.Session) ? Standing.Prepared
-                    : _held.Committed.ContainsKey(request.Session) ? Standing.Committed
+                    : _durable.Prepared.ContainsKey(request.Session) ? Standing.Prepared
+                    : _durable.Committed.ContainsKey(request.Session) ? Standing.Committed
                     : Standing.Refused;
                 Reply(from, new InquiryReply(request.Transaction, _name, request.Session, standing));
 
                 // An inquirer without the full writer list cannot decide from "prepared", so reply again after the decision.
-                if (standing == Standing.Prepared && promise is { IsCommitted: null, Prepared: { IsWhole: true, Writers.Count: > 2 } })
+                if (standing == Standing.Prepared
+                    && promise is { IsCommitted: null, Prepared: { HasAllWriters: true, Writers.Count: > 2 } })
                     promise.Asking.Add((from, request));
             }));
             return;
@@ -80,13 +81,13 @@ internal sealed partial class TransactionParticipant
     }
 
     /// <summary>Starts resolving a prepared transaction immediately, without waiting for the in-doubt timeout.</summary>
-    public void Hasten(TransactionId transaction, TimeSpan now)
+    public void ResolveNow(TransactionId transaction, TimeSpan now)
     {
         _now = now;
         if (IsStopped)
             return;
         foreach (var promise in _promises.Values.Where(promise => promise.Prepared.Transaction == transaction))
-            promise.AskedAt = _now - _settings.InDoubtPatience - TimeSpan.FromMilliseconds(1);
+            promise.AskedAt = _now - _settings.InDoubtTimeout - TimeSpan.FromMilliseconds(1);
         FindOutcomes();
         FollowLocks();
         StartSyncIfDue();
@@ -108,26 +109,26 @@ internal sealed partial class TransactionParticipant
     {
         foreach (var promise in _promises.IsEmpty
             ? []
-            : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtPatience).ToArray())
+            : _promises.Values.Where(promise => _now - promise.AskedAt > _settings.InDoubtTimeout).ToArray())
         {
             // A promise does not count as a vote until it is durable, so no outcome may be derived from it yet.
             var prepared = promise.Prepared;
-            if (!_held.Prepared.ContainsKey(prepared.Session))
+            if (!_durable.Prepared.ContainsKey(prepared.Session))
                 continue;
             promise.AskedAt = _now;
 
             // Inquire even if the promise has undecided dependencies. The replies stay valid, so a chain of dependent promises can inquire
             // in parallel. A decision register is the exception: consulting it would abort a transaction that a live coordinator is about
             // to commit as soon as this promise becomes binding.
-            if (promise is { After.Count: > 0, IsRestored: false } && prepared.Rule == DecisionRule.ByRegister)
+            if (promise is { Dependencies.Count: > 0, IsRestored: false } && prepared.Rule == DecisionRule.ByRegister)
             {
                 promise.IsOverdue = true;
                 continue;
             }
 
-            if (!promise.IsDoubted)
-                _watch?.Saw(prepared.Transaction, TransactionEventKind.InDoubt);
-            promise.IsDoubted = true;
+            if (!promise.IsResolving)
+                _watch?.Record(prepared.Transaction, TransactionEventKind.InDoubt);
+            promise.IsResolving = true;
             if (_rules.GivesUpInDoubt)
                 Drop(promise);
             else if (prepared.Rule == DecisionRule.ByRegister)
@@ -137,7 +138,7 @@ internal sealed partial class TransactionParticipant
         }
     }
 
-    private void LearnOutcome(Promise promise, ParticipantReply reply)
+    private void OnOutcome(Promise promise, ParticipantReply reply)
     {
         switch (reply)
         {
@@ -158,10 +159,10 @@ internal sealed partial class TransactionParticipant
     private void ApplyIfAllPromised(Promise promise)
     {
         var prepared = promise.Prepared;
-        if (!_promises.ContainsKey(prepared.Session) || !_held.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0
+        if (!_promises.ContainsKey(prepared.Session) || !_durable.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0
             || promise.AlsoPrepared.Count < prepared.Writers.Count - 1)
             return;
-        if ((prepared.IsWhole || !_rules.RequiresFullWriterList) && (promise.After.Count == 0 || !_rules.CountsWhenBinding))
+        if ((prepared.HasAllWriters || !_rules.RequiresFullWriterList) && (promise.Dependencies.Count == 0 || !_rules.CountsWhenBinding))
             Apply(promise);
     }
 
@@ -174,7 +175,7 @@ internal sealed partial class TransactionParticipant
         if (committed.Writers.Count == 1)
             return;
         if (_rules.NotifiesWhenDurable)
-            (_tellingNext ??= []).Add(committed);
+            (_notifyAfterNextSync ??= []).Add(committed);
         else
             NotifyOtherWriters(committed);
     }
@@ -182,25 +183,26 @@ internal sealed partial class TransactionParticipant
     /// <summary>Notifies the other writers that a commit is durable here, so this participant can never again be in doubt.</summary>
     private void NotifyOtherWriters(CommittedTransaction applied)
     {
-        var isKnown = applied.IsKnown || !_record.Committed.TryGetValue(applied.Session, out var remembered) || remembered.IsKnown;
+        var isAcknowledged = applied.IsAcknowledged || !_record.Committed.TryGetValue(applied.Session, out var remembered)
+            || remembered.IsAcknowledged;
         foreach (var other in Others(applied.Session, applied.Writers))
         {
-            Emit(new NotifyEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isKnown)
+            Emit(new NotifyEffect(other.Participant, new AppliedRequest(applied.Transaction, other.Session, _name, isAcknowledged)
             {
-                IsUrgent = applied.Writers.Count > 2 || _record.Committed.Count > _settings.RememberedBeforeHurry,
+                IsUrgent = applied.Writers.Count > 2 || _record.Committed.Count > _settings.UrgentFlushThreshold,
             }));
         }
     }
 
-    private void LearnThatApplied(AppliedRequest request)
+    private void OnApplied(AppliedRequest request)
     {
         if (_promises.TryGetValue(request.Session, out var promise) && promise.Prepared.Transaction == request.Transaction)
-            Apply(promise, request.IsKnown);
+            Apply(promise, request.IsAcknowledged);
         if (request.IsUrgent && _dueAt is not null)
             WriteWithin(_settings.AwaitedWrite);
         if (!_record.Committed.TryGetValue(request.Session, out var committed))
             return;
-        if (request.IsKnown)
+        if (request.IsAcknowledged)
             MarkAcknowledged(request.Session);
         Confirm(committed, request.Writer);
     }
@@ -208,9 +210,9 @@ internal sealed partial class TransactionParticipant
     /// <summary>Records that the coordinator knows of a commit and will not ask about it again.</summary>
     private void MarkAcknowledged(SessionId session)
     {
-        if (!_record.Committed.TryGetValue(session, out var committed) || committed.IsKnown)
+        if (!_record.Committed.TryGetValue(session, out var committed) || committed.IsAcknowledged)
             return;
-        _record = _record.Know(committed);
+        _record = _record.Acknowledge(committed);
         var remembered = _remembered[session];
         if (remembered.ConfirmAt > _now + _settings.ConfirmAfter)
             remembered.ConfirmAt = _now + _settings.ConfirmAfter;
@@ -227,29 +229,29 @@ internal sealed partial class TransactionParticipant
         foreach (var (session, remembered) in _remembered)
         {
             // Do not contact the other writers about a commit until it is durable here.
-            if (_now >= remembered.ConfirmAt && _held.Committed.TryGetValue(session, out var committed))
+            if (_now >= remembered.ConfirmAt && _durable.Committed.TryGetValue(session, out var committed))
             {
-                remembered.ConfirmAt = _now + _settings.InDoubtPatience;
+                remembered.ConfirmAt = _now + _settings.InDoubtTimeout;
                 if (remembered.IsConfirmed)
                 {
-                    Forget(_record.ForgetUnasked(session), session);
+                    Forget(_record.ForgetUnacknowledged(session), session);
                     continue;
                 }
 
                 AskOthers(committed.Transaction, session, committed.Writers);
             }
 
-            var at = remembered.ConfirmAt > _now ? remembered.ConfirmAt : _now + _settings.InDoubtPatience;
+            var at = remembered.ConfirmAt > _now ? remembered.ConfirmAt : _now + _settings.InDoubtTimeout;
             if (at < _confirmAt)
                 _confirmAt = at;
         }
     }
 
-    private void LearnThatApplied(CommittedTransaction committed, ParticipantReply reply)
+    private void OnApplied(CommittedTransaction committed, ParticipantReply reply)
     {
         if (reply is InquiryReply { Standing: Standing.Prepared })
         {
-            if (_held.Committed.ContainsKey(committed.Session))
+            if (_durable.Committed.ContainsKey(committed.Session))
                 Emit(new AskEffect(reply.Participant, new CommitRequest(committed.Transaction, reply.Session!.Value, IsAwaited: true)));
             return;
         }
@@ -273,8 +275,8 @@ internal sealed partial class TransactionParticipant
     /// </summary>
     private void ForgetIfConfirmed(SessionId session)
     {
-        if ((_held.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable)
-            && _record.Committed.TryGetValue(session, out var committed) && (committed.IsKnown || !_rules.RemembersForCoordinator)
+        if ((_durable.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable)
+            && _record.Committed.TryGetValue(session, out var committed) && (committed.IsAcknowledged || !_rules.RemembersForCoordinator)
             && _remembered[session].IsConfirmed)
             Forget(_record.Forget(session), session);
     }

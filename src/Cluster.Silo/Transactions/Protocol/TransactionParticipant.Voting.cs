@@ -10,13 +10,13 @@ internal sealed partial class TransactionParticipant
     {
         if (request.Session.Epoch > Epoch)
             return;
-        if (Whole(request.Transaction, request.Session, request.Operations) is not { } session)
+        if (FindCompleteSession(request.Transaction, request.Session, request.Operations) is not { } session)
         {
             Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.No));
             return;
         }
 
-        if (session.After.Count > 0)
+        if (session.Dependencies.Count > 0)
         {
             session.Deferred = (from, request);
             return;
@@ -24,8 +24,8 @@ internal sealed partial class TransactionParticipant
 
         // The transaction now holds all its locks at all participants, so this is its serialization point and the locks can be released.
         // The yes vote waits for a sync, which proves that no other activation was serving the same items at this point.
-        _watch?.Saw(session.Transaction, TransactionEventKind.Validated);
-        End(session, told: null, isValidated: true);
+        _watch?.Record(session.Transaction, TransactionEventKind.Validated);
+        End(session, reportedCause: null, isValidated: true);
         AfterSync(request, () => Reply(from, new VoteReply(request.Transaction, _name, request.Session, Vote.Yes)));
     }
 
@@ -43,7 +43,8 @@ internal sealed partial class TransactionParticipant
             return;
         }
 
-        if (Whole(request.Transaction, request.Session, request.Operations) is not { } session || !MayWrite(session, request.Values))
+        if (FindCompleteSession(request.Transaction, request.Session, request.Operations) is not { } session
+            || !MayWrite(session, request.Values))
         {
             var vote = request.Session <= _record.ForgottenThrough ? Vote.Forgotten : Vote.No;
             Reply(from, new VoteReply(request.Transaction, _name, request.Session, vote));
@@ -51,7 +52,7 @@ internal sealed partial class TransactionParticipant
         }
 
         var commits = request.Rule == DecisionRule.ByVotes && request.Writers.Count == 1;
-        if (commits && session.After.Count > 0)
+        if (commits && session.Dependencies.Count > 0)
         {
             session.Deferred = (from, request);
             return;
@@ -61,17 +62,18 @@ internal sealed partial class TransactionParticipant
             session.Writes = session.Writes.With(item, value);
         _sessions = _sessions.Without(request.Transaction);
         var prepared = new PreparedTransaction(
-            request.Transaction, request.Session, request.Rule, request.Writers, session.Writes, request.IsWhole, [.. session.After]);
+            request.Transaction, request.Session, request.Rule, request.Writers, session.Writes, request.HasAllWriters,
+            [.. session.Dependencies]);
         Promise? promise = null;
         if (commits)
         {
-            Apply(prepared, isKnown: false);
+            Apply(prepared, isAcknowledged: false);
         }
         else
         {
             _record = _record.Prepare(prepared);
             AddPromise(promise = new Promise(prepared, _now));
-            _watch?.Saw(request.Transaction, TransactionEventKind.Prepared);
+            _watch?.Record(request.Transaction, TransactionEventKind.Prepared);
         }
 
         // Early lock release: the next holder reads the prepared writes, and aborts if this transaction aborts.
@@ -88,13 +90,13 @@ internal sealed partial class TransactionParticipant
         : Vote.Yes;
 
     /// <summary>Returns the session if it is active and has completed all operations. Aborts an incomplete session.</summary>
-    private Session? Whole(TransactionId transaction, SessionId id, int operations)
+    private Session? FindCompleteSession(TransactionId transaction, SessionId id, int operations)
     {
         if (!_sessions.TryGetValue(transaction, out var session) || session.Id != id)
             return null;
         if (session.Results.Values.Count(result => result is not null) == operations)
             return session;
-        End(session, told: null);
+        End(session, reportedCause: null);
         return null;
     }
 
@@ -105,7 +107,7 @@ internal sealed partial class TransactionParticipant
     {
         // A coordinator that expects no reply will not ask about this commit again.
         if (_promises.TryGetValue(request.Session, out var promise))
-            Apply(promise, isKnown: !request.IsAwaited);
+            Apply(promise, isAcknowledged: !request.IsAwaited);
         else if (!request.IsAwaited)
             MarkAcknowledged(request.Session);
         // The commit is applied but may not be durable yet. A newer activation replies for its own sessions.
@@ -116,34 +118,34 @@ internal sealed partial class TransactionParticipant
     private void Abandon(TransactionId transaction, SessionId? id)
     {
         if (_sessions.TryGetValue(transaction, out var session) && (id is null || id == session.Id))
-            End(session, told: null);
+            End(session, reportedCause: null);
     }
 
-    private void Apply(Promise promise, bool isKnown = false)
+    private void Apply(Promise promise, bool isAcknowledged = false)
     {
         // This commit implies that its dependencies committed, which perhaps only an earlier activation knew.
-        while (promise.After.Count > 0)
-            Apply(_promises[promise.After.First()]);
+        while (promise.Dependencies.Count > 0)
+            Apply(_promises[promise.Dependencies.First()]);
         if (promise.IsCommitted is not null)
         {
             // All other writers had prepared, so applying the last dependency has already committed this promise.
-            if (isKnown)
+            if (isAcknowledged)
                 MarkAcknowledged(promise.Prepared.Session);
             return;
         }
 
         RemovePromise(promise);
-        Apply(promise.Prepared, isKnown);
+        Apply(promise.Prepared, isAcknowledged);
         Settle(promise, isCommitted: true);
     }
 
-    private void Apply(PreparedTransaction prepared, bool isKnown)
+    private void Apply(PreparedTransaction prepared, bool isAcknowledged)
     {
-        _watch?.Saw(prepared.Transaction, TransactionEventKind.Committed);
+        _watch?.Record(prepared.Transaction, TransactionEventKind.Committed);
         var remembers = prepared.Rule == DecisionRule.ByVotes && _rules.RemembersCommits;
-        _record = _record.Commit(prepared, remembers, isKnown);
+        _record = _record.Commit(prepared, remembers, isAcknowledged);
         if (remembers)
-            Remember(_record.Committed[prepared.Session], _now + (isKnown ? _settings.ConfirmAfter : _settings.RememberFor));
+            Remember(_record.Committed[prepared.Session], _now + (isAcknowledged ? _settings.ConfirmAfter : _settings.RememberFor));
         WriteLazily();
     }
 
@@ -155,7 +157,7 @@ internal sealed partial class TransactionParticipant
         if (!_promises.ContainsKey(promise.Prepared.Session))
             return;
         RemovePromise(promise);
-        _watch?.Saw(promise.Prepared.Transaction, TransactionEventKind.Aborted);
+        _watch?.Record(promise.Prepared.Transaction, TransactionEventKind.Aborted);
         _record = _record.Abort(promise.Prepared.Session);
         WriteLazily();
         Settle(promise, isCommitted: false);
@@ -169,20 +171,20 @@ internal sealed partial class TransactionParticipant
         var left = record.Prepared.Values.ToList();
         while (left.Count > 0)
         {
-            var next = left.Find(prepared => !prepared.After.Any(before => left.Exists(other => other.Session == before)))
+            var next = left.Find(prepared => !prepared.Dependencies.Any(before => left.Exists(other => other.Session == before)))
                 ?? throw new FormatException($"The promises of {_name} form a cycle.");
             left.Remove(next);
-            _watch?.Saw(next.Transaction, TransactionEventKind.Prepared);
+            _watch?.Record(next.Transaction, TransactionEventKind.Prepared);
 
             // The coordinator may have crashed with the previous activation, so start resolving the outcome at the first tick.
-            AddPromise(new Promise(next, _now - _settings.InDoubtPatience - TimeSpan.FromTicks(1)) { IsRestored = true });
+            AddPromise(new Promise(next, _now - _settings.InDoubtTimeout - TimeSpan.FromTicks(1)) { IsRestored = true });
         }
     }
 
     private void AddPromise(Promise promise)
     {
-        if (promise.Prepared.After.Count > 0)
-            promise.After.UnionWith(promise.Prepared.After.Where(_promises.ContainsKey));
+        if (promise.Prepared.Dependencies.Count > 0)
+            promise.Dependencies.UnionWith(promise.Prepared.Dependencies.Where(_promises.ContainsKey));
         foreach (var (item, _) in promise.Prepared.Writes)
         {
             if (!_promised.TryGetValue(item, out var promises))
@@ -209,7 +211,7 @@ internal sealed partial class TransactionParticipant
     private void Settle(Promise decided, bool isCommitted)
     {
         var session = decided.Prepared.Session;
-        foreach (var after in _sessions.IsEmpty ? [] : _sessions.Values.Where(other => other.After.Contains(session)).ToArray())
+        foreach (var after in _sessions.IsEmpty ? [] : _sessions.Values.Where(other => other.Dependencies.Contains(session)).ToArray())
         {
             if (!isCommitted)
             {
@@ -217,8 +219,8 @@ internal sealed partial class TransactionParticipant
                 continue;
             }
 
-            after.After.Remove(session);
-            if (after is { After.Count: 0, Deferred: var (from, request) })
+            after.Dependencies.Remove(session);
+            if (after is { Dependencies.Count: 0, Deferred: var (from, request) })
             {
                 after.Deferred = null;
                 if (request is ValidateRequest validate)
@@ -228,17 +230,17 @@ internal sealed partial class TransactionParticipant
             }
         }
 
-        var followers = _promises.IsEmpty ? [] : _promises.Values.Where(other => other.After.Contains(session)).ToArray();
+        var followers = _promises.IsEmpty ? [] : _promises.Values.Where(other => other.Dependencies.Contains(session)).ToArray();
         foreach (var after in followers)
         {
             if (!isCommitted)
                 Drop(after);
-            else if (after.After.Remove(session) && after.After.Count == 0)
+            else if (after.Dependencies.Remove(session) && after.Dependencies.Count == 0)
                 Bind(after);
         }
 
         decided.IsCommitted = isCommitted;
-        decided.Tell(isCommitted);
+        decided.NotifyWaiters(isCommitted);
         foreach (var (from, request) in decided.Asking)
             Answer(from, request);
         foreach (var after in followers)
@@ -247,11 +249,11 @@ internal sealed partial class TransactionParticipant
 
     private void Bind(Promise promise)
     {
-        promise.Tell(isBinding: true);
+        promise.NotifyWaiters(isBinding: true);
 
         // A live coordinator gets the vote only now and needs time. Keep that short: if it has crashed, dependents are waiting.
         if (promise.IsOverdue)
-            promise.AskedAt = _now - _settings.InDoubtPatience + (_settings.InDoubtPatience / 4);
+            promise.AskedAt = _now - _settings.InDoubtTimeout + (_settings.InDoubtTimeout / 4);
         promise.IsOverdue = false;
     }
 
@@ -259,14 +261,14 @@ internal sealed partial class TransactionParticipant
     /// Invokes the callback with true once the promise is binding (all its dependencies have committed), or with false if it aborts. A null
     /// promise has already committed.
     /// </summary>
-    private static void WhenBinding(Promise? promise, Action<bool> say)
+    private static void WhenBinding(Promise? promise, Action<bool> notify)
     {
         if (promise?.IsCommitted is { } isCommitted)
-            say(isCommitted);
-        else if (promise is null || promise.After.Count == 0)
-            say(true);
+            notify(isCommitted);
+        else if (promise is null || promise.Dependencies.Count == 0)
+            notify(true);
         else
-            promise.Waiting.Add(say);
+            promise.Waiting.Add(notify);
     }
 
     private sealed class Promise(PreparedTransaction prepared, TimeSpan askedAt)
@@ -274,7 +276,7 @@ internal sealed partial class TransactionParticipant
         public PreparedTransaction Prepared => prepared;
 
         /// <summary>The dependencies that are still undecided.</summary>
-        public HashSet<SessionId> After { get; } = [];
+        public HashSet<SessionId> Dependencies { get; } = [];
 
         /// <summary>The outcome, or null while it is undecided here.</summary>
         public bool? IsCommitted { get; set; }
@@ -282,10 +284,10 @@ internal sealed partial class TransactionParticipant
         /// <summary>The callbacks to invoke when the promise becomes binding or is decided.</summary>
         public List<Action<bool>> Waiting { get; } = [];
 
-        public void Tell(bool isBinding)
+        public void NotifyWaiters(bool isBinding)
         {
-            foreach (var say in Waiting)
-                say(isBinding);
+            foreach (var notify in Waiting)
+                notify(isBinding);
             Waiting.Clear();
         }
 
@@ -299,7 +301,7 @@ internal sealed partial class TransactionParticipant
         public List<(object From, InquiryRequest Request)> Asking { get; } = [];
 
         /// <summary>Whether the participant has stopped waiting for the coordinator and started resolving the outcome.</summary>
-        public bool IsDoubted { get; set; }
+        public bool IsResolving { get; set; }
 
         /// <summary>The start of the in-doubt timeout: the prepare or the last inquiry. Backdated to inquire sooner.</summary>
         public TimeSpan AskedAt { get; set; } = askedAt;

@@ -44,10 +44,10 @@ internal sealed partial class TransactionParticipant
         _watch = watch;
         (_name, _record, _settings, _rules, _now) = (name, record, settings, rules ?? ParticipantRules.Standard, now);
         _locks = new LockTable(_rules, IsLent);
-        _held = record;
+        _durable = record;
         Restore(record);
         foreach (var committed in record.Committed.Values)
-            Remember(committed, committed.IsKnown ? now : now + settings.RememberFor);
+            Remember(committed, committed.IsAcknowledged ? now : now + settings.RememberFor);
     }
 
     public long Epoch => _record.Stamp.Epoch;
@@ -70,7 +70,7 @@ internal sealed partial class TransactionParticipant
     public int WaitingSessions => _sessions.Values.Count(session => session.Waiting.Count > 0);
 
     /// <summary>The number of promises that the participant has started to resolve without the coordinator.</summary>
-    public int PromisesInDoubt => _promises.Values.Count(promise => promise.IsDoubted);
+    public int PromisesInDoubt => _promises.Values.Count(promise => promise.IsResolving);
 
     /// <summary>Whether a transaction has a session here that is not prepared.</summary>
     public bool IsActive(TransactionId transaction) => _sessions.ContainsKey(transaction);
@@ -88,8 +88,8 @@ internal sealed partial class TransactionParticipant
             foreach (var (_, promise) in _promises)
             {
                 // No inquiries are sent for a promise until it is durable, however long the write takes.
-                var asks = promise.AskedAt + _settings.InDoubtPatience + TimeSpan.FromTicks(1);
-                if (asks < at && _held.Prepared.ContainsKey(promise.Prepared.Session))
+                var asks = promise.AskedAt + _settings.InDoubtTimeout + TimeSpan.FromTicks(1);
+                if (asks < at && _durable.Prepared.ContainsKey(promise.Prepared.Session))
                     at = asks;
             }
 
@@ -130,7 +130,7 @@ internal sealed partial class TransactionParticipant
                 Abandon(abandon.Transaction, abandon.Session);
                 break;
             case AppliedRequest applied:
-                LearnThatApplied(applied);
+                OnApplied(applied);
                 break;
             case SnapshotRequest snapshot:
                 Read(from, snapshot);
@@ -155,7 +155,7 @@ internal sealed partial class TransactionParticipant
             return;
         foreach (var (_, session) in _sessions)
         {
-            if (now - session.HeardAt > IdleTimeoutOf(session))
+            if (now - session.LastActiveAt > IdleTimeoutOf(session))
                 End(session, AbortCause.SessionLost);
         }
 
@@ -201,17 +201,17 @@ internal sealed partial class TransactionParticipant
     private void Reply(object to, ParticipantReply reply) => Emit(new ReplyEffect(to, reply));
 
     /// <summary>Ends an unprepared session. It can never prepare afterward, because a late request finds no session with its ID.</summary>
-    private void End(Session session, AbortCause? told, bool isValidated = false)
+    private void End(Session session, AbortCause? reportedCause, bool isValidated = false)
     {
         if (!_sessions.ContainsKey(session.Transaction))
             return;
         _sessions = _sessions.Without(session.Transaction);
         _locks.Release(session.Owner);
         if (!isValidated)
-            _watch?.Saw(session.Transaction, TransactionEventKind.Aborted, cause: told);
+            _watch?.Record(session.Transaction, TransactionEventKind.Aborted, cause: reportedCause);
         if (session.Deferred is var (from, _))
-            Reply(from, new VoteReply(session.Transaction, _name, session.Id, Vote.No, told));
-        if (told is { } cause)
+            Reply(from, new VoteReply(session.Transaction, _name, session.Id, Vote.No, reportedCause));
+        if (reportedCause is { } cause)
             Reply(session.Coordinator, new SessionEndedReply(session.Transaction, _name, session.Id, cause));
     }
 }

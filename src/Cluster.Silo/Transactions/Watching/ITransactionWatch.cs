@@ -40,5 +40,5 @@ internal interface ITransactionWatch : IGrainService
 
     /// <summary>Delivers notices from another silo's participants. Delivery is best effort.</summary>
     [Alias("Tell"), OneWay]
-    Task TellAsync(ParticipantCall[] calls);
+    Task NotifyAsync(ParticipantCall[] calls);
 }

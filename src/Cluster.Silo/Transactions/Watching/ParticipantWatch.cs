@@ -8,8 +8,9 @@ namespace Cluster.Silo.Transactions.Watching;
 /// <summary>Records one participant's events in the silo's journal.</summary>
 internal sealed class ParticipantWatch(string participant, TransactionJournal journal) : IParticipantWatch
 {
-    public void Saw(
+    public void Record(
         TransactionId transaction, TransactionEventKind kind, string? item = null, IReadOnlyList<TransactionId>? waitsFor = null,
         AbortCause? cause = null) =>
-            journal.Saw(transaction, participant, kind, item, waitsFor is null ? null : [.. waitsFor.Select(other => other.Name)], cause);
+            journal.Record(
+                transaction, participant, kind, item, waitsFor is null ? null : [.. waitsFor.Select(other => other.Name)], cause);
 }

@@ -20,7 +20,7 @@ internal sealed class TransactionWatch(
 {
     // Resolved lazily, because these services themselves call this service on other silos.
     private readonly Lazy<UndecidedTransactions> _undecided = new(services.GetRequiredService<UndecidedTransactions>);
-    private readonly Lazy<ParticipantNotices> _tells = new(services.GetRequiredService<ParticipantNotices>);
+    private readonly Lazy<ParticipantNotices> _notices = new(services.GetRequiredService<ParticipantNotices>);
 
     public override Task Stop()
     {
@@ -40,12 +40,12 @@ internal sealed class TransactionWatch(
 
     public Task<ParticipantWaits[]> WaitsAsync(TimeSpan least) => Task.Run(() => hosts.Waits(least));
 
-    public Task HastenAsync(string name) => Task.Run(() => hosts.Hasten(name));
+    public Task HastenAsync(string name) => Task.Run(() => hosts.ResolveNow(name));
 
     public Task<UndecidedTransaction[]> PromisesAsync(TimeSpan age) => Task.Run(() => _undecided.Value.Here(age));
 
     public Task<UndecidedTransaction[]> LeftPromisesAsync(TimeSpan age, int[] silos) =>
-        Task.Run(() => _undecided.Value.LeftByAllButAsync(age, silos.ToHashSet()));
+        Task.Run(() => _undecided.Value.ListOrphanedAsync(age, silos.ToHashSet()));
 
-    public Task TellAsync(ParticipantCall[] calls) => Task.Run(() => _tells.Value.Deliver(calls));
+    public Task NotifyAsync(ParticipantCall[] calls) => Task.Run(() => _notices.Value.Deliver(calls));
 }

@@ -5,7 +5,7 @@ namespace Cluster.Data;
 /// <summary>Validates a job's options before they are sent.</summary>
 internal static class JobOptionsValidation
 {
-    private const int LongestId = 64;
+    private const int MaxIdLength = 64;
     private const int MaxEntries = 10_000;
     private const long SmallestSplit = 64L << 10;
     private const long LargestSplit = 1L << 30;
@@ -17,9 +17,9 @@ internal static class JobOptionsValidation
         ArgumentException.ThrowIfNullOrEmpty(jobId);
         ArgumentNullException.ThrowIfNull(options);
         Check(
-            jobId.Length <= LongestId && jobId.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'),
+            jobId.Length <= MaxIdLength && jobId.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'),
             nameof(jobId),
-            $"The job's identity '{jobId}' must be 1 to {LongestId} letters, digits, '-', '_' or '.'.");
+            $"The job's identity '{jobId}' must be 1 to {MaxIdLength} letters, digits, '-', '_' or '.'.");
         ThrowIfInvalid(options);
     }
 

@@ -121,11 +121,11 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
             Emit(1, AggregateKind.Sum);
         }
 
-        if (_calls == 0 || output.TakesBack)
+        if (_calls == 0 || output.SupportsRetraction)
         {
             Key.Length = _keyLength;
-            Key.Write(output.TakesBack ? Members : NoCalls);
-            Emit(output.TakesBack ? 1 : 0, AggregateKind.Sum);
+            Key.Write(output.SupportsRetraction ? Members : NoCalls);
+            Emit(output.SupportsRetraction ? 1 : 0, AggregateKind.Sum);
         }
     }
 
@@ -188,7 +188,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         }
 
         var codec = flow.Keys.Get<TValue>();
-        if (!codec.IsWord || output.TakesBack)
+        if (!codec.IsWord || output.SupportsRetraction)
         {
             // Each distinct value is a separate pair, and the shuffle sorts them.
             HasFailed = true;

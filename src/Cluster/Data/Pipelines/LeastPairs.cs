@@ -7,7 +7,7 @@ namespace Cluster.Data.Pipelines;
 internal sealed class LeastPairs(MapOutput output)
 {
     private const int Slots = 4096;
-    private const int LongestKept = 2048;
+    private const int MaxCachedLength = 2048;
     private RowWriter?[]? _kept;
 
     /// <summary>Adds a pair. No prefix may be the beginning of another.</summary>
@@ -22,7 +22,7 @@ internal sealed class LeastPairs(MapOutput output)
             return;
         }
 
-        if (key.Length > LongestKept)
+        if (key.Length > MaxCachedLength)
         {
             output.Emit(key, 1);
             return;

@@ -22,7 +22,7 @@ namespace Cluster.Locks.Fencing;
 public sealed class FencedFile
 {
     private const int TokenDigits = 19;
-    private static readonly TimeSpan TryAgainAfter = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(5);
 
     private readonly string _fence;
 
@@ -115,7 +115,7 @@ public sealed class FencedFile
             }
             catch (IOException e) when (IsInUse(e))
             {
-                await Task.Delay(TryAgainAfter, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RetryDelay, cancellationToken).ConfigureAwait(false);
             }
         }
     }

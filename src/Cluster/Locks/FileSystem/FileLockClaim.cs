@@ -24,7 +24,7 @@ internal sealed class FileLockClaim(
     public FileLockGrant? Try()
     {
         var asked = now();
-        var state = folder.Look();
+        var state = folder.ReadState();
         if (state.IsHeld && !MayEnd(state, asked))
             return null;
 
@@ -33,7 +33,7 @@ internal sealed class FileLockClaim(
         if (!folder.TryReplace(state, mine))
             return null; // another process won the race
         folder.WriteOwner(mine.Token, owner());
-        folder.Tidy(mine.Token - 1);
+        folder.DeleteOwnerFiles(mine.Token - 1);
         var grant = new FileLockGrant(folder, mine, began + lease, now);
         if (grant.IsHeld)
             return grant;

@@ -37,7 +37,7 @@ internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, Tim
     {
         // Measure the new lease from before the heartbeat, since no other process can have seen it earlier.
         var began = now();
-        var isMine = IsHeld && folder.Beat(Token, ++_beats) && folder.Look() == state;
+        var isMine = IsHeld && folder.Beat(Token, ++_beats) && folder.ReadState() == state;
         lock (_gate)
         {
             if (!isMine || now() >= _heldUntil)
@@ -55,7 +55,7 @@ internal sealed class FileLockGrant(ILockFolder folder, FileLockState state, Tim
             _hasEnded = true;
         if (!folder.TryReplace(state, state.Released()))
             return false;
-        folder.Tidy(Token);
+        folder.DeleteOwnerFiles(Token);
         return true;
     }
 }

@@ -16,8 +16,8 @@ internal sealed class FileLockHandle : FencedLockHandle
         _grant = grant;
 
         // Expiry has its own timer, because a renewal can hang in the file system.
-        _leaseEnd = locks.Time.CreateTimer(_ => EndWithTheLease(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
+        _leaseEnd = locks.Time.CreateTimer(_ => CheckLeaseExpiry(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _leaseEnd.Change(UntilNextCheck, Timeout.InfiniteTimeSpan);
         _ = RenewAsync();
     }
 
@@ -25,7 +25,7 @@ internal sealed class FileLockHandle : FencedLockHandle
 
     protected override bool IsWithinLease => _grant.IsHeld;
 
-    private TimeSpan UntilNextLook => LeaseClock.NextLook(_grant.HeldUntil - _locks.Now);
+    private TimeSpan UntilNextCheck => LeaseClock.NextCheckDelay(_grant.HeldUntil - _locks.Now);
 
     protected override async ValueTask ReleaseAsync()
     {
@@ -61,10 +61,10 @@ internal sealed class FileLockHandle : FencedLockHandle
         }
     }
 
-    private void EndWithTheLease()
+    private void CheckLeaseExpiry()
     {
         if (_grant.IsHeld)
-            _leaseEnd.Change(UntilNextLook, Timeout.InfiniteTimeSpan);
+            _leaseEnd.Change(UntilNextCheck, Timeout.InfiniteTimeSpan);
         else
             _ = LoseAsync("its lease has expired");
     }

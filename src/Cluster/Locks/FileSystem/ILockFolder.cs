@@ -6,7 +6,7 @@ namespace Cluster.Locks.FileSystem;
 internal interface ILockFolder
 {
     /// <summary>Reads the state, which may be stale by the time the call returns.</summary>
-    FileLockState Look();
+    FileLockState ReadState();
 
     /// <summary>
     /// Atomically replaces a state with its successor, durably if the successor is a grant. Returns false if the state has changed. Among
@@ -24,5 +24,5 @@ internal interface ILockFolder
     string? ReadOwner(long token);
 
     /// <summary>Deletes the owner files of all tokens up to and including this one.</summary>
-    void Tidy(long upTo);
+    void DeleteOwnerFiles(long upTo);
 }

@@ -11,13 +11,13 @@ namespace Cluster.Locks.FileSystem;
 internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
 {
     private const string OwnerEnding = ".owner";
-    private const int Looks = 100;
+    private const int MaxAttempts = 100;
 
     private readonly string _path = Path.Combine(root, LockFileName.Of(name));
 
-    public FileLockState Look()
+    public FileLockState ReadState()
     {
-        for (var look = 0; look < Looks; look++)
+        for (var look = 0; look < MaxAttempts; look++)
         {
             try
             {
@@ -97,7 +97,7 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         }
     }
 
-    public void Tidy(long upTo)
+    public void DeleteOwnerFiles(long upTo)
     {
         foreach (var file in Directory.EnumerateFiles(_path, "*" + OwnerEnding))
         {

@@ -37,10 +37,10 @@ internal readonly struct Deadline
 
     public bool HasPassed => Left == TimeSpan.Zero;
 
-    /// <summary>The remaining time, capped at <paramref name="most"/>.</summary>
-    public TimeSpan AtMost(TimeSpan most)
+    /// <summary>The remaining time, capped at <paramref name="max"/>.</summary>
+    public TimeSpan AtMost(TimeSpan max)
     {
         var left = Left;
-        return left == Timeout.InfiniteTimeSpan || left > most ? most : left;
+        return left == Timeout.InfiniteTimeSpan || left > max ? max : left;
     }
 }

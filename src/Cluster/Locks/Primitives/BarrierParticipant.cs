@@ -95,7 +95,7 @@ public sealed class BarrierParticipant : IAsyncDisposable
 
     private bool Passed(BarrierNews news)
     {
-        if (news.Standing != BarrierStanding.Whole)
+        if (news.Standing != BarrierStanding.Intact)
             throw new BarrierBrokenException($"The barrier {Barrier.Name} is broken: {news.Detail}.");
         if (news.Phase <= Phase)
             return false;

@@ -22,15 +22,15 @@ namespace Cluster.Locks;
 /// </code></example>
 public sealed class ClusterBarrier
 {
-    private const int LongestName = 400;
+    private const int MaxNameLength = 400;
     private readonly LockSession _session;
 
     internal ClusterBarrier(LockSession session, string name, int participants)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (name.Length > LongestName)
+        if (name.Length > MaxNameLength)
             throw new ArgumentException(
-                $"The name of a barrier may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+                $"The name of a barrier may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
         if (participants is < 1 or > MaxParticipants)
             throw new ArgumentOutOfRangeException(
                 nameof(participants), participants, $"A barrier must have 1 to {MaxParticipants} participants.");
@@ -64,7 +64,7 @@ public sealed class ClusterBarrier
                 .WaitAsync(cancellationToken).ConfigureAwait(false);
             return joined.Standing switch
             {
-                BarrierStanding.Whole => new BarrierParticipant(_session, this, id, joined.Phase, life!),
+                BarrierStanding.Intact => new BarrierParticipant(_session, this, id, joined.Phase, life!),
                 BarrierStanding.Broken => throw new BarrierBrokenException($"The barrier {Name} is broken: {joined.Detail}."),
                 _ => throw new LockRefusedException($"The barrier {Name} cannot be joined: {joined.Detail}."),
             };
@@ -88,7 +88,7 @@ public sealed class ClusterBarrier
         {
             await _session.Grains.GetGrain<IBarrierGrain>(Name).LeaveAsync(id).ConfigureAwait(false);
         }
-        catch (Exception e) when (WaitDeadline.IsNoAnswer(e))
+        catch (Exception e) when (WaitDeadline.IsTransportFailure(e))
         {
             _session.Logger.NotLeft(e, Name);
         }

@@ -16,8 +16,8 @@ namespace Cluster.Locks;
 /// </code></example>
 public sealed class ClusterLeaderElection
 {
-    private const int LongestName = 400;
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(2);
+    private const int MaxNameLength = 400;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly LockSession _session;
     private readonly LockTerms _terms;
@@ -25,9 +25,9 @@ public sealed class ClusterLeaderElection
     internal ClusterLeaderElection(LockSession session, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (name.Length > LongestName)
+        if (name.Length > MaxNameLength)
             throw new ArgumentException(
-                $"The name of an election may have at most {LongestName} characters; this one has {name.Length}.", nameof(name));
+                $"The name of an election may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
         _session = session;
         _terms = new LockTerms($"election:{name}", LockMode.Exclusive);
         Name = name;
@@ -104,7 +104,7 @@ public sealed class ClusterLeaderElection
     /// <summary>Waits for a change notification, or until the watch needs renewing.</summary>
     private async Task AnyAsync(Task change, CancellationToken cancellationToken)
     {
-        await change.WaitAsync(AskAgainAfter, _session.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await change.WaitAsync(RetryDelay, _session.Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

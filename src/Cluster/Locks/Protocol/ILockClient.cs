@@ -8,7 +8,7 @@ internal interface ILockClient : IGrainObserver
 {
     /// <summary>Delivers messages from one silo's shards. Calls may be lost, so shards resend unacknowledged events.</summary>
     [Alias("Hear"), OneWay]
-    Task HearAsync(LockReply[] replies);
+    Task ReceiveAsync(LockReply[] replies);
 
     /// <summary>Notifies the client that a watched lock was released or has a new holder. Calls may be lost.</summary>
     [Alias("HolderChanged"), OneWay]

@@ -30,7 +30,7 @@ internal sealed record LockReply
 
     /// <summary>The newest <see cref="LockRequest.Beat"/> that renewed the lease.</summary>
     [Id(7)]
-    public TimeSpan HeardBeat { get; init; }
+    public TimeSpan AcknowledgedHeartbeat { get; init; }
 
     [Id(8)]
     public long FirstEvent { get; init; }
@@ -43,7 +43,7 @@ internal sealed record LockReply
     public TimeSpan Lease { get; init; }
 
     public override string ToString() =>
-        $"reply s{Shard} e{Epoch} l{Link} {Kind} ops {OpsThrough} beat {HeardBeat.TotalMilliseconds:F1} "
+        $"reply s{Shard} e{Epoch} l{Link} {Kind} ops {OpsThrough} beat {AcknowledgedHeartbeat.TotalMilliseconds:F1} "
         + $"{FirstEvent}:[{string.Join(", ", Events)}]";
 }
 

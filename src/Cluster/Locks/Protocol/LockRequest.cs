@@ -81,7 +81,7 @@ internal readonly record struct LockOp
 
     /// <summary>Whether to notify the holder when the lock has a waiter.</summary>
     [Id(5)]
-    public bool TellWanted { get; init; }
+    public bool NotifyOnContention { get; init; }
 
     /// <summary>The number of tokens requested; for an acquisition, 0 means 1.</summary>
     [Id(6)]

@@ -13,7 +13,7 @@ internal sealed class LockSender
     private const long NotSending = long.MaxValue;
 
     private static readonly TimeSpan RetryAfterFailure = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly LockSession _session;
     private readonly ILockShardGrain _grain;
@@ -28,7 +28,7 @@ internal sealed class LockSender
     public LockSender(LockSession session, ILockShardGrain grain)
     {
         (_session, _grain, _route) = (session, grain, new LinkRoute(session.Links, grain.OfferLinkAsync));
-        _outbox = new(new OutboxLimits(UnderWay: 1), Departure.BehindCallers, SendAsync, (_, failure) => Lost(failure))
+        _outbox = new(new OutboxLimits(MaxInFlight: 1), Departure.AfterQueuedWork, SendAsync, (_, failure) => Lost(failure))
         {
             CanWait = item => item.CanWait,
         };
@@ -57,10 +57,10 @@ internal sealed class LockSender
         if (_sent.Length == 0)
             return;
         Volatile.Write(ref _stuckAt, (_session.Now + _session.Settings.RetransmitAfter).Ticks);
-        var answer = await _route.AskAsync(LinkKind.LockRequests, new LockBatch(_sent), AnswerWithin, _grain.ExchangeAsync)
+        var answer = await _route.AskAsync(LinkKind.LockRequests, new LockBatch(_sent), ResponseTimeout, _grain.ExchangeAsync)
             .ConfigureAwait(false);
         Volatile.Write(ref _stuckAt, NotSending);
-        _session.Hear(answer, this);
+        _session.HandleResponse(answer, this);
     }
 
     /// <summary>Handles a failed send. Whether it arrived does not matter, because links resend unacknowledged operations.</summary>

@@ -5,7 +5,7 @@ namespace Cluster.Locks.Session;
 /// <summary>Lock acquisition.</summary>
 internal sealed partial class LockSession
 {
-    private static readonly TimeSpan LongestTimeout = TimeSpan.FromDays(49);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(49);
 
     /// <summary>
     /// Acquires the lock, or withdraws the request and returns null after <paramref name="timeout"/>. A zero timeout tries once.
@@ -21,7 +21,7 @@ internal sealed partial class LockSession
     /// </exception>
     public static void CheckTimeout(TimeSpan timeout)
     {
-        if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > LongestTimeout))
+        if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > MaxTimeout))
             throw new ArgumentOutOfRangeException(
                 nameof(timeout), timeout, "A timeout must be zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
     }
@@ -41,16 +41,16 @@ internal sealed partial class LockSession
         if (cancellationToken.IsCancellationRequested)
             return ValueTask.FromCanceled<LockHandle?>(cancellationToken);
 
-        var behalf = OnBehalf.Current;
+        var behalf = LockRequester.Current;
         var shard = ShardOf(terms.Name);
         var waiter = default(LocalWaiter);
-        ILockOwner asked;
+        IClaimManager asked;
         using (shard.Enter())
         {
             var now = Now;
             if (LockOwner.Current is { IsReentrant: true } owner && owner.Holding(this, terms.Key)?.Reenter(terms.Mode, now) is { } again)
                 return new ValueTask<LockHandle?>(again);
-            if (terms.Mode == LockMode.Exclusive && Options.PassedOnLocally > 0 && behalf.IsNobody)
+            if (terms.Mode == LockMode.Exclusive && Options.PassedOnLocally > 0 && behalf.IsAnonymous)
             {
                 if (!shard.Pooled.TryGetValue(terms.Name, out var pooled))
                     shard.Pooled.Add(terms.Name, pooled = new PooledLock(shard, terms));
@@ -64,7 +64,7 @@ internal sealed partial class LockSession
             else
             {
                 waiter = new LocalWaiter { NoWait = timeout == TimeSpan.Zero };
-                var own = new OwnLock(shard, terms, waiter, behalf.Owner, behalf.Transaction);
+                var own = new UnpooledLock(shard, terms, waiter, behalf.Owner, behalf.Transaction);
                 own.Ask(now);
                 asked = own;
             }
@@ -88,17 +88,17 @@ internal sealed partial class LockSession
         cancellationToken.ThrowIfCancellationRequested();
         var shard = ShardOf(terms.Name);
         var waiter = new LocalWaiter { NoWait = timeout == TimeSpan.Zero };
-        var own = new OwnLock(shard, terms, waiter, label is null ? null : LockOwner.Labelled(label));
+        var own = new UnpooledLock(shard, terms, waiter, label is null ? null : LockOwner.Labelled(label));
         using (shard.Enter())
             own.Ask(Now);
         return await WaitAsync(shard, own, waiter, timeout, cancellationToken).ConfigureAwait(false);
     }
 
     private async ValueTask<LockHandle?> WaitAsync(
-        ClientShard shard, ILockOwner asked, LocalWaiter waiter, TimeSpan timeout, CancellationToken cancellationToken)
+        ClientShard shard, IClaimManager asked, LocalWaiter waiter, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var patience = timeout == TimeSpan.Zero ? Options.AnswerTimeout : timeout;
-        await ((Task)waiter.Task).WaitAsync(patience, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var maxWait = timeout == TimeSpan.Zero ? Options.AnswerTimeout : timeout;
+        await ((Task)waiter.Task).WaitAsync(maxWait, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (waiter.Task.IsCompleted)
             return await TakeAsync(waiter, cancellationToken).ConfigureAwait(false);
 
@@ -111,7 +111,7 @@ internal sealed partial class LockSession
         cancellationToken.ThrowIfCancellationRequested();
         return timeout == TimeSpan.Zero
             ? throw new ClusterUnreachableException(
-                $"No silo answered within {patience} whether the lock is free. It is not held, and the request is withdrawn. "
+                $"No silo answered within {maxWait} whether the lock is free. It is not held, and the request is withdrawn. "
                 + "Locks need a majority of the silos, or the database where Cluster:Locks:KeepInRegisters is false.")
             : null;
     }

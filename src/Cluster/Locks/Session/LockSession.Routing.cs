@@ -5,10 +5,10 @@ namespace Cluster.Locks.Session;
 /// <summary>Tracks which shards share a silo. The mapping is only a hint: a silo reports the shards that it does not have.</summary>
 internal sealed partial class LockSession
 {
-    private static readonly TimeSpan AskElsewhereAfter = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan DetourDelay = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Handles a silo's response to a batch from <paramref name="sender"/>.</summary>
-    public void Hear(LockBatchReply answer, LockSender sender)
+    public void HandleResponse(LockBatchReply answer, LockSender sender)
     {
         var known = SenderTo(answer.Host, sender);
         foreach (var reply in answer.Replies)
@@ -28,7 +28,7 @@ internal sealed partial class LockSession
             using (shard.Enter())
             {
                 shard.SendBy(new LockSender(this, shard.Grain));
-                shard.Link.NotDelivered(AskElsewhereAfter, Now);
+                shard.Link.NotDelivered(DetourDelay, Now);
             }
         }
     }

@@ -3,8 +3,8 @@ namespace Cluster.Locks.Session;
 /// <summary>One timer for all shards: keep-alives, retransmissions and lease expiry.</summary>
 internal sealed partial class LockSession
 {
-    private static readonly TimeSpan ShortestSleep = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan LongestSleep = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinSleep = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan MaxSleep = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan SweepPeriod = TimeSpan.FromSeconds(1);
 
@@ -24,12 +24,12 @@ internal sealed partial class LockSession
                 return;
             _wakeAt = deadline;
             var now = Now;
-            var sleep = deadline <= now + ShortestSleep ? ShortestSleep : deadline >= now + LongestSleep ? LongestSleep : deadline - now;
+            var sleep = deadline <= now + MinSleep ? MinSleep : deadline >= now + MaxSleep ? MaxSleep : deadline - now;
             _timer.Change(sleep, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private void LetGoOfIdle(ClientShard shard)
+    private void ReleaseIdleLocks(ClientShard shard)
     {
         foreach (var pooled in shard.Pooled.Values.Where(p => p.IdleSince != TimeSpan.MaxValue && p.IdleSince + Options.StickyFor <= Now)
             .ToArray())
@@ -49,7 +49,7 @@ internal sealed partial class LockSession
             {
                 shard.Link.Tick(Now);
                 if (sweep)
-                    LetGoOfIdle(shard);
+                    ReleaseIdleLocks(shard);
             }
         }
     }

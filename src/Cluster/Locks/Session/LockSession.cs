@@ -76,7 +76,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
     /// <summary>Claim numbers increase across the whole session, so they reflect request order.</summary>
     public long NextClaim() => Interlocked.Increment(ref _claims);
 
-    public Task HearAsync(LockReply[] replies)
+    public Task ReceiveAsync(LockReply[] replies)
     {
         foreach (var reply in replies)
         {
@@ -105,8 +105,8 @@ internal sealed partial class LockSession : ILockClient, IDisposable
         return Task.FromResult(answers);
     }
 
-    /// <summary>Releases all locks and ends the session. Waits at most <paramref name="patience"/> for acknowledgments.</summary>
-    public async Task CloseAsync(TimeSpan patience, CancellationToken cancellationToken)
+    /// <summary>Releases all locks and ends the session. Waits at most <paramref name="maxWait"/> for acknowledgments.</summary>
+    public async Task CloseAsync(TimeSpan maxWait, CancellationToken cancellationToken)
     {
         foreach (var shard in Shards())
         {
@@ -114,7 +114,7 @@ internal sealed partial class LockSession : ILockClient, IDisposable
                 shard.Link.Close(Now);
         }
 
-        var end = Now + patience;
+        var end = Now + maxWait;
         while (!IsDisposed && Now < end && Shards().Any(s => s.Link.State == LinkState.Open))
             await Task.Delay(TimeSpan.FromMilliseconds(5), _time, cancellationToken).ConfigureAwait(false);
         Dispose();

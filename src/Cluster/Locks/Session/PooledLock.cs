@@ -11,7 +11,7 @@ namespace Cluster.Locks.Session;
 /// </summary>
 [SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The caller disposes of the handle.")]
-internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimListener, ILockOwner
+internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimListener, IClaimManager
 {
     private const int FirstTokens = 64;
     private const int MaxTokens = 1 << 22;
@@ -23,7 +23,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     private TokenRange _nextTokens;
     private int _tokensWanted = FirstTokens;
     private bool _askedForTokens;
-    private bool _isWanted;
+    private bool _isContended;
     private int _passedOn;
 
     /// <summary>Whether to keep the claim while no local caller uses it.</summary>
@@ -54,7 +54,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
             return false;
         _waiters.Remove(waiter.Node);
         if (_waiters.Count == 0 && _claim is { State: ClaimState.Waiting })
-            LetGo(now);
+            ReleaseClaim(now);
         else
             Next(now);
         return true;
@@ -71,7 +71,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
     public void ReleaseIfIdle(TimeSpan now)
     {
         if (_holder is null && _waiters.Count == 0 && _claim is not null)
-            LetGo(now);
+            ReleaseClaim(now);
     }
 
     void IClaimListener.Queued(Claim claim)
@@ -103,9 +103,9 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         shard.Later(Next);
     }
 
-    void IClaimListener.Wanted(Claim claim)
+    void IClaimListener.Contended(Claim claim)
     {
-        _isWanted = true;
+        _isContended = true;
         shard.Later(ReleaseIfIdle);
     }
 
@@ -124,8 +124,8 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
             return;
         if (_waiters.First is null)
         {
-            if (_claim is { State: ClaimState.Held } && (!IsSticky || _isWanted))
-                LetGo(now);
+            if (_claim is { State: ClaimState.Held } && (!IsSticky || _isContended))
+                ReleaseClaim(now);
             else if (_claim is null)
                 Forget();
             else
@@ -139,7 +139,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         }
         else if (_claim.State == ClaimState.Held)
         {
-            if (_isWanted && _passedOn >= shard.Session.Options.PassedOnLocally)
+            if (_isContended && _passedOn >= shard.Session.Options.PassedOnLocally)
             {
                 shard.Link.Release(_claim, lazily: false, now);
                 Ask(now);
@@ -157,7 +157,7 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
 
     private bool IsHere(TimeSpan now) =>
         _claim is { State: ClaimState.Held } && now < shard.Link.HeldUntil
-            && !(_isWanted && _passedOn >= shard.Session.Options.PassedOnLocally)
+            && !(_isContended && _passedOn >= shard.Session.Options.PassedOnLocally)
         && (_tokens.Count > 0 || _nextTokens.Count > 0);
 
     private LockHandle Take(TimeSpan now)
@@ -184,19 +184,19 @@ internal sealed class PooledLock(ClientShard shard, LockTerms terms) : IClaimLis
         _claim = new Claim(shard.Session.NextClaim(), terms, this)
         {
             NoWait = _waiters.First!.Value.NoWait,
-            TellWanted = true,
+            NotifyOnContention = true,
             TokensWanted = FirstTokens,
         };
         _tokensWanted = FirstTokens;
 
         // Not reset on the grant: the link reports a waiter before a grant in the same message, and the shard reports it only once.
-        _isWanted = false;
+        _isContended = false;
         shard.Link.Acquire(_claim, now);
     }
 
-    private void LetGo(TimeSpan now)
+    private void ReleaseClaim(TimeSpan now)
     {
-        shard.Link.Release(_claim!, lazily: !_isWanted && _claim!.State == ClaimState.Held, now);
+        shard.Link.Release(_claim!, lazily: !_isContended && _claim!.State == ClaimState.Held, now);
         _claim = null;
         Forget();
     }

@@ -7,7 +7,7 @@ namespace Cluster.Locks.Session;
 /// </summary>
 internal sealed class WaitDeadline : IDisposable
 {
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _timeout;
     private readonly CancellationTokenSource _end;
@@ -35,9 +35,9 @@ internal sealed class WaitDeadline : IDisposable
                 {
                     return await ask().WaitAsync(_end.Token).ConfigureAwait(false);
                 }
-                catch (Exception e) when (IsNoAnswer(e))
+                catch (Exception e) when (IsTransportFailure(e))
                 {
-                    await Task.Delay(AskAgainAfter, _time, _end.Token).ConfigureAwait(false);
+                    await Task.Delay(RetryDelay, _time, _end.Token).ConfigureAwait(false);
                 }
             }
         }
@@ -49,7 +49,7 @@ internal sealed class WaitDeadline : IDisposable
     }
 
     /// <summary>Whether an exception is a transport failure, either from Orleans or from the client's deadline handling.</summary>
-    public static bool IsNoAnswer(Exception e) =>
+    public static bool IsTransportFailure(Exception e) =>
         e is ClusterUnreachableException or OutcomeUnknownException or TimeoutException or OrleansException;
 
     public void Dispose()

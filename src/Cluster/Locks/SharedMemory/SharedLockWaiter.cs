@@ -14,7 +14,7 @@ internal sealed class SharedLockWaiter(SharedLock protocol, TimeProvider time)
     public long Holder { get; private set; }
 
     /// <summary>Checks the lock once, and acquires it if allowed. Returns true if the wait is over.</summary>
-    public bool Look()
+    public bool Poll()
     {
         try
         {

@@ -8,9 +8,9 @@ namespace Cluster.Locks.SharedMemory;
 internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvider time) : IDisposable
 {
     private const int WatcherStack = 128 * 1024;
-    private static readonly TimeSpan SoonAgain = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan NowAndThen = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan NotBeforeRung = TimeSpan.FromHours(1);
+    private static readonly TimeSpan FastPollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
 
     private readonly HashSet<SharedLockWaiter> _waiters = [];
     private readonly Dictionary<long, bool> _holders = [];
@@ -31,7 +31,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
                 _thread.Start();
             }
 
-            session.Ring(session.Number);
+            session.Wake(session.Number);
             return waiter;
         }
     }
@@ -45,14 +45,14 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
                 waiter.GiveUp();
         }
 
-        RingFor(protocol);
+        WakeFor(protocol);
     }
 
     /// <summary>Wakes all waiters of a lock. The first acquires it, and the others start watching the new holder.</summary>
-    public void RingFor(SharedLock protocol)
+    public void WakeFor(SharedLock protocol)
     {
         foreach (var (waiting, _) in protocol.Waiting())
-            Ring(waiting);
+            Wake(waiting);
     }
 
     public void Dispose()
@@ -63,18 +63,18 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
             foreach (var waiter in _waiters)
                 waiter.Fail(new ObjectDisposedException(nameof(SharedMemoryLocks)));
             _waiters.Clear();
-            session.Ring(session.Number);
+            session.Wake(session.Number);
         }
 
         _thread?.Join();
     }
 
-    private void Ring(long other)
+    private void Wake(long other)
     {
         lock (_gate)
         {
             if (!_isDisposed)
-                session.Ring(other);
+                session.Wake(other);
         }
     }
 
@@ -83,13 +83,13 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
         while (true)
         {
             // Read the counter before checking the locks, so that no wake-up is lost.
-            var rung = session.Rung();
+            var rung = session.ReadWakeCount();
             TimeSpan sleep;
             lock (_gate)
             {
                 if (_isDisposed)
                     return;
-                sleep = Look();
+                sleep = Poll();
             }
 
             session.Sleep(rung, sleep);
@@ -97,13 +97,13 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
     }
 
     /// <summary>Checks all awaited locks, and returns the maximum time to sleep.</summary>
-    private TimeSpan Look()
+    private TimeSpan Poll()
     {
-        _waiters.RemoveWhere(waiter => waiter.Look());
+        _waiters.RemoveWhere(waiter => waiter.Poll());
         if (_waiters.Count == 0)
-            return NotBeforeRung;
+            return IdleInterval;
         if (_waiters.Any(waiter => waiter.Holder == 0))
-            return SoonAgain;
+            return FastPollInterval;
 
         // Start a thread that waits for a holder's death only when the holder is seen a second time. Most release before then.
         var isNew = false;
@@ -121,7 +121,7 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
             }
         }
 
-        return isNew ? SoonAgain : NowAndThen;
+        return isNew ? FastPollInterval : PollInterval;
     }
 
     private void Watch(long holder)
@@ -137,6 +137,6 @@ internal sealed class SharedLockWaiters(SharedMemorySession session, TimeProvide
 
         lock (_gate)
             _holders.Remove(holder);
-        Ring(session.Number);
+        Wake(session.Number);
     }
 }

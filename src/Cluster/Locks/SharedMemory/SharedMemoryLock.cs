@@ -36,7 +36,7 @@ internal sealed class SharedMemoryLock(SharedMemoryLocks locks, string name, Loc
         if (token is not null && cancellationToken.IsCancellationRequested)
         {
             protocol.Release();
-            locks.Waiters.RingFor(protocol);
+            locks.Waiters.WakeFor(protocol);
         }
 
         cancellationToken.ThrowIfCancellationRequested();

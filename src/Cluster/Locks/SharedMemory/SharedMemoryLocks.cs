@@ -104,7 +104,7 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
         if (lost)
             handle.MarkLost(NullLogger.Instance);
         handle.Page.Lock.Release();
-        Waiters.RingFor(handle.Page.Lock);
+        Waiters.WakeFor(handle.Page.Lock);
         Pages.Close(handle.Page);
     }
 }

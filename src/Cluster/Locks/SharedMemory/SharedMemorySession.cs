@@ -63,14 +63,14 @@ internal sealed class SharedMemorySession : IDisposable
     }
 
     /// <summary>Wakes the threads that sleep on a session's futex.</summary>
-    public unsafe void Ring(long session)
+    public unsafe void Wake(long session)
     {
         _words.Increment(Bell(session));
         LinuxCalls.Wake(_words.LowerHalf(Bell(session)));
     }
 
     /// <summary>Reads this session's wake-up counter.</summary>
-    public int Rung() => unchecked((int)_words.Read(Bell(Number)));
+    public int ReadWakeCount() => unchecked((int)_words.Read(Bell(Number)));
 
     /// <summary>Sleeps until the wake-up counter changes or the timeout elapses.</summary>
     public unsafe void Sleep(int rung, TimeSpan atMost) => LinuxCalls.Wait(_words.LowerHalf(Bell(Number)), rung, atMost);

@@ -12,7 +12,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     public const int CallsBeforeLink = 16;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private volatile Link? _link;
@@ -28,20 +28,20 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
     /// Sends a request. The caller may resume on the link's reader thread, and must follow the rules of <see cref="LinkHandler"/>.
     /// </summary>
     /// <param name="kind">The message kind on a link.</param>
-    /// <param name="question">The request.</param>
-    /// <param name="patience">The response timeout on a link.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="timeout">The response timeout on a link.</param>
     /// <param name="call">The equivalent grain call.</param>
-    public Task<TAnswer> AskAsync<TQuestion, TAnswer>(
-        LinkKind kind, TQuestion question, TimeSpan patience, Func<TQuestion, Task<TAnswer>> call) =>
-            Find() is { } link ? AskAsync(link, kind, question, patience, call) : call(question);
+    public Task<TAnswer> AskAsync<TRequest, TAnswer>(
+        LinkKind kind, TRequest request, TimeSpan timeout, Func<TRequest, Task<TAnswer>> call) =>
+            Find() is { } link ? AskAsync(link, kind, request, timeout, call) : call(request);
 
-    private async Task<TAnswer> AskAsync<TQuestion, TAnswer>(
-        Link link, LinkKind kind, TQuestion question, TimeSpan patience, Func<TQuestion, Task<TAnswer>> call)
+    private async Task<TAnswer> AskAsync<TRequest, TAnswer>(
+        Link link, LinkKind kind, TRequest request, TimeSpan timeout, Func<TRequest, Task<TAnswer>> call)
     {
-        if (await links!.AskAsync(link, kind, question, patience).ConfigureAwait(false) is { } answer)
+        if (await links!.AskAsync(link, kind, request, timeout).ConfigureAwait(false) is { } answer)
             return links.Decode<TAnswer>(answer);
         _link = null;
-        return await call(question).ConfigureAwait(false);
+        return await call(request).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -71,7 +71,7 @@ internal sealed class LinkRoute(Links? links, Func<Task<LinkOffer?>> askOffer)
         {
             _pause = link is { IsUsable: true }
                 ? FirstPause
-                : TimeSpan.FromTicks(Math.Clamp(_pause.Ticks * 4, FirstPause.Ticks, LongestPause.Ticks));
+                : TimeSpan.FromTicks(Math.Clamp(_pause.Ticks * 4, FirstPause.Ticks, MaxDelay.Ticks));
             (_link, _triedAt, _isOpening) = (link, links.Time.GetTimestamp(), false);
         }
     }

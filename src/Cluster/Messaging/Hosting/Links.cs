@@ -24,7 +24,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private const int KeptBytes = 128 << 10;
 
     /// <summary>A longer pass is logged as blocked. Handlers never block, but their thread can be descheduled for a while.</summary>
-    private static readonly TimeSpan LongestPass = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxPassDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>Closes an idle link before a firewall drops it.</summary>
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
@@ -44,7 +44,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     private readonly Lock _gate = new();
     private ITimer? _timer;
     private bool _isDisposed;
-    private bool _isAtPace;
+    private bool _isTickingFast;
 
     public TimeProvider Time => time;
 
@@ -63,10 +63,10 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
     /// Registers a request handler, which must follow the rules of <see cref="LinkHandler"/>. A handler may return null if it has done
     /// nothing. The sender then retries with a grain call.
     /// </summary>
-    public void Handle<TQuestion, TAnswer>(LinkKind kind, Func<Link, TQuestion, Task<TAnswer>?> handler) =>
-        Add(kind, async (link, number, question) =>
+    public void Handle<TRequest, TAnswer>(LinkKind kind, Func<Link, TRequest, Task<TAnswer>?> handler) =>
+        Add(kind, async (link, number, request) =>
         {
-            if (handler(link, Decode<TQuestion>(question)) is { } answer)
+            if (handler(link, Decode<TRequest>(request)) is { } answer)
                 link.Answer(number, Encode(await answer.ConfigureAwait(false)));
             else
                 link.Refuse(number);
@@ -81,11 +81,11 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
 
     /// <summary>Sends a request over a link, and schedules the checks for its timeout.</summary>
     /// <inheritdoc cref="Link.AskAsync"/>
-    public Task<byte[]?> AskAsync<TQuestion>(Link link, LinkKind kind, TQuestion question, TimeSpan patience)
+    public Task<byte[]?> AskAsync<TRequest>(Link link, LinkKind kind, TRequest request, TimeSpan timeout)
     {
-        var answer = link.AskAsync((byte)kind, Encode(question), patience);
+        var answer = link.AskAsync((byte)kind, Encode(request), timeout);
         lock (_gate)
-            SetPace(isAtPace: true);
+            SetTickRate(isFast: true);
         return answer;
     }
 
@@ -248,7 +248,7 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
             if (!_links.IsEmpty)
                 return;
             _timer?.Dispose();
-            (_timer, _isAtPace) = (null, false);
+            (_timer, _isTickingFast) = (null, false);
         }
     }
 
@@ -257,20 +257,20 @@ internal sealed partial class Links(Serializer serializer, TimeProvider time, IL
         foreach (var (link, (other, idle)) in _links)
         {
             link.Tick(idle);
-            if (link.TakeBlockedFor(LongestPass) is { } blocked)
+            if (link.TakeBlockedFor(MaxPassDuration) is { } blocked)
                 LogBlocked(logger, other, blocked);
         }
 
         lock (_gate)
-            SetPace(_links.Any(link => link.Key.HasQuestions));
+            SetTickRate(_links.Any(link => link.Key.HasPendingRequests));
     }
 
-    private void SetPace(bool isAtPace)
+    private void SetTickRate(bool isFast)
     {
-        if (_timer is null || _isAtPace == isAtPace)
+        if (_timer is null || _isTickingFast == isFast)
             return;
-        _isAtPace = isAtPace;
-        _timer.Change(isAtPace ? TickInterval : IdleInterval, isAtPace ? TickInterval : IdleInterval);
+        _isTickingFast = isFast;
+        _timer.Change(isFast ? TickInterval : IdleInterval, isFast ? TickInterval : IdleInterval);
     }
 
     [LoggerMessage(1, LogLevel.Debug, "A link with {Endpoint} is open")]

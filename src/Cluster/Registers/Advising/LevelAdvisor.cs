@@ -50,15 +50,15 @@ internal static class LevelAdvisor
                 CultureInfo.InvariantCulture,
                 $"{fresh:P2} of weaker writes had spread after {target.MaxStaleness.TotalMilliseconds:0.###} ms, and "
                 + $"{target.Confidence:P2} are required"));
-        Judge("reads", target.ReadLatency, readLatency, reads, target, problems);
-        Judge("writes", target.WriteLatency, writeLatency, writes, target, problems);
+        Evaluate("reads", target.ReadLatency, readLatency, reads, target, problems);
+        Evaluate("writes", target.WriteLatency, writeLatency, writes, target, problems);
         return new ObservedLevel(
             read, write, fresh, readLatency, writeLatency, problems.Count == 0, problems.Count == 0
                 ? "It meets the target."
                 : $"It does not meet the target: {string.Join("; ", problems)}.");
     }
 
-    private static void Judge(
+    private static void Evaluate(
         string what, TimeSpan? wanted, TimeSpan? latency, RegisterUse? use, ObservedTarget target, List<string> problems)
     {
         if (wanted is null)

@@ -7,9 +7,9 @@ namespace Cluster.Registers.Calling;
 /// <param name="first">The initial timeout: several times the normal response time.</param>
 internal sealed class AdaptiveTimeout(TimeSpan first)
 {
-    private const int AtMost = 8;
+    private const int MaxMultiplier = 8;
 
-    private volatile int _times = 1;
+    private volatile int _multiplier = 1;
 
     /// <summary>Returns the current timeout.</summary>
     /// <param name="left">
@@ -18,11 +18,11 @@ internal sealed class AdaptiveTimeout(TimeSpan first)
     /// </param>
     public TimeSpan Within(TimeSpan left)
     {
-        var (grown, most) = (first * _times, left - first);
-        return most < first ? first : grown < most ? grown : most;
+        var (grown, max) = (first * _multiplier, left - first);
+        return max < first ? first : grown < max ? grown : max;
     }
 
-    public void Heard() => _times = 1;
+    public void RecordResponse() => _multiplier = 1;
 
-    public void NotHeard() => _times = Math.Min(_times * 2, AtMost);
+    public void RecordTimeout() => _multiplier = Math.Min(_multiplier * 2, MaxMultiplier);
 }

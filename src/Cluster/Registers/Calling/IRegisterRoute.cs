@@ -23,13 +23,13 @@ internal interface IRegisterRoute
     /// <summary>Called for every response.</summary>
     /// <param name="ops">The operations that were sent. Empty for a poll.</param>
     /// <param name="reply">The response.</param>
-    void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply);
+    void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply);
 
     /// <summary>Takes over an operation whose message got no response. The silo may still have received it.</summary>
-    void Lost(RegisterCall call, Exception failure);
+    void OnNoResponse(RegisterCall call, Exception failure);
 
     /// <summary>Called when a polled silo has no record of the operation.</summary>
-    void Forgotten(RegisterCall call);
+    void OnUnknownOperation(RegisterCall call);
 
     /// <summary>Called for a pending operation. Returns true if the route has taken it over from the sender.</summary>
     bool TryLeave(RegisterCall call) => false;

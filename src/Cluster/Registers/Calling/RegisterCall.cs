@@ -7,7 +7,7 @@ namespace Cluster.Registers.Calling;
 /// <param name="deadline">When the operation times out, on the sender's clock.</param>
 internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
 {
-    private const int Questions = 4;
+    private const int MaxPolls = 4;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
@@ -41,12 +41,12 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
     /// but a replacement will not.
     /// </summary>
     /// <param name="there">The route's current destination.</param>
-    public bool MayHaveBeenOvertaken(object? there) => ++_timesNotKnown < Questions || SentTo is null || SentTo.Equals(there);
+    public bool MayHaveBeenOvertaken(object? there) => ++_timesNotKnown < MaxPolls || SentTo is null || SentTo.Equals(there);
 
     /// <summary>
     /// Why registers are not served, as a silo said while the operation was pending. The silo's final reply may come after the deadline.
     /// </summary>
-    public string? Obstacle { get; set; }
+    public string? UnavailableReason { get; set; }
 
     public RegisterOpKey Key => new(Op.Id, Op.Name, Op.Durability);
 
@@ -56,10 +56,10 @@ internal sealed class RegisterCall(RegisterOp op, TimeSpan deadline)
     public void End(RegisterReply reply) => _reply.TrySetResult(reply);
 
     /// <summary>Fails the call for lack of a response. A read had no effect; any other outcome is unknown.</summary>
-    public void EndUnanswered() => End((Op.IsRead, Obstacle) switch
+    public void EndUnanswered() => End((Op.IsRead, UnavailableReason) switch
     {
-        (true, _) => RegisterReply.NoQuorum with { Reason = Obstacle },
+        (true, _) => RegisterReply.NoQuorum with { Reason = UnavailableReason },
         (false, null) => RegisterReply.Unknown,
-        (false, _) => new RegisterReply(RegisterReplyKind.NoQuorumUnknown, Reason: Obstacle),
+        (false, _) => new RegisterReply(RegisterReplyKind.NoQuorumUnknown, Reason: UnavailableReason),
     });
 }

@@ -9,33 +9,34 @@ namespace Cluster.Registers.Calling;
 /// </summary>
 internal sealed class RegisterClient
 {
-    private const int Ways = 8;
+    private const int RouteCount = 8;
 
     private readonly Guid _id = Guid.NewGuid();
     private readonly GatewayRoute[] _routes;
     private readonly DirectRoutes<GatewayRoute>? _direct;
     private readonly string?[] _homes = new string?[RegisterShards.Count];
     private readonly TimeProvider _time;
-    private readonly SilentSilos _silent;
-    private readonly INearRegisters? _near;
+    private readonly UnresponsiveSilos _silent;
+    private readonly ILocalRegisters? _local;
     private readonly long _began;
     private long _ops;
 
     /// <param name="gateways">Returns the gateway for each route.</param>
     /// <param name="time">The clock.</param>
     /// <param name="options">How long an operation may take.</param>
-    /// <param name="near">The replicas of this process, if it is a silo.</param>
+    /// <param name="local">The replicas of this process, if it is a silo.</param>
     /// <param name="links">The links of this process, if it has any.</param>
     public RegisterClient(
-        Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, INearRegisters? near, Links? links = null)
+        Func<int, IRegisterGateway> gateways, TimeProvider time, RegistersClientOptions options, ILocalRegisters? local,
+        Links? links = null)
     {
-        _near = near;
-        (_time, _silent, Timeout, _began) = (time, new SilentSilos(time), options.Timeout, time.GetTimestamp());
-        _routes = [.. Enumerable.Range(0, Ways).Select(way => new GatewayRoute(this, way, gateways(way), links))];
+        _local = local;
+        (_time, _silent, Timeout, _began) = (time, new UnresponsiveSilos(time), options.Timeout, time.GetTimestamp());
+        _routes = [.. Enumerable.Range(0, RouteCount).Select(index => new GatewayRoute(this, index, gateways(index), links))];
 
         // A silo's own gateway is in its process, and forwarding from there costs no further hop.
-        if (near is null)
-            _direct = new(silo => _routes[Random.Shared.Next(Ways)].Toward(silo, links));
+        if (local is null)
+            _direct = new(silo => _routes[Random.Shared.Next(RouteCount)].Toward(silo, links));
     }
 
     /// <summary>How long an operation may take.</summary>
@@ -54,7 +55,7 @@ internal sealed class RegisterClient
 
     private Task<RegisterReply> SendAsync(RegisterOp op, CancellationToken cancellationToken)
     {
-        if (_near?.TryExecute(op) is { } reply)
+        if (_local?.TryExecute(op) is { } reply)
             return reply.IsCompleted ? reply : reply.WaitAsync(cancellationToken);
         var call = new RegisterCall(op, Now + op.Timeout);
         RouteTo(op.Shard).Sender.Send(call);
@@ -66,8 +67,8 @@ internal sealed class RegisterClient
     {
         cancellationToken.ThrowIfCancellationRequested();
         var calls = ops.Select(op => new RegisterCall(op, Now + op.Timeout)).ToList();
-        foreach (var way in calls.GroupBy(call => RouteTo(call.Op.Shard)))
-            way.Key.Sender.Send([.. way]);
+        foreach (var index in calls.GroupBy(call => RouteTo(call.Op.Shard)))
+            index.Key.Sender.Send([.. index]);
         var replies = RegisterTelemetry.IsObserved
             ? calls.Select(call => RegisterTelemetry.ObserveAsync(call.Op, () => call.Reply))
             : calls.Select(call => call.Reply);
@@ -96,33 +97,33 @@ internal sealed class RegisterClient
                 return direct;
         }
 
-        for (var way = 0; way < Ways; way++)
+        for (var index = 0; index < RouteCount; index++)
         {
-            var route = _routes[(shard + way) % Ways];
+            var route = _routes[(shard + index) % RouteCount];
             if (IsOpen(route))
                 return route;
         }
 
-        return _routes[shard % Ways];
+        return _routes[shard % RouteCount];
     }
 
     private bool IsOpen(GatewayRoute route)
     {
         if (!route.IsCutOff)
-            return !_silent.IsPassedOver(route.Label);
-        route.Look();
+            return !_silent.IsAvoided(route.Label);
+        route.Probe();
         return false;
     }
 
-    private void Heard(GatewayRoute route, IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
+    private void OnResponse(GatewayRoute route, IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
-        _silent.Heard(route.Label);
+        _silent.RecordResponse(route.Label);
 
         // Set IsCutOff before Silo: TryLeave treats a route that has a silo and is not cut off as usable.
         var hasChanged = route.IsCutOff != reply.IsCutOff;
         route.IsCutOff = reply.IsCutOff;
         route.Silo = reply.Silo;
-        _silent.Heard(reply.Silo);
+        _silent.RecordResponse(reply.Silo);
         if (hasChanged)
             NoteCut(reply);
         foreach (var op in ops)
@@ -139,7 +140,7 @@ internal sealed class RegisterClient
             if (route.Silo == reply.Silo)
                 route.IsCutOff = reply.IsCutOff;
             else if (route.Silo is null)
-                route.Look();
+                route.Probe();
         }
     }
 
@@ -156,7 +157,7 @@ internal sealed class RegisterClient
             return;
         }
 
-        var next = _routes.Skip(failed.Way + 1).Concat(_routes).FirstOrDefault(route => route != failed && IsOpen(route), failed);
+        var next = _routes.Skip(failed.Index + 1).Concat(_routes).FirstOrDefault(route => route != failed && IsOpen(route), failed);
         if (call.Op.IsRead)
         {
             call.Shorten(left);
@@ -171,7 +172,7 @@ internal sealed class RegisterClient
     private sealed class GatewayRoute : IRegisterRoute
     {
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-        private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(500);
+        private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(500);
 
         /// <summary>A response normally takes tens of milliseconds. After this timeout, the client tries other silos too.</summary>
         private readonly AdaptiveTimeout _answerTimeout = new(TimeSpan.FromSeconds(1));
@@ -181,17 +182,17 @@ internal sealed class RegisterClient
         private readonly LinkRoute _link;
         private readonly string _label;
         private readonly string? _target;
-        private long _looksAt;
+        private long _probeAt;
 
-        public GatewayRoute(RegisterClient client, int way, IRegisterGateway gateway, Links? links, string? target = null)
+        public GatewayRoute(RegisterClient client, int index, IRegisterGateway gateway, Links? links, string? target = null)
         {
-            (_client, _gateway, _label, Way) = (client, gateway, $"way {way}", way);
+            (_client, _gateway, _label, Index) = (client, gateway, $"way {index}", index);
             Silo = _target = target;
             _link = new LinkRoute(links, target is null ? gateway.OfferLinkAsync : () => gateway.FindLinkAsync(target));
             Sender = new RegisterSender(this);
         }
 
-        public int Way { get; }
+        public int Index { get; }
 
         public RegisterSender Sender { get; }
 
@@ -217,33 +218,33 @@ internal sealed class RegisterClient
         /// <summary>Creates a route that has a link to another silo, and falls back to this route's gateway.</summary>
         public (GatewayRoute, LinkRoute) Toward(string silo, Links? links)
         {
-            var route = new GatewayRoute(_client, Way, _gateway, links, silo);
+            var route = new GatewayRoute(_client, Index, _gateway, links, silo);
             return (route, route._link);
         }
 
-        public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
+        public void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {
-            _answerTimeout.Heard();
-            _client.Heard(this, ops, reply);
+            _answerTimeout.RecordResponse();
+            _client.OnResponse(this, ops, reply);
         }
 
         /// <summary>The name of this route's silo if known, or else the name of the route.</summary>
         public string Label => _target ?? Silo ?? _label;
 
         // The next route may fail immediately too. The delay keeps the retries from spinning.
-        public void Lost(RegisterCall call, Exception failure)
+        public void OnNoResponse(RegisterCall call, Exception failure)
         {
-            _answerTimeout.NotHeard();
-            _client._silent.NotHeard(Label);
+            _answerTimeout.RecordTimeout();
+            _client._silent.RecordTimeout(Label);
             _ = Task.Delay(Pause, _client._time).ContinueWith(_ => _client.Detour(this, call), TaskScheduler.Default);
         }
 
         /// <summary>Probes the name and state of the route's silo with an empty batch, which risks no operation. Rate-limited.</summary>
-        public void Look()
+        public void Probe()
         {
-            var (at, now) = (Volatile.Read(ref _looksAt), Now);
-            if (now.Ticks >= at && Interlocked.CompareExchange(ref _looksAt, (now + LookEvery).Ticks, at) == at)
-                Task.Run(async () => Heard([], await ExecuteAsync([], LookEvery).ConfigureAwait(false))).Ignore();
+            var (at, now) = (Volatile.Read(ref _probeAt), Now);
+            if (now.Ticks >= at && Interlocked.CompareExchange(ref _probeAt, (now + ProbeInterval).Ticks, at) == at)
+                Task.Run(async () => OnResponse([], await ExecuteAsync([], ProbeInterval).ConfigureAwait(false))).Ignore();
         }
 
         /// <summary>
@@ -260,7 +261,7 @@ internal sealed class RegisterClient
             return true;
         }
 
-        public void Forgotten(RegisterCall call)
+        public void OnUnknownOperation(RegisterCall call)
         {
             if (call.Op.IsRead)
                 _client.Detour(this, call);

@@ -9,9 +9,9 @@ internal sealed class RegisterDecisions(ClusterRegisters registers)
     /// Records a decision unless one exists, and returns the decision in force: true for commit. Returns null if the result was not learned
     /// in time, and the caller must then retry.
     /// </summary>
-    public async Task<bool?> DecideAsync(RegisterPromise promise, bool isKept, CancellationToken cancellationToken)
+    public async Task<bool?> DecideAsync(RegisterPromise promise, bool isCommitted, CancellationToken cancellationToken)
     {
-        var op = registers.PromiseOp(promise.DecisionRegister, RegisterOpKind.Decide, promise) with { IsKept = isKept };
+        var op = registers.PromiseOp(promise.DecisionRegister, RegisterOpKind.Decide, promise) with { IsCommitted = isCommitted };
         var reply = await registers.ExecuteAsync(op, cancellationToken).ConfigureAwait(false);
         return reply.Kind == RegisterReplyKind.Done ? DecisionRegisters.Find(reply.Value, promise) : null;
     }

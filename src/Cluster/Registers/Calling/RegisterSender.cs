@@ -11,7 +11,7 @@ internal sealed class RegisterSender
 {
     private const int OpsPerMessage = 512;
 
-    private static readonly OutboxLimits Limits = new(UnderWay: 4, OpsPerMessage, BytesPerMessage: 1 << 20);
+    private static readonly OutboxLimits Limits = new(MaxInFlight: 4, OpsPerMessage, BytesPerMessage: 1 << 20);
 
     /// <summary>The silo times an operation out at its deadline. Its reply may take this much longer to arrive.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
@@ -26,7 +26,7 @@ internal sealed class RegisterSender
     public RegisterSender(IRegisterRoute route)
     {
         _route = route;
-        _outbox = new Outbox<RegisterCall>(Limits, Departure.BehindCallers, SendAsync, Lost)
+        _outbox = new Outbox<RegisterCall>(Limits, Departure.AfterQueuedWork, SendAsync, Lost)
         {
             SizeOf = call => call.Op.Value?.Length ?? 0,
         };
@@ -65,7 +65,7 @@ internal sealed class RegisterSender
         var ops = Array.ConvertAll(batch, call => call.Op);
         var reply = await _route.ExecuteAsync(ops, LeftOf(batch)).ConfigureAwait(false);
         _isSilent = false;
-        _route.Heard(ops, reply);
+        _route.OnResponse(ops, reply);
         Collect(End(batch, reply.Replies));
     }
 
@@ -74,7 +74,7 @@ internal sealed class RegisterSender
     {
         var overdue = batch.ToLookup(call => call.Deadline <= _route.Now);
         foreach (var call in overdue[true])
-            call.End(RegisterReply.NoQuorum with { Reason = call.Obstacle });
+            call.End(RegisterReply.NoQuorum with { Reason = call.UnavailableReason });
         return [.. overdue[false]];
     }
 
@@ -82,7 +82,7 @@ internal sealed class RegisterSender
     {
         _isSilent = true;
         foreach (var call in calls)
-            _route.Lost(call, failure);
+            _route.OnNoResponse(call, failure);
     }
 
     private TimeSpan LeftOf(RegisterCall[] calls) => calls.Min(call => call.Deadline) - _route.Now;
@@ -94,7 +94,7 @@ internal sealed class RegisterSender
             try
             {
                 var reply = await _route.CollectAsync([.. pending.Select(call => call.Key)], LeftOf(pending)).ConfigureAwait(false);
-                _route.Heard([], reply);
+                _route.OnResponse([], reply);
 
                 // Remove the calls first, because handling a reply may immediately queue the same call here again.
                 Remove(pending);
@@ -143,14 +143,14 @@ internal sealed class RegisterSender
         {
             var (call, reply) = (calls[index], replies[index]);
             if (reply.Kind == RegisterReplyKind.Pending)
-                call.Obstacle = reply.Reason;
+                call.UnavailableReason = reply.Reason;
 
             if (reply.Kind == RegisterReplyKind.Pending && _route.Now > call.Deadline + Grace)
                 call.EndUnanswered();
             else if (reply.Kind == RegisterReplyKind.Pending)
                 Wait(call);
             else if (reply.Kind == RegisterReplyKind.NotKnown)
-                _route.Forgotten(call);
+                _route.OnUnknownOperation(call);
             else
                 call.End(reply);
         }

@@ -17,7 +17,7 @@ internal static class RegistersServiceCollectionExtensions
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<IOptions<RegistersClientOptions>>().Value,
             provider.GetRequiredService<Serializer>(),
-            provider.GetService<INearRegisters>,
+            provider.GetService<ILocalRegisters>,
             provider.GetService<Links>()));
     }
 }

@@ -35,7 +35,7 @@ public sealed class RegisterSession
     /// </summary>
     public override string ToString() => Token.ToString();
 
-    internal void Saw(string register, RegisterVersion version)
+    internal void Observe(string register, RegisterVersion version)
     {
         while (true)
         {

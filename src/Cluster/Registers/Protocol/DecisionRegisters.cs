@@ -39,12 +39,12 @@ internal static class DecisionRegisters
     }
 
     /// <summary>Returns the table with a decision added. The promise must not have an entry yet.</summary>
-    public static byte[] With(ReadOnlySpan<byte> table, RegisterPromise promise, bool isKept)
+    public static byte[] With(ReadOnlySpan<byte> table, RegisterPromise promise, bool isCommitted)
     {
         var larger = new byte[table.Length + EntryBytes];
         table.CopyTo(larger);
         WriteName(larger.AsSpan(table.Length), promise);
-        larger[^1] = isKept ? (byte)1 : (byte)0;
+        larger[^1] = isCommitted ? (byte)1 : (byte)0;
         return larger;
     }
 

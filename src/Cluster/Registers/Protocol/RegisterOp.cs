@@ -62,7 +62,7 @@ internal sealed record RegisterOp
 
     /// <summary>With <see cref="RegisterOpKind.Settle"/> and <see cref="RegisterOpKind.Decide"/>: true to commit.</summary>
     [Id(14)]
-    public bool IsKept { get; init; }
+    public bool IsCommitted { get; init; }
 
     /// <summary>With <see cref="RegisterOpKind.Promise"/>: whether to skip the version check.</summary>
     [Id(15)]

@@ -46,11 +46,11 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         : new PrefixQuestion(prefix, durability, null, []);
 
     /// <summary>Processes a silo's response to the last poll.</summary>
-    public void Hear(string silo, PrefixNews news, TimeSpan now)
+    public void Receive(string silo, PrefixNews news, TimeSpan now)
     {
         var replica = _replicas[silo] = new Replica(news with { Hints = [] });
         foreach (var hint in news.Hints)
-            Hear(replica, hint, now);
+            Receive(replica, hint, now);
 
         // Sweeps remove deleted registers, so absence from a listing may be the only sign of a deletion.
         HashSet<string> listed = news.Listed.Length == 0 ? [] : [.. news.Hints.Select(hint => hint.Name)];
@@ -61,7 +61,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
     }
 
     /// <summary>A silo did not answer.</summary>
-    public void NotHeard(string silo)
+    public void OnNoResponse(string silo)
     {
         if (_replicas.TryGetValue(silo, out var replica))
             replica.IsSilent = true;
@@ -71,7 +71,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
     public void Interrupt() => _unlisted = null;
 
     /// <summary>The next registers to read strongly.</summary>
-    public List<string> Take(int most, TimeSpan now)
+    public List<string> Take(int max, TimeSpan now)
     {
         while (_expiries.Count > 0 && _expiries.Min is var (at, name) && at <= now)
         {
@@ -80,7 +80,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         }
 
         var names = new List<string>();
-        while (names.Count < most && _queue.TryDequeue(out var next))
+        while (names.Count < max && _queue.TryDequeue(out var next))
             names.Add(next);
         return names;
     }
@@ -122,7 +122,7 @@ internal sealed class PrefixFollower(string prefix, RegisterDurability durabilit
         return !LeaseMark.IsRenewal(before?.Leased, value);
     }
 
-    private void Hear(Replica replica, PrefixHint hint, TimeSpan now)
+    private void Receive(Replica replica, PrefixHint hint, TimeSpan now)
     {
         var reported = ShardOf(hint.Name).GetValueOrDefault(hint.Name);
 

@@ -9,10 +9,10 @@ namespace Cluster.Registers.Watching;
 /// </summary>
 internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider time, string prefix, RegisterDurability durability)
 {
-    private const int ReadsAtOnce = 512;
+    private const int ReadBatchSize = 512;
 
     /// <summary>Orleans pins a key to its first gateway, so only an unused key can reach a silo that joined later.</summary>
-    private const int Ways = 8192;
+    private const int GatewayKeyCount = 8192;
 
     /// <summary>No silo has this name, so the response only lists the silos.</summary>
     private const string AnySilo = "";
@@ -25,8 +25,8 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     private readonly PrefixFollower _follower = new(prefix, durability);
     private readonly Dictionary<string, Route> _routes = new(StringComparer.Ordinal);
     private readonly long _began = time.GetTimestamp();
-    private int _ways = Random.Shared.Next(16);
-    private string? _obstacle;
+    private int _lastGatewayKey = Random.Shared.Next(16);
+    private string? _unavailableReason;
 
     private TimeSpan Now => time.GetElapsedTime(_began);
 
@@ -37,7 +37,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         {
             var began = Now;
             await WaitAsync(cancellationToken).ConfigureAwait(false);
-            var hasListings = await HearAsync().ConfigureAwait(false);
+            var hasListings = await ReceiveAsync().ConfigureAwait(false);
             var (changes, isRead) = await ReadAsync(cancellationToken).ConfigureAwait(false);
             stuckFor = isRead && (hasListings || _follower.HasQuorums) ? TimeSpan.Zero : stuckFor + (Now - began);
             foreach (var (name, reply) in changes)
@@ -63,7 +63,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (_routes.Count == 0)
-            _routes.Add(AnySilo, new Route(NextWay()));
+            _routes.Add(AnySilo, new Route(NextGatewayKey()));
         foreach (var (silo, route) in _routes)
             route.Answer ??= AskAsync(silo, route, _follower.QuestionFor(silo));
         var left = _follower.NextRead - Now;
@@ -80,7 +80,7 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     {
         try
         {
-            var reply = await registers.InspectorOn(route.Way).FollowAsync(silo, question)
+            var reply = await registers.InspectorOn(route.GatewayKey).FollowAsync(silo, question)
                 .WaitAsync(TimeSpan.FromSeconds(Math.Min(2 + route.Failures, 10)), time).ConfigureAwait(false);
             if (reply.News is null && (silo != AnySilo || reply.Silos.Length == 0))
                 await Task.Delay(Pause, time).ConfigureAwait(false);
@@ -89,35 +89,35 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
         catch (Exception failure)
         {
             // Orleans reports a silo that is gone, or too old for this call, by exceptions of many types.
-            _obstacle = failure.Message;
+            _unavailableReason = failure.Message;
             await Task.Delay(Pause, time).ConfigureAwait(false);
             return null;
         }
     }
 
     /// <summary>Passes the received responses to the follower. Returns true if any of them listed a shard.</summary>
-    private async Task<bool> HearAsync()
+    private async Task<bool> ReceiveAsync()
     {
         var hasListings = false;
         foreach (var (silo, route) in _routes.Where(route => route.Value.Answer!.IsCompleted).ToList())
         {
             var reply = await route.Answer!.ConfigureAwait(false);
             route.Answer = null;
-            (route.Way, route.Failures) = reply is null ? (NextWay(), route.Failures + 1) : (route.Way, 0);
+            (route.GatewayKey, route.Failures) = reply is null ? (NextGatewayKey(), route.Failures + 1) : (route.GatewayKey, 0);
             if (reply?.News is { } news)
             {
-                _follower.Hear(silo, news, Now);
+                _follower.Receive(silo, news, Now);
                 hasListings |= news.Listed.Length > 0;
             }
             else
             {
-                _follower.NotHeard(silo);
+                _follower.OnNoResponse(silo);
             }
 
             if (reply is { News: null })
                 _routes.Remove(silo);
             foreach (var other in (reply?.Silos ?? []).Where(other => !_routes.ContainsKey(other)))
-                _routes.Add(other, new Route(NextWay()));
+                _routes.Add(other, new Route(NextGatewayKey()));
         }
 
         return hasListings;
@@ -126,12 +126,12 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
     private async Task<(List<(string Name, RegisterReply Reply)> Changes, bool IsRead)> ReadAsync(CancellationToken cancellationToken)
     {
         var (changes, isRead) = (new List<(string, RegisterReply)>(), true);
-        var ops = _follower.Take(ReadsAtOnce, Now).ConvertAll(name => registers.ReadOp(name, durability, null));
+        var ops = _follower.Take(ReadBatchSize, Now).ConvertAll(name => registers.ReadOp(name, durability, null));
         foreach (var (op, reply) in ops.Zip(await registers.ExecuteAsync(ops, cancellationToken).ConfigureAwait(false)))
         {
             if (reply.Kind != RegisterReplyKind.Done)
             {
-                (isRead, _obstacle) = (false, reply.Reason ?? $"Register '{op.Name}' could not be read.");
+                (isRead, _unavailableReason) = (false, reply.Reason ?? $"Register '{op.Name}' could not be read.");
                 _follower.NotRead(op.Name);
             }
             else if (_follower.Read(op.Name, reply.Version, reply.Value))
@@ -161,15 +161,15 @@ internal sealed class PrefixWatch<T>(ClusterRegisters registers, TimeProvider ti
 
     private QuorumUnreachableException NotListed() => new(
         $"The registers under '{prefix}' cannot be listed: no majority of their replicas answered. Start the silos that are down, and "
-        + $"update those of version 0.2.0 or earlier, which cannot serve a watch of a prefix. {_obstacle}".TrimEnd(),
+        + $"update those of version 0.2.0 or earlier, which cannot serve a watch of a prefix. {_unavailableReason}".TrimEnd(),
         mayHaveTakenEffect: false);
 
-    private int NextWay() => _ways = (_ways + 1) % Ways;
+    private int NextGatewayKey() => _lastGatewayKey = (_lastGatewayKey + 1) % GatewayKeyCount;
 
     /// <summary>The route to one silo. Orleans connects different keys to different gateways.</summary>
-    private sealed class Route(int way)
+    private sealed class Route(int gatewayKey)
     {
-        public int Way { get; set; } = way;
+        public int GatewayKey { get; set; } = gatewayKey;
 
         public int Failures { get; set; }
 

@@ -3,7 +3,7 @@ namespace Cluster.Sagas;
 /// <summary>The transition table of all step barriers. It maps a step's mark and a request to a verdict and a new mark.</summary>
 internal static class LedgerRules
 {
-    public static (LedgerVerdict Verdict, LedgerMark Mark) Judge(LedgerMark mark, SagaOperation operation) => (operation, mark) switch
+    public static (LedgerVerdict Verdict, LedgerMark Mark) Evaluate(LedgerMark mark, SagaOperation operation) => (operation, mark) switch
     {
         (SagaOperation.Run, LedgerMark.None) => (LedgerVerdict.Proceed, LedgerMark.Ran),
         (SagaOperation.Run, LedgerMark.Ran or LedgerMark.Confirmed) => (LedgerVerdict.AlreadyDone, mark),

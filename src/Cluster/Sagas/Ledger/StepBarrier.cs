@@ -55,7 +55,7 @@ public static class StepBarrier
             .ConfigureAwait(false);
         var found = await ExecuteAsync(
             transaction, "SELECT mark FROM cluster_step_barrier WHERE step_key = @key", key, null, cancellationToken).ConfigureAwait(false);
-        var (verdict, mark) = LedgerRules.Judge(
+        var (verdict, mark) = LedgerRules.Evaluate(
             (LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture), operation);
         if (verdict is LedgerVerdict.Proceed or LedgerVerdict.NothingToUndo)
             await ExecuteAsync(

@@ -34,7 +34,7 @@ public sealed class StepLedger
     public LedgerVerdict Enter(string key, SagaOperation operation, DateTimeOffset now)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        var (verdict, mark) = LedgerRules.Judge(_entries.GetValueOrDefault(key).Mark, operation);
+        var (verdict, mark) = LedgerRules.Evaluate(_entries.GetValueOrDefault(key).Mark, operation);
         if (verdict is LedgerVerdict.Proceed or LedgerVerdict.NothingToUndo)
             _entries[key] = new LedgerEntry(mark, now);
         return verdict;

@@ -11,7 +11,7 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     private const long Target = TimeSpan.TicksPerSecond;
 
     /// <summary>More would make reads no cheaper, and would be a long queue for calls that suddenly become slow.</summary>
-    private const int Most = 2048;
+    private const int MaxEvents = 2048;
 
     private long _periodStart = clock();
     private long _done;
@@ -19,7 +19,7 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     private long _busySince;
     private long _busy;
     private long _epochLimit = 4L * least;
-    private long _mostRead;
+    private long _maxRead;
 
     /// <summary>The number of received events that have no result yet.</summary>
     public long Pending { get; private set; }
@@ -42,8 +42,8 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     /// <param name="read">How many it has read in this epoch.</param>
     public long LimitAfter(long read)
     {
-        _mostRead = Math.Max(_mostRead, read);
-        var room = Math.Max(2L * least, Math.Min(Most, Math.Max(_done, _doneBefore)));
+        _maxRead = Math.Max(_maxRead, read);
+        var room = Math.Max(2L * least, Math.Min(MaxEvents, Math.Max(_done, _doneBefore)));
 
         // Waiting until half is free avoids a read for each call.
         return Pending > room / 2 ? 0 : isIndirect ? Math.Max(0, _epochLimit - read) : room - Pending;
@@ -53,8 +53,8 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     public void EndEpoch()
     {
         _epochLimit = _busy > 2 * Target ? Math.Max(least, (long)(_epochLimit * (2.0 * Target / _busy)))
-            : _busy < Target && _mostRead >= _epochLimit ? 2 * _epochLimit
+            : _busy < Target && _maxRead >= _epochLimit ? 2 * _epochLimit
             : _epochLimit;
-        (_busy, _mostRead) = (0, 0);
+        (_busy, _maxRead) = (0, 0);
     }
 }

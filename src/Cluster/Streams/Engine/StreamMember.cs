@@ -248,11 +248,11 @@ internal sealed class StreamMember(
     }
 
     /// <summary>Handles a silo's acknowledgment, which has the next expected message number for each edge.</summary>
-    public void Taken(long run, int silo, IReadOnlyDictionary<int, long> next) => Work(_attempt, worker =>
+    public void Acknowledge(long run, int silo, IReadOnlyDictionary<int, long> next) => Work(_attempt, worker =>
     {
         foreach (var (edge, number) in _attempt!.Share.Run == run ? next : new Dictionary<int, long>())
         {
-            worker.Taken(silo, edge, number);
+            worker.Acknowledge(silo, edge, number);
         }
     });
 

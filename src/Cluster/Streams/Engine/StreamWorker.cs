@@ -16,7 +16,7 @@ internal sealed class StreamWorker
     private const long FoldedBytes = 32 << 20;
 
     /// <summary>The minimum total size of the deltas before their size triggers a full snapshot.</summary>
-    private const long LeastChanges = 256 << 10;
+    private const long MinDeltaBytes = 256 << 10;
 
     /// <summary>The maximum number of delta documents after a full snapshot.</summary>
     private const int MaxChanges = 200;
@@ -80,7 +80,7 @@ internal sealed class StreamWorker
 
         foreach (var regrouped in Enumerable.Range(1, code.Tasks - 1).Where(code.IsRegrouped).Select(task => (WindowState)states[task - 1]))
         {
-            regrouped.TakesBack = true;
+            regrouped.SupportsRetraction = true;
             if (share.Rebuilds)
             {
                 regrouped.Rebuild();
@@ -198,7 +198,7 @@ internal sealed class StreamWorker
 
         var ended = SealedOf(epoch);
         (ended.Watermarks, ended.Events) = (watermarks, _events);
-        ended.IsWhole = _isWholeNext || _changes >= MaxChanges || _changedBytes > Math.Max(_wholeBytes, LeastChanges);
+        ended.IsWhole = _isWholeNext || _changes >= MaxChanges || _changedBytes > Math.Max(_wholeBytes, MinDeltaBytes);
         ended.Began = _clock();
         ended.Items[0] = _events;
         (ended.SourceEvents, _sourceEvents) = (_sourceEvents, new long[_sourceEvents.Length]);
@@ -232,7 +232,7 @@ internal sealed class StreamWorker
     }
 
     /// <summary>Drops the messages on an edge that a silo has acknowledged.</summary>
-    public void Taken(int silo, int edge, long next)
+    public void Acknowledge(int silo, int edge, long next)
     {
         while (_outbound[silo, edge].TryPeek(out var first) && first.Number < next)
         {
@@ -388,11 +388,11 @@ internal sealed class StreamWorker
             return;
         }
 
-        var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.TakesBack ? new PairBlockWriter() : null);
+        var (results, earlier) = (flow.IsDrained ? new PairBlockWriter() : null, flow.SupportsRetraction ? new PairBlockWriter() : null);
         state.Close(CloseOf(task).Watermark, results, earlier);
 
         // Downstream groups that are being rebuilt receive all running groups instead of only the changes.
-        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.TakesBack);
+        var rebuilds = _share.Rebuilds && _epochs[task] == _share.Epoch + 1 && flow.Edges.Any(edge => edge.SupportsRetraction);
         flow.Drain(earlier?.Take() ?? [], sign: -1, regroupSign: rebuilds ? 0 : -1);
         flow.Drain(results?.Take() ?? [], sign: 1, regroupSign: rebuilds ? 0 : 1);
         flow.Drain(rebuilds ? state.Snapshot(null) : [], sign: 0, regroupSign: 1);
@@ -417,7 +417,7 @@ internal sealed class StreamWorker
         }
 
         _flows[task].TakeResults(ended.Results);
-        ended.Counts += _flows[task].Fates.Take();
+        ended.Counts += _flows[task].Outcomes.Take();
         _flows[task].SetWatermarks(ended.Watermarks);
         _flows[task].Stamper?.EndEpoch();
         if (task > 0)

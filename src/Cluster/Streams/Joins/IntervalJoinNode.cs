@@ -69,7 +69,7 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
                 }
                 else if (!row.IsMatched)
                 {
-                    Flow.Fates.Filter();
+                    Flow.Outcomes.Filter();
                 }
             }
 

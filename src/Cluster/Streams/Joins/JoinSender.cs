@@ -38,14 +38,14 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
             }
         });
 
-    public void CountLate() => flow.Fates.Late(isByIdleness: flow.IsEvent && flow.Time.Ticks >= flow.Time.Own);
+    public void CountLate() => flow.Outcomes.Late(isByIdleness: flow.IsEvent && flow.Time.Ticks >= flow.Time.Own);
 
     public void Send(JoinRole role, TKey key, TValue value, bool isOuter = false)
     {
         if (key is null && !isOuter)
         {
             // The engine counts an unused item only if it is an event.
-            flow.Fates.Add(new EventCounts { Filtered = !flow.IsEvent && role is JoinRole.Event or JoinRole.Other ? 1 : 0 });
+            flow.Outcomes.Add(new EventCounts { Filtered = !flow.IsEvent && role is JoinRole.Event or JoinRole.Other ? 1 : 0 });
             return;
         }
 

@@ -98,7 +98,7 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         // Only a rewind lets such an event in.
         if (!_table.Knows(item.Key, time))
         {
-            Flow.Fates.Add(new EventCounts { Late = 1 });
+            Flow.Outcomes.Add(new EventCounts { Late = 1 });
             return;
         }
 
@@ -115,7 +115,7 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         }
         else if (!item.IsMatched)
         {
-            Flow.Fates.Filter();
+            Flow.Outcomes.Filter();
         }
     }
 }

@@ -143,7 +143,7 @@ internal sealed class LateNode<T>(NodeParts parts) : Node<T>(parts)
             return false;
         }
 
-        flow.Fates.Late(isByIdleness: time.Own > 0 && time.Ticks >= time.Own);
+        flow.Outcomes.Late(isByIdleness: time.Own > 0 && time.Ticks >= time.Own);
         return true;
     }
 

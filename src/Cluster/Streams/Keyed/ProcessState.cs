@@ -205,7 +205,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         _key.IsNew = !entry.Exists;
         if (_dropsRepeats && entry.Exists)
         {
-            _flow.Fates.Filter();
+            _flow.Outcomes.Filter();
             return;
         }
 

@@ -9,7 +9,7 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     /// <summary>A block ends with the record that takes it to this size, which keeps it off the large object heap.</summary>
     public const int BlockBytes = 80_000;
 
-    private readonly ItemFates _fates = flow.Fates;
+    private readonly ItemOutcomes _outcomes = flow.Outcomes;
     private readonly Stamper? _stamper = OrderPlan.ReceivesStamps(flow.Code, edge.Edge.To) ? flow.Stamper : null;
     private readonly List<(int Silo, byte[] Block, byte[]? Stamps)> _full = [];
 
@@ -73,7 +73,7 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
         }
 
         _pending?.Push((block, block.Length));
-        _fates.Used();
+        _outcomes.Used();
         edge.Emitted++;
         return block;
     }

@@ -20,7 +20,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     // The pairs of an item that may still be set aside.
     private readonly RowWriter? _pendingKeys = flow.Policy.MayUndo ? new() : null;
     private readonly List<(int End, long Value, Folding Table)> _pending = [];
-    private readonly ItemFates _fates = flow.Fates;
+    private readonly ItemOutcomes _outcomes = flow.Outcomes;
 
     public StreamEdge Edge { get; } = edge;
 
@@ -30,7 +30,8 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     /// <summary>Multiplies the values: -1 retracts pairs, and 0 drops them.</summary>
     public int Sign { get; set; } = 1;
 
-    internal override bool TakesBack { get; } = flow.Code.IsRegrouped(edge.To) || (node is IOperatorNode && flow.Code.IsRunning(edge.From));
+    internal override bool SupportsRetraction { get; } = flow.Code.IsRegrouped(edge.To)
+        || (node is IOperatorNode && flow.Code.IsRunning(edge.From));
 
     /// <summary>About how many bytes are waiting.</summary>
     public long Bytes => Events?.Bytes ?? _running.Bytes + _windowed.Bytes + _rows.Bytes;
@@ -46,7 +47,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         }
 
         Emitted++;
-        _fates.Used();
+        _outcomes.Used();
         if (flow.HasWindows)
         {
             EmitInWindows(key, value);
@@ -127,11 +128,11 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
                 continue;
             }
 
-            Add(_windowed, Behind(window, key), value);
+            Add(_windowed, WithWindowPrefix(window, key), value);
             if (flow.Straggler is { } row)
             {
                 flow.Straggler = null;
-                Behind(window with { HasRows = true }, []);
+                WithWindowPrefix(window with { HasRows = true }, []);
                 Stragglers.WriteKey(_key, key[..node.PlaceLength(key)], row);
                 Add(_rows, _key.Written, 1);
             }
@@ -157,7 +158,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         _pending.Add((_pendingKeys.Length, value, table));
     }
 
-    private ReadOnlySpan<byte> Behind(in TimeWindow window, ReadOnlySpan<byte> key)
+    private ReadOnlySpan<byte> WithWindowPrefix(in TimeWindow window, ReadOnlySpan<byte> key)
     {
         _key.Length = 0;
         window.Write(_key);

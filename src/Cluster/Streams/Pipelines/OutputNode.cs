@@ -93,7 +93,7 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
                 StampList.Write(stamps, flow.Stamper!.Next());
             }
 
-            flow.Fates.Used();
+            flow.Outcomes.Used();
             to.WriteCount(_place.Length);
             to.Write(_place.Written);
             _rows.Write(to, item);

@@ -81,9 +81,9 @@ internal sealed class PartClocks
     /// <summary>Adds one of the part's clocks to those of other parts.</summary>
     public SiloClock AddTo(SiloClock others, int clock)
     {
-        var (time, patience) = (Times[clock], _timelines.SettingsOf(clock).IdleTimeout());
-        var overdue = SilenceOf(clock) > patience ? SilenceOf(clock) : null;
-        if (_isShared && overdue is null && (time != None || patience == Idleness.Never.Ticks))
+        var (time, idleTimeout) = (Times[clock], _timelines.SettingsOf(clock).IdleTimeout());
+        var overdue = SilenceOf(clock) > idleTimeout ? SilenceOf(clock) : null;
+        if (_isShared && overdue is null && (time != None || idleTimeout == Idleness.Never.Ticks))
         {
             others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
         }
@@ -116,8 +116,8 @@ internal sealed class PartClocks
     /// </summary>
     private bool IsIdle(int clock)
     {
-        var patience = _timelines.SettingsOf(clock).IdleTimeout();
-        var isInVain = patience == Idleness.Never.Ticks ? _isShared || _hasEnded : _isShared && _hasEnded;
-        return SilenceOf(clock) > (isInVain ? TimeSpan.TicksPerSecond : patience);
+        var idleTimeout = _timelines.SettingsOf(clock).IdleTimeout();
+        var idlesEarly = idleTimeout == Idleness.Never.Ticks ? _isShared || _hasEnded : _isShared && _hasEnded;
+        return SilenceOf(clock) > (idlesEarly ? TimeSpan.TicksPerSecond : idleTimeout);
     }
 }

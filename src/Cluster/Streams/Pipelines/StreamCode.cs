@@ -119,7 +119,7 @@ internal sealed class StreamCode
         IsRunning(task) && NodeOf(task) is not IOperatorNode && _edges.TrueForAll(edge => edge.To != task || IsRunning(edge.From));
 
     /// <summary>The task that decides which events are late for some sessions: the first that gathers them. Null for other nodes.</summary>
-    public int? JudgeOf(Node windows) => windows is IWindowNode { Settings: { IsSession: true } settings }
+    public int? LatenessTaskOf(Node windows) => windows is IWindowNode { Settings: { IsSession: true } settings }
         && _gatherings.FindIndex(node => EventTime.WindowsOf(node) == settings with { IsLate = false }
             && ((Node)node).Parts.Inputs[0].Parts.Inputs[0] == windows.Parts.Inputs[0]) is >= 0 and var index
         ? index + 1
@@ -127,7 +127,8 @@ internal sealed class StreamCode
 
     /// <summary>Whether <c>Late()</c> takes the late events of some sessions.</summary>
     public bool KeepsLate(Node windows) =>
-        JudgeOf(windows) is { } judge && _nodes.Exists(node => node is IWindowNode { Settings.IsLate: true } && JudgeOf(node) == judge);
+        LatenessTaskOf(windows) is { } task
+        && _nodes.Exists(node => node is IWindowNode { Settings.IsLate: true } && LatenessTaskOf(node) == task);
 
     /// <summary>Lists the nodes, each after its inputs. Stored streams rely on this order of their sources and operators.</summary>
     private void Collect(Node node)
@@ -144,7 +145,7 @@ internal sealed class StreamCode
     {
         IEventNode => [0],
         IGatheringNode gathering => [_gatherings.IndexOf(gathering) + 1],
-        IWindowNode { Settings.IsLate: true } when JudgeOf(node) is { } judge => [judge],
+        IWindowNode { Settings.IsLate: true } when LatenessTaskOf(node) is { } task => [task],
         _ => [.. node.Parts.Inputs.SelectMany(TasksOf)],
     });
 }

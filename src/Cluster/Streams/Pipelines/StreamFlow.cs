@@ -68,7 +68,7 @@ internal sealed class StreamFlow : Flow
 
     public BadEvents Policy { get; }
 
-    public ItemFates Fates { get; } = new();
+    public ItemOutcomes Outcomes { get; } = new();
 
     /// <summary>The pairs for the tasks that come next.</summary>
     public IReadOnlyList<EdgeOutput> Edges => _edges;
@@ -79,8 +79,8 @@ internal sealed class StreamFlow : Flow
     public bool IsDrained => _drain is not null;
 
     /// <summary>Whether an operator or a sink follows the changes of the task's running groups.</summary>
-    public bool TakesBack => Code.IsRunning(_task)
-        && (_edges.Exists(edge => edge.TakesBack) || _outputs.Exists(output => Code.Outputs[output.Number].HasKeys));
+    public bool SupportsRetraction => Code.IsRunning(_task)
+        && (_edges.Exists(edge => edge.SupportsRetraction) || _outputs.Exists(output => Code.Outputs[output.Number].HasKeys));
 
     /// <summary>The size of the results that wait for the end of the epoch.</summary>
     public long ResultBytes => _outputs.Sum(output => (long)output.Rows.Length + (output.Stamps?.Length ?? 0));
@@ -189,7 +189,7 @@ internal sealed class StreamFlow : Flow
     public void SetSign(int sign, int? regroupSign = null)
     {
         Sign = sign;
-        _edges.ForEach(edge => edge.Sign = edge.TakesBack ? regroupSign ?? sign : Math.Max(0, sign));
+        _edges.ForEach(edge => edge.Sign = edge.SupportsRetraction ? regroupSign ?? sign : Math.Max(0, sign));
     }
 
     /// <summary>Gives the next results of an <see cref="OperatorState"/> their key and event time.</summary>
@@ -265,7 +265,7 @@ internal sealed class StreamFlow : Flow
 
     public void SetAside(DeadLetter letter)
     {
-        Fates.Add(new EventCounts { SetAside = 1, LastSetAside = letter });
+        Outcomes.Add(new EventCounts { SetAside = 1, LastSetAside = letter });
         LetterReceivers.ForEach(receiver => receiver.Take(letter));
     }
 
@@ -332,13 +332,13 @@ internal sealed class StreamFlow : Flow
 
     private void TakeLate(in TimeWindow window, ReadOnlySpan<byte> key, long count)
     {
-        if (Code.JudgeOf(((Node)Code.NodeOf(_task)).Parts.Inputs[0]) != _task)
+        if (Code.LatenessTaskOf(((Node)Code.NodeOf(_task)).Parts.Inputs[0]) != _task)
         {
             return;
         }
 
         var row = Stragglers.RowOf(key, out var isByIdleness).ToArray();
-        Fates.Add(new EventCounts { Late = count, LateByIdleness = isByIdleness ? count : 0 });
+        Outcomes.Add(new EventCounts { Late = count, LateByIdleness = isByIdleness ? count : 0 });
         var place = new RowWriter();
         window.Write(place);
         place.Write(key);

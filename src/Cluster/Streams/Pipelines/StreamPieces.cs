@@ -129,7 +129,7 @@ internal static class StreamPieces
             .SelectMany(MethodCode.Resolved).Select(step => step.Operand).OfType<MethodInfo>()
             .Where(called => called.IsGenericMethod && GroupCalls.IsGroup(called.DeclaringType))
             .Select((called, index) => new StoredType($"{StoredType.Ranked} {index + 1} ({called.Name})", called.ReturnType));
-        var late = node.Parts.Inputs.Where(input => code.JudgeOf(input) == task && code.KeepsLate(input))
+        var late = node.Parts.Inputs.Where(input => code.LatenessTaskOf(input) == task && code.KeepsLate(input))
             .Select(input => new StoredType(StoredType.Late, TypesOf(input)[0]) { Name = FormOf(TypesOf(input)[0]) });
         return extremes.Concat(late).Concat((node as ITopNode)?.Types ?? []);
     }

@@ -62,7 +62,8 @@ internal sealed class TimeNode<T, TTime>(NodeParts parts) : Node<T>(parts), ITim
             var watermark = flow.WatermarkOf(_clock);
             if (time.Ticks - flow.Now > _settings.Ahead && IsOutlier(time.Ticks, Math.Max(part.Clocks.Times[_clock], watermark)))
             {
-                flow.Fates.SetAside($"Its time, {time:s}, is more than {new TimeSpan(_settings.Ahead).TotalHours:#,0.##} h in the future. "
+                flow.Outcomes.SetAside(
+                    $"Its time, {time:s}, is more than {new TimeSpan(_settings.Ahead).TotalHours:#,0.##} h in the future. "
                     + "If such times are right, give WithTime a larger 'ahead'.");
                 return;
             }

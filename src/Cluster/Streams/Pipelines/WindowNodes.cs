@@ -18,7 +18,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
     public override void Connect(Flow flow, Receiver<T> next)
     {
         var stream = (StreamFlow)flow;
-        if (Settings.IsLate && stream.Code.JudgeOf(this) is { } judge)
+        if (Settings.IsLate && stream.Code.LatenessTaskOf(this) is { } judge)
         {
             // A straggler that an earlier build stored with another type is counted, but cannot be emitted.
             var (branch, (form, rows)) = (new Branches<T>(stream), LateRows(stream));
@@ -35,7 +35,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
     /// <summary>The type tag and the codec with which sessions store events that may be late.</summary>
     private (byte[] Form, Codec<T> Rows) LateRows(StreamFlow flow)
     {
-        var layout = ((Node)flow.Code.NodeOf(flow.Code.JudgeOf(this)!.Value)).Parts.LayoutOf(StoredType.Late);
+        var layout = ((Node)flow.Code.NodeOf(flow.Code.LatenessTaskOf(this)!.Value)).Parts.LayoutOf(StoredType.Late);
         return (Convert.FromHexString(layout?.Name ?? StreamPieces.FormOf(typeof(T))), flow.Rows.Get<T>(layout));
     }
 
@@ -61,7 +61,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
 
             if (_windows.Count == 0)
             {
-                flow.Fates.Late(isByIdleness: IsInTimeByItsInput(time));
+                flow.Outcomes.Late(isByIdleness: IsInTimeByItsInput(time));
                 if (settings.IsLate)
                 {
                     next.Take(item);

@@ -168,7 +168,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
         (_before, _blocks, _closed, _merging) = (_state, [], close.Watermark, null);
         _state = shuffles ? [.. merged.State, SqlSegment.Spread] : merged.State;
         Senders.Clear();
-        _flow.Fates.Add(new EventCounts { Late = merged.Late });
+        _flow.Outcomes.Add(new EventCounts { Late = merged.Late });
         _flow.BeginResults([], close.Watermark, DateTimeKind.Utc);
         Emit(merged.Removed, -1);
         Emit(merged.Added, 1);

@@ -15,7 +15,7 @@ internal sealed record RoutedCalls([property: Id(0)] string Route, [property: Id
 /// <summary>Sends a client's requests into the cluster through one gateway. Coordinators resend lost requests.</summary>
 internal sealed class GatewaySender
 {
-    private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, Kept: 64 * 512);
+    private static readonly OutboxLimits Limits = new(MaxInFlight: 2, ItemsPerMessage: 512, Kept: 64 * 512);
 
     private readonly Outbox<ParticipantCall> _outbox;
 

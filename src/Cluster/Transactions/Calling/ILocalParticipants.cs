@@ -7,5 +7,5 @@ internal interface ILocalParticipants
     bool TryDeliver(string route, ParticipantCall call);
 
     /// <summary>Delivers a response to the local participant that sent the request.</summary>
-    void Hear(string asker, ParticipantAnswer answer);
+    void Receive(string asker, ParticipantAnswer answer);
 }

@@ -11,7 +11,7 @@ internal interface ITransactionPeer : IGrainObserver
 {
     /// <summary>Delivers participants' responses. If the message is lost, the requester retries.</summary>
     [Alias("Hear"), OneWay]
-    Task HearAsync(ParticipantAnswer[] answers);
+    Task ReceiveAsync(ParticipantAnswer[] answers);
 
     /// <summary>
     /// Returns, for each attempt coordinated by this process, whether its code is still running. Participants may not yet know that an

@@ -51,7 +51,7 @@ internal sealed record ParticipantCall
 
     /// <summary>With <see cref="ParticipantCallKind.Applied"/>.</summary>
     [Id(15)]
-    public bool IsKnown { get; init; }
+    public bool IsAcknowledged { get; init; }
 
     /// <summary>With <see cref="ParticipantCallKind.Applied"/>.</summary>
     [Id(16)]
@@ -93,7 +93,7 @@ internal sealed record ParticipantCall
                 Silos = siloOf is null || prepare.Writers.Count == 1
                     ? null
                     : [.. prepare.Writers.Select(writer => siloOf(writer.Participant))],
-                IsPart = !prepare.IsWhole,
+                IsPart = !prepare.HasAllWriters,
                 Values = prepare.Values is null ? null : [.. prepare.Values],
             },
             OperationRequest { Access: not Access.Write } operate => Call(ParticipantCallKind.Operate, operate.Session) with
@@ -109,7 +109,7 @@ internal sealed record ParticipantCall
             AppliedRequest applied => Call(ParticipantCallKind.Applied, applied.Session) with
             {
                 Asker = applied.Writer,
-                IsKnown = applied.IsKnown,
+                IsAcknowledged = applied.IsAcknowledged,
                 IsUrgent = applied.IsUrgent,
             },
             InquiryRequest inquiry => Call(ParticipantCallKind.Inquire, inquiry.Session),
@@ -130,7 +130,7 @@ internal sealed record ParticipantCall
         ParticipantCallKind.Abort => new AbortRequest(Transaction, Named()),
         ParticipantCallKind.Abandon => new AbandonRequest(Transaction, Session),
         ParticipantCallKind.Applied => new AppliedRequest(
-            Transaction, Named(), Asker ?? throw new InvalidOperationException("The request must name its sender."), IsKnown)
+            Transaction, Named(), Asker ?? throw new InvalidOperationException("The request must name its sender."), IsAcknowledged)
         { IsUrgent = IsUrgent },
         ParticipantCallKind.Inquire => new InquiryRequest(Transaction, Named()),
         ParticipantCallKind.Check => new CheckRequest(Transaction, (Versions ?? []).ToDictionary(StringComparer.Ordinal)),

@@ -14,18 +14,18 @@ namespace Cluster.Transactions.Calling;
 /// </summary>
 internal sealed class ParticipantMessenger : ITransactionPeer
 {
-    private const int Ways = 8;
+    private const int GatewayCount = 8;
     private static readonly TimeSpan DeathPollTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IGrainFactory _grains;
     private readonly ILocalParticipants? _local;
     private readonly Links? _links;
-    private readonly Outbox<ParticipantAnswer> _heard;
+    private readonly Outbox<ParticipantAnswer> _received;
     private readonly Lazy<string> _route;
     private readonly Lazy<ITransactionGateway[]> _gateways;
     private readonly Lazy<GatewaySender[]> _senders;
     private readonly DirectRoutes<GatewaySender> _direct;
-    private readonly Task?[] _askedForDeaths = new Task?[Ways];
+    private readonly Task?[] _deathPolls = new Task?[GatewayCount];
     private int _next;
 
     public ParticipantMessenger(IGrainFactory grains, ILocalParticipants? local, Links? links, ILogger logger)
@@ -33,9 +33,9 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         (_grains, _local, _links) = (grains, local, links);
 
         // In a silo, a response can trigger the user code of declared transactions.
-        _heard = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) =>
+        _received = new Outbox<ParticipantAnswer>(local is null ? Departure.AfterPass : Departure.OnPool, Deliver, (answers, failure) =>
             logger.WorkFailed(failure, answers.Length));
-        links?.Handle<ParticipantAnswer[]>(LinkKind.ParticipantAnswers, (_, answers) => Hear(answers));
+        links?.Handle<ParticipantAnswer[]>(LinkKind.ParticipantAnswers, (_, answers) => Receive(answers));
 
         // Orleans cannot create an observer reference in a grain context. The lock session has the same workaround.
         _route = new Lazy<string>(() => Task.Factory.StartNew(
@@ -47,21 +47,21 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         // GetGrain fails until the client connects, which can take long: a dashboard waits for its cluster. It can also fail after the
         // client has lost its silos, so the references are cached.
         _gateways = new Lazy<ITransactionGateway[]>(
-            () => [.. Enumerable.Range(0, Ways).Select(way => grains.GetGrain<ITransactionGateway>(way))],
+            () => [.. Enumerable.Range(0, GatewayCount).Select(index => grains.GetGrain<ITransactionGateway>(index))],
             LazyThreadSafetyMode.PublicationOnly);
         _senders = new Lazy<GatewaySender[]>(
             () => [.. _gateways.Value.Select(gateway => new GatewaySender(gateway, _route, new(links, gateway.OfferLinkAsync), logger))],
             LazyThreadSafetyMode.PublicationOnly);
         _direct = new(silo =>
         {
-            var gateway = _gateways.Value[Random.Shared.Next(Ways)];
+            var gateway = _gateways.Value[Random.Shared.Next(GatewayCount)];
             var link = new LinkRoute(links, () => gateway.FindLinkAsync(silo));
             return (new GatewaySender(gateway, _route, link, logger), link);
         });
     }
 
     /// <summary>Receives responses for this process's coordinators.</summary>
-    public Action<ParticipantReply>? Heard { get; set; }
+    public Action<ParticipantReply>? OnReply { get; set; }
 
     /// <summary>Returns whether an attempt coordinated by this process is still running its code.</summary>
     public Func<TransactionId, bool>? IsRunning { get; set; }
@@ -137,14 +137,14 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     /// Asks each gateway how long ago it learned of a silo's death, and ignores gateways that do not respond. Call
     /// <see cref="ResolveGateways"/> first. Not thread-safe.
     /// </summary>
-    /// <param name="heard">Called for each gateway that reports a death.</param>
-    public void PollSiloDeaths(Action<TimeSpan> heard)
+    /// <param name="onDeath">Called for each gateway that reports a death.</param>
+    public void PollSiloDeaths(Action<TimeSpan> onDeath)
     {
-        for (var way = 0; way < Ways; way++)
+        for (var index = 0; index < GatewayCount; index++)
         {
             // Allow one pending request per gateway. Its timeout keeps a dead silo from blocking further polls.
-            if (_askedForDeaths[way] is not { IsCompleted: false })
-                _askedForDeaths[way] = AskAsync(_gateways.Value[way]);
+            if (_deathPolls[index] is not { IsCompleted: false })
+                _deathPolls[index] = AskAsync(_gateways.Value[index]);
         }
 
         async Task AskAsync(ITransactionGateway gateway)
@@ -152,7 +152,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
             try
             {
                 if (await gateway.SinceDeathAsync().WaitAsync(DeathPollTimeout).ConfigureAwait(false) is { } since)
-                    heard(since);
+                    onDeath(since);
             }
             catch (Exception failure) when (IsUnanswered(failure))
             {
@@ -161,7 +161,7 @@ internal sealed class ParticipantMessenger : ITransactionPeer
         }
     }
 
-    public Task HearAsync(ParticipantAnswer[] answers)
+    public Task ReceiveAsync(ParticipantAnswer[] answers)
     {
         Pass.Together(answers, Deliver, isFree: false);
         return Task.CompletedTask;
@@ -195,16 +195,16 @@ internal sealed class ParticipantMessenger : ITransactionPeer
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(_links?.Offer);
 
     /// <summary>Queues responses for delivery after the current pass.</summary>
-    public void Hear(params ReadOnlySpan<ParticipantAnswer> answers) => _heard.Add(answers);
+    public void Receive(params ReadOnlySpan<ParticipantAnswer> answers) => _received.Add(answers);
 
     private void Deliver(ParticipantAnswer[] answers)
     {
         foreach (var answer in DispatchToSequencers?.Invoke(answers) ?? answers)
         {
             if (answer.Asker is { } asker)
-                _local?.Hear(asker, answer);
+                _local?.Receive(asker, answer);
             else if (answer.Refusal is null)
-                Heard?.Invoke(answer.ToReply());
+                OnReply?.Invoke(answer.ToReply());
         }
     }
 
@@ -229,6 +229,6 @@ internal sealed class ParticipantMessenger : ITransactionPeer
                 return other;
         }
 
-        return _senders.Value[(uint)Interlocked.Increment(ref _next) % Ways];
+        return _senders.Value[(uint)Interlocked.Increment(ref _next) % GatewayCount];
     }
 }

@@ -11,12 +11,12 @@ namespace Cluster.Transactions.Declared;
 /// </summary>
 internal sealed class DeclaredCaller : IDisposable
 {
-    private static readonly OutboxLimits Limits = new(UnderWay: 2, ItemsPerMessage: 512, BytesPerMessage: 1 << 20);
+    private static readonly OutboxLimits Limits = new(MaxInFlight: 2, ItemsPerMessage: 512, BytesPerMessage: 1 << 20);
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan AgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long an idle session is reused. Must be shorter than the sequencer retains an idle session's results.</summary>
-    private static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan SessionIdleTimeout = TimeSpan.FromMinutes(15);
 
     private readonly IGrainFactory _grains;
     private readonly Lazy<string> _route;
@@ -32,8 +32,8 @@ internal sealed class DeclaredCaller : IDisposable
     private IDeclaredSequencer? _sequencer;
     private long _session;
     private long _number;
-    private TimeSpan _sessionAskedAt = -AgainAfter;
-    private TimeSpan _heardAt;
+    private TimeSpan _sessionAskedAt = -RetryInterval;
+    private TimeSpan _lastReceivedAt;
     private int _leaving;
     private bool _isTicking;
 
@@ -54,7 +54,7 @@ internal sealed class DeclaredCaller : IDisposable
         var wait = new DeclaredWait(code);
         lock (_gate)
         {
-            if (_open.Count == 0 && _unsent.Count == 0 && Now - _heardAt > FreshFor)
+            if (_open.Count == 0 && _unsent.Count == 0 && Now - _lastReceivedAt > SessionIdleTimeout)
                 _session = 0;
             _unsent.Enqueue(wait);
             if (!_isTicking)
@@ -81,20 +81,20 @@ internal sealed class DeclaredCaller : IDisposable
         }
     }
 
-    public void Hear(DeclaredAnswer[] answers)
+    public void Receive(DeclaredAnswer[] answers)
     {
         lock (_gate)
         {
-            _heardAt = Now;
+            _lastReceivedAt = Now;
             foreach (var answer in answers)
-                Hear(answer);
+                Receive(answer);
             SendUnderGate();
         }
     }
 
     public void Dispose() => _timer.Dispose();
 
-    private void Hear(DeclaredAnswer answer)
+    private void Receive(DeclaredAnswer answer)
     {
         switch (answer.Kind)
         {
@@ -125,7 +125,7 @@ internal sealed class DeclaredCaller : IDisposable
             return;
         if (_session == 0)
         {
-            if (Now - _sessionAskedAt < AgainAfter)
+            if (Now - _sessionAskedAt < RetryInterval)
                 return;
             _sessionAskedAt = Now;
             ThreadPool.UnsafeQueueUserWorkItem(
@@ -199,7 +199,7 @@ internal sealed class DeclaredCaller : IDisposable
                 return;
             }
 
-            foreach (var wait in _open.Values.Where(wait => Now - wait.SentAt >= AgainAfter))
+            foreach (var wait in _open.Values.Where(wait => Now - wait.SentAt >= RetryInterval))
             {
                 wait.SentAt = Now;
                 _unsent.Enqueue(wait);

@@ -7,7 +7,7 @@ internal abstract class CoordinatorRules
     public static CoordinatorRules Standard { get; } = new StandardRules();
 
     /// <summary>Whether there are enough votes to commit, or to propose a commit to the decision register.</summary>
-    public virtual bool Suffice(int votes, int asked) => votes == asked;
+    public virtual bool HasEnoughVotes(int votes, int asked) => votes == asked;
 
     /// <summary>
     /// Whether readers must validate before writers prepare. This is required when the votes are the decision: once the last writer has

@@ -40,10 +40,10 @@ internal sealed record ValidateRequest(TransactionId Transaction, SessionId Sess
 /// it queries when in doubt. A sole writer under <see cref="DecisionRule.ByVotes"/> commits immediately.
 /// </param>
 /// <param name="Values">Additional writes to items that are locked for update, or null.</param>
-/// <param name="IsWhole">Whether <paramref name="Writers"/> is the full list.</param>
+/// <param name="HasAllWriters">Whether <paramref name="Writers"/> is the full list.</param>
 internal sealed record PrepareRequest(
     TransactionId Transaction, SessionId Session, int Operations, DecisionRule Rule, IReadOnlyList<ParticipantSession> Writers,
-    IReadOnlyDictionary<string, byte[]?>? Values = null, bool IsWhole = true) : ParticipantRequest(Transaction);
+    IReadOnlyDictionary<string, byte[]?>? Values = null, bool HasAllWriters = true) : ParticipantRequest(Transaction);
 
 /// <summary>Notifies a participant that the transaction is committed.</summary>
 /// <param name="Transaction">See <see cref="ParticipantRequest"/>.</param>
@@ -58,8 +58,8 @@ internal sealed record CommitRequest(TransactionId Transaction, SessionId Sessio
 /// <param name="Transaction">See <see cref="ParticipantRequest"/>.</param>
 /// <param name="Session">The recipient's session.</param>
 /// <param name="Writer">The sender.</param>
-/// <param name="IsKnown">Whether the coordinator has announced the commit, and so will not ask again either.</param>
-internal sealed record AppliedRequest(TransactionId Transaction, SessionId Session, string Writer, bool IsKnown)
+/// <param name="IsAcknowledged">Whether the coordinator has announced the commit, and so will not ask again either.</param>
+internal sealed record AppliedRequest(TransactionId Transaction, SessionId Session, string Writer, bool IsAcknowledged)
     : ParticipantRequest(Transaction)
 {
     /// <summary>Whether the sender retains so many commits that it needs prompt confirmation that they are applied.</summary>

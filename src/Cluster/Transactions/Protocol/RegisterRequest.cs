@@ -8,6 +8,6 @@ namespace Cluster.Transactions.Protocol;
 /// <param name="Expected">The version that was read, or null to accept any version.</param>
 /// <param name="Value">The value to write, or null to delete the register.</param>
 /// <param name="TimeToLive">The lifetime of the value.</param>
-/// <param name="IsKept">With <see cref="RegisterRequestKind.Settle"/>: true to commit, false to abort.</param>
+/// <param name="IsCommitted">With <see cref="RegisterRequestKind.Settle"/>: true to commit, false to abort.</param>
 internal sealed record RegisterRequest(
-    RegisterRequestKind Kind, string Register, RegisterVersion? Expected, byte[]? Value, TimeSpan? TimeToLive, bool IsKept = false);
+    RegisterRequestKind Kind, string Register, RegisterVersion? Expected, byte[]? Value, TimeSpan? TimeToLive, bool IsCommitted = false);

@@ -15,7 +15,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
     private readonly List<RegisterRequest> _requests = [];
     private readonly HashSet<string> _awaited = new(StringComparer.Ordinal);
     private Phase _phase;
-    private bool _isKept;
+    private bool _isCommitted;
 
     private enum Phase
     {
@@ -49,7 +49,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
     }
 
     /// <summary>Records a read. Returns false if an earlier read found a different version, in which case the attempt must abort.</summary>
-    public bool Saw(string register, RegisterVersion version)
+    public bool RecordRead(string register, RegisterVersion version)
     {
         ThrowUnlessActive();
         var item = Of(register);
@@ -85,7 +85,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         _phase = Phase.Promising;
         if (_items.FirstOrDefault(item => item.Value.IsTorn) is { Key: { } torn })
         {
-            Say(false, torn);
+            SetVote(false, torn);
             return;
         }
 
@@ -114,28 +114,28 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         if (_phase is not (Phase.Promising or Phase.Checking) || !_awaited.Remove(request.Register))
             return;
         var holds = request.Kind == RegisterRequestKind.Promise
-            ? answer == RegisterAnswer.Done || (answer == RegisterAnswer.Unknown && !_rules.RefusesTheUnknown)
+            ? answer == RegisterAnswer.Done || (answer == RegisterAnswer.Unknown && !_rules.TreatsUnknownAsFailed)
             : answer == RegisterAnswer.Done && (version == request.Expected || !_rules.Checks);
         if (!holds)
-            Say(false, request.Register);
+            SetVote(false, request.Register);
         else
             ContinueWhenAnswered();
     }
 
     /// <summary>Settles the promises according to the decision. An abort is allowed in any phase.</summary>
-    public void End(bool isKept)
+    public void End(bool isCommitted)
     {
         if (_phase is Phase.Settling or Phase.Over)
             return;
         var mayStand = _phase != Phase.Active;
-        (_phase, _isKept) = (Phase.Settling, isKept);
+        (_phase, _isCommitted) = (Phase.Settling, isCommitted);
         _awaited.Clear();
         _requests.Clear();
         if (mayStand)
         {
             // An unacknowledged promise may exist. If it arrives even later, the next operation that encounters it aborts it.
             foreach (var name in _items.Where(item => item.Value.IsWritten).Select(item => item.Key))
-                Ask(new RegisterRequest(RegisterRequestKind.Settle, name, null, null, null, _isKept));
+                Ask(new RegisterRequest(RegisterRequestKind.Settle, name, null, null, null, _isCommitted));
         }
 
         if (_awaited.Count == 0)
@@ -165,7 +165,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
                 return;
         }
 
-        Say(true, null);
+        SetVote(true, null);
     }
 
     private void AskForChecks()
@@ -180,7 +180,7 @@ internal sealed class RegisterWork(RegisterWorkRules? rules = null)
         _requests.Add(request);
     }
 
-    private void Say(bool vote, string? conflict)
+    private void SetVote(bool vote, string? conflict)
     {
         (_phase, Vote, Conflict) = (Phase.Voted, vote, conflict);
         _requests.Clear();

@@ -18,7 +18,7 @@ internal abstract class RegisterWorkRules
     public virtual int PromisesNotWaitedFor => 0;
 
     /// <summary>Whether a promise with an unknown outcome counts as failed.</summary>
-    public virtual bool RefusesTheUnknown => true;
+    public virtual bool TreatsUnknownAsFailed => true;
 
     private sealed class StandardRules : RegisterWorkRules;
 }

@@ -109,7 +109,7 @@ internal sealed partial class TransactionCoordinator
             ? new PrepareRequest(_id, session, part.Operations, _rule, writers, part.Values)
             : new PrepareRequest(
                 _id, session, part.Operations, _rule, [new ParticipantSession(part.Name, session), writers[^1]], part.Values,
-                IsWhole: false);
+                HasAllWriters: false);
 
     private void Receive(Part part, VoteReply reply)
     {
@@ -137,7 +137,7 @@ internal sealed partial class TransactionCoordinator
 
     private void ContinueWhenAllVoted()
     {
-        if (!_rules.Suffice(_votes, _asked))
+        if (!_rules.HasEnoughVotes(_votes, _asked))
             return;
         if (_phase == Phase.Validating)
             Enter(Phase.Preparing);
@@ -147,7 +147,7 @@ internal sealed partial class TransactionCoordinator
             EndCommitted();
     }
 
-    private void LearnThatEnded(AbortCause cause)
+    private void OnSessionEnded(AbortCause cause)
     {
         // After prepare requests were sent, only votes count, because a session may have ended by committing.
         if (_phase is Phase.Active or Phase.Validating)
@@ -164,7 +164,7 @@ internal sealed partial class TransactionCoordinator
 
     private void EndCommitted()
     {
-        Tell(TransactionOutcome.Committed, null);
+        SetOutcome(TransactionOutcome.Committed, null);
         if (_rule == DecisionRule.ByRegister)
         {
             // The decision must be retained while any writer may still ask for it.
@@ -182,7 +182,7 @@ internal sealed partial class TransactionCoordinator
 
     private void EndAborted(AbortCause cause)
     {
-        Tell(TransactionOutcome.Aborted, cause);
+        SetOutcome(TransactionOutcome.Aborted, cause);
         foreach (var part in _isSnapshot ? [] : _parts.Values.AsEnumerable())
             Send(part.Name, part.Session is { } session ? new AbortRequest(_id, session) : new AbandonRequest(_id, null));
         _phase = Phase.Over;
@@ -190,7 +190,7 @@ internal sealed partial class TransactionCoordinator
 
     private void EndUnknown()
     {
-        Tell(TransactionOutcome.Unknown, null);
+        SetOutcome(TransactionOutcome.Unknown, null);
         _phase = Phase.Over;
     }
 
@@ -200,7 +200,7 @@ internal sealed partial class TransactionCoordinator
             _phase = Phase.Over;
     }
 
-    private void Tell(TransactionOutcome outcome, AbortCause? cause)
+    private void SetOutcome(TransactionOutcome outcome, AbortCause? cause)
     {
         Outcome = outcome;
         _effects.Add(new OutcomeEffect(outcome, cause));

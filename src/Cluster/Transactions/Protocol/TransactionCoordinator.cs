@@ -145,7 +145,7 @@ internal sealed partial class TransactionCoordinator
                 Receive(snapshot, part);
                 break;
             case SessionEndedReply ended when part is not null && (part.Session ?? ended.Session) == ended.Session:
-                LearnThatEnded(ended.Cause);
+                OnSessionEnded(ended.Cause);
                 break;
             case VoteReply vote when part is not null && part.Session == vote.Session:
                 Receive(part, vote);

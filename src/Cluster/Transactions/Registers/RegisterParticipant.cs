@@ -6,7 +6,7 @@ using Cluster.Transactions.Running;
 namespace Cluster.Transactions.Registers;
 
 /// <summary>Represents all registers of one attempt as a single participant in the coordinator's process. Thread-safe.</summary>
-internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPromise promise, TimeProvider time) : IInnerParticipant
+internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPromise promise, TimeProvider time) : IBuiltInParticipant
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
     private readonly Lock _gate = new();
@@ -20,7 +20,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
 
     public Exception? Refusal { get; private set; }
 
-    public Exception? Obstacle => null;
+    public Exception? RefusalCause => null;
 
     /// <summary>The display names of the registers and locks used. Omits the internal registers for fences and messages.</summary>
     public IReadOnlyList<string> Names
@@ -77,7 +77,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
             .ConfigureAwait(false);
         lock (_gate)
         {
-            _work.Saw(register, reply.Version);
+            _work.RecordRead(register, reply.Version);
             _read.TryAdd(register, reply);
             return registers.Value<T>(_read[register], null);
         }
@@ -138,9 +138,11 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         return await AskForVoteAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public ValueTask CommitAsync(string transaction, CancellationToken cancellationToken) => SettleAsync(isKept: true, cancellationToken);
+    public ValueTask CommitAsync(string transaction, CancellationToken cancellationToken) =>
+        SettleAsync(isCommitted: true, cancellationToken);
 
-    public ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) => SettleAsync(isKept: false, cancellationToken);
+    public ValueTask AbortAsync(string transaction, CancellationToken cancellationToken) =>
+        SettleAsync(isCommitted: false, cancellationToken);
 
     public bool IsConflict(Exception failure) => false;
 
@@ -155,10 +157,10 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     }
 
     /// <summary>Commits or aborts the promises, and retries until all are settled.</summary>
-    private async ValueTask SettleAsync(bool isKept, CancellationToken cancellationToken)
+    private async ValueTask SettleAsync(bool isCommitted, CancellationToken cancellationToken)
     {
         lock (_gate)
-            _work.End(isKept);
+            _work.End(isCommitted);
         while (await AskAsync(cancellationToken).ConfigureAwait(false))
         {
             if (!IsOver)
@@ -203,7 +205,7 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
     {
         RegisterRequestKind.Check => registers.PromiseOp(request.Register, RegisterOpKind.Read, promise),
         RegisterRequestKind.Settle =>
-            registers.PromiseOp(request.Register, RegisterOpKind.Settle, promise) with { IsKept = request.IsKept },
+            registers.PromiseOp(request.Register, RegisterOpKind.Settle, promise) with { IsCommitted = request.IsCommitted },
         _ => registers.PromiseOp(request.Register, RegisterOpKind.Promise, promise) with
         {
             Value = request.Value,

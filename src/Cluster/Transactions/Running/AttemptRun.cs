@@ -39,7 +39,7 @@ internal sealed class AttemptRun<TResult>(
 
         // If a call threw after writing, treat the code as failed even though it caught the exception. Nothing is committed, and the
         // failure is meaningful only if the reads are still valid.
-        failure = attempt.Commit(await attempt.PrepareOuterAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
+        failure = attempt.Commit(await attempt.PrepareNonGrainAsync(failure ?? attempt.Scope.Refusal).ConfigureAwait(true));
 
         var outcome = await attempt.Outcome.WaitAsync(failure is null ? cancellationToken : CancellationToken.None).ConfigureAwait(true);
         if (failure is null && outcome.Cause == AbortCause.Requested)

@@ -12,7 +12,7 @@ internal sealed class LostCalls(ParticipantMessenger messenger)
     /// <summary>How long a call is pending before the client polls for dead silos.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMilliseconds(300);
 
-    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Silos learn of a death at different times, and may keep routing calls to the dead silo for this long.</summary>
     private static readonly TimeSpan Spread = TimeSpan.FromSeconds(1);
@@ -21,7 +21,7 @@ internal sealed class LostCalls(ParticipantMessenger messenger)
     private TimeSpan _askAt;
 
     /// <summary>Must be called frequently while transactions are running.</summary>
-    public void Look(IEnumerable<TransactionScope> scopes, TimeSpan now, Func<TimeSpan> clock)
+    public void Check(IEnumerable<TransactionScope> scopes, TimeSpan now, Func<TimeSpan> clock)
     {
         var died = new TimeSpan(Interlocked.Read(ref _diedAt));
         var isWaiting = false;
@@ -29,11 +29,11 @@ internal sealed class LostCalls(ParticipantMessenger messenger)
             isWaiting |= scope.GiveUpCalls(now - GracePeriod, died == TimeSpan.MinValue ? died : died + Spread);
         if (!isWaiting || now < _askAt)
             return;
-        _askAt = now + AskEvery;
-        messenger.PollSiloDeaths(since => Learn(clock() - since));
+        _askAt = now + PollInterval;
+        messenger.PollSiloDeaths(since => RecordDeath(clock() - since));
     }
 
-    private void Learn(TimeSpan at)
+    private void RecordDeath(TimeSpan at)
     {
         for (var known = Interlocked.Read(ref _diedAt); at.Ticks > known;)
         {

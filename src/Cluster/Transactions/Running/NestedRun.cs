@@ -6,7 +6,7 @@ namespace Cluster.Transactions.Running;
 /// </summary>
 internal sealed class NestedRun
 {
-    private static readonly AsyncLocal<NestedRun?> Flowing = new();
+    private static readonly AsyncLocal<NestedRun?> Ambient = new();
 
     private readonly Lock _gate = new();
     private readonly TransactionScope _scope;
@@ -15,12 +15,12 @@ internal sealed class NestedRun
     private Exception? _failure;
 
     private NestedRun(TransactionScope scope) =>
-        (_scope, _outer) = (scope, Flowing.Value is { } outer && outer._scope == scope ? outer : null);
+        (_scope, _outer) = (scope, Ambient.Value is { } outer && outer._scope == scope ? outer : null);
 
     /// <summary>Runs the code as part of the scope.</summary>
     public static async Task<TResult> RunAsync<TResult>(TransactionScope scope, Func<Task<TResult>> code)
     {
-        var run = Flowing.Value = new NestedRun(scope);
+        var run = Ambient.Value = new NestedRun(scope);
         try
         {
             return await code().ConfigureAwait(true);
@@ -35,7 +35,7 @@ internal sealed class NestedRun
     /// <summary>Records a write in all of the scope's nested runs that enclose the current async flow.</summary>
     public static void Wrote(TransactionScope scope)
     {
-        for (var run = Flowing.Value; run is not null && run._scope == scope; run = run._outer)
+        for (var run = Ambient.Value; run is not null && run._scope == scope; run = run._outer)
             run.Note();
     }
 
@@ -55,7 +55,7 @@ internal sealed class NestedRun
         bool hasWritten;
         lock (_gate)
             (_failure, hasWritten) = (failure, _hasWritten);
-        if (hasWritten || _scope.Outer?.HasUnseenWork == true)
+        if (hasWritten || _scope.NonGrain?.HasUnseenWork == true)
             Refuse(failure, hasWritten);
     }
 

@@ -26,12 +26,12 @@ internal sealed class TransactionAttempt
         _record = new AttemptRecord(runner.Watch, context.Id);
         _coordinator = new TransactionCoordinator(
             context.Id, DecisionRule.ByVotes, new CoordinatorSettings { Deadline = context.Left }, now);
-        Outer = new OuterParticipants(
+        NonGrain = new NonGrainParticipants(
             context.Id.Name, () => new RegisterParticipant(runner.Registers, context.Id.ToPromise(), runner.Time), runner.Identity,
             runner.Time, runner.Logger);
         Scope = new TransactionScope(context, isRoot: true, late => runner.Abandon(context.Id, late))
         {
-            Outer = Outer,
+            NonGrain = NonGrain,
             Clock = runner.WatchesCalls ? () => runner.Now : null,
         };
     }
@@ -39,7 +39,7 @@ internal sealed class TransactionAttempt
     public TransactionId Id => _coordinator.Id;
 
     /// <summary>The non-grain participants.</summary>
-    public OuterParticipants Outer { get; }
+    public NonGrainParticipants NonGrain { get; }
 
     /// <summary>The scope in which the transaction's code runs.</summary>
     public TransactionScope Scope { get; }
@@ -89,13 +89,13 @@ internal sealed class TransactionAttempt
     /// Prepares the non-grain participants or, if the code threw, validates their reads. Aborts the attempt if any participant fails.
     /// </summary>
     /// <returns>The exception to report, from the code or from a participant that voted no.</returns>
-    public async Task<Exception?> PrepareOuterAsync(Exception? failure)
+    public async Task<Exception?> PrepareNonGrainAsync(Exception? failure)
     {
-        if (Outer.IsEmpty)
+        if (NonGrain.IsEmpty)
             return failure;
         _isFailed = failure is not null;
         using var over = new CancellationTokenSource();
-        var preparing = AskOuterAsync(failure, over.Token);
+        var preparing = AskNonGrainAsync(failure, over.Token);
         if (await Task.WhenAny(preparing, _outcome.Task).ConfigureAwait(true) != preparing)
             await over.CancelAsync().ConfigureAwait(true);
         return await preparing.ConfigureAwait(true);
@@ -159,10 +159,10 @@ internal sealed class TransactionAttempt
                     _ = DecideAsync(set);
                     break;
                 case OutcomeEffect outcome:
-                    _record.Ended(outcome, [.. _silos.Keys, .. Outer.Names]);
+                    _record.Ended(outcome, [.. _silos.Keys, .. NonGrain.Names]);
                     _outcome.TrySetResult(outcome);
-                    if (!Outer.IsEmpty)
-                        _ = Task.Run(() => EndOuterAsync(outcome.Outcome)); // user code, which may block
+                    if (!NonGrain.IsEmpty)
+                        _ = Task.Run(() => EndNonGrainAsync(outcome.Outcome)); // user code, which may block
                     break;
             }
         }
@@ -173,18 +173,18 @@ internal sealed class TransactionAttempt
         _over.TrySetResult();
     }
 
-    private async Task<Exception?> AskOuterAsync(Exception? failure, CancellationToken over)
+    private async Task<Exception?> AskNonGrainAsync(Exception? failure, CancellationToken over)
     {
         try
         {
             if (failure is not null)
             {
-                if (!await Outer.ConfirmAsync(failure, over).ConfigureAwait(true))
+                if (!await NonGrain.ConfirmAsync(failure, over).ConfigureAwait(true))
                     Abort(AbortCause.Overtaken);
                 return failure;
             }
 
-            var prepared = await Outer.PrepareAsync(over).ConfigureAwait(true);
+            var prepared = await NonGrain.PrepareAsync(over).ConfigureAwait(true);
             _isPromisedOutside = prepared.Vote == TransactionVote.Yes;
             if (prepared.Cause is { } cause)
                 Abort(cause);
@@ -197,17 +197,17 @@ internal sealed class TransactionAttempt
     }
 
     /// <summary>Delivers the decision to the non-grain participants, and deletes it once no participant needs it.</summary>
-    private async Task EndOuterAsync(TransactionOutcome outcome)
+    private async Task EndNonGrainAsync(TransactionOutcome outcome)
     {
         var isCommitted = outcome == TransactionOutcome.Committed && !_isFailed;
         if (outcome == TransactionOutcome.Unknown)
         {
-            if (await FindOutAsync().ConfigureAwait(true) is not { } decided)
+            if (await ResolveOutcomeAsync().ConfigureAwait(true) is not { } decided)
                 return;
             isCommitted = decided == Decision.Committed;
         }
 
-        await Outer.EndAsync(isCommitted).ConfigureAwait(true);
+        await NonGrain.EndAsync(isCommitted).ConfigureAwait(true);
         await _over.Task.ConfigureAwait(true);
 
         // If the coordinator timed out, the grains still need to read the decision.
@@ -218,7 +218,7 @@ internal sealed class TransactionAttempt
     /// <summary>
     /// Resolves an unknown outcome as a participant in doubt does, by proposing an abort. Returns null after 60 failed tries.
     /// </summary>
-    private async Task<Decision?> FindOutAsync()
+    private async Task<Decision?> ResolveOutcomeAsync()
     {
         for (var tries = 0; tries < 60; tries++)
         {

@@ -39,10 +39,10 @@ internal sealed class TransactionRunner : IDisposable
         (Registers, Identity) = (registers, new ClusterIdentity(registers));
         Decisions = new TransactionDecisions(registers);
         Watch = new CoordinatorWatch(grains, journal, time, logger);
-        Messenger = new ParticipantMessenger(grains, local, links, logger) { Heard = Receive, IsRunning = IsRunning };
+        Messenger = new ParticipantMessenger(grains, local, links, logger) { OnReply = Receive, IsRunning = IsRunning };
         _lostCalls = local is null ? new LostCalls(Messenger) : null;
         Declared = new DeclaredCaller(grains, Messenger.LazyRoute, time, logger);
-        Messenger.OnDeclaredResults = Declared.Hear;
+        Messenger.OnDeclaredResults = Declared.Receive;
         _timer = time.CreateTimer(_ => HostWork.Run(Tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -123,7 +123,7 @@ internal sealed class TransactionRunner : IDisposable
         var now = Now;
         foreach (var (_, attempt) in _attempts)
             attempt.Tick(now);
-        _lostCalls?.Look(_attempts.Select(attempt => attempt.Value.Scope), now, () => Now);
+        _lostCalls?.Check(_attempts.Select(attempt => attempt.Value.Scope), now, () => Now);
         if (!_attempts.IsEmpty)
             return;
         _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

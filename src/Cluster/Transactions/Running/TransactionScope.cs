@@ -10,7 +10,7 @@ namespace Cluster.Transactions.Running;
 /// <param name="late">Receives enlistments that arrive after the scope has closed, and must be abandoned.</param>
 internal sealed class TransactionScope(TransactionContext context, bool isRoot, Action<Enlistments> late)
 {
-    private static readonly AsyncLocal<TransactionScope?> Flowing = new();
+    private static readonly AsyncLocal<TransactionScope?> Ambient = new();
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(string, SessionId), JoinedParticipant> _joined = [];
@@ -26,14 +26,14 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
     /// <summary>The transaction that the caller runs in, or null.</summary>
     public static TransactionScope? Current
     {
-        get => Flowing.Value;
-        set => Flowing.Value = value;
+        get => Ambient.Value;
+        set => Ambient.Value = value;
     }
 
     public TransactionContext Context => context;
 
     /// <summary>The non-grain participants. Null except in the root scope.</summary>
-    public OuterParticipants? Outer { get; init; }
+    public NonGrainParticipants? NonGrain { get; init; }
 
     /// <summary>The clock for monitoring calls in a client, where Orleans does not report silo deaths. Null in a silo.</summary>
     public Func<TimeSpan>? Clock { get; init; }
@@ -164,7 +164,7 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
                     + $"use RunAsync rather than ReadAsync.");
         }
 
-        Outer!.Add(participant);
+        NonGrain!.Add(participant);
     }
 
     public void Doom(AbortCause cause)

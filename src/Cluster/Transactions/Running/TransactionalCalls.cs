@@ -11,9 +11,9 @@ internal static class TransactionalCalls
     private static readonly ConcurrentDictionary<Type, bool> Known = new();
 
     public static bool Includes(IInvokable request) =>
-        Known.TryGetValue(request.GetType(), out var known) ? known : Known.GetOrAdd(request.GetType(), _ => Look(request));
+        Known.TryGetValue(request.GetType(), out var known) ? known : Known.GetOrAdd(request.GetType(), _ => Inspect(request));
 
-    private static bool Look(IInvokable request)
+    private static bool Inspect(IInvokable request)
     {
         // A one-way call has no response, so the coordinator would never learn of its participants.
         if (request is RequestBase { Options: var options } && (options & InvokeMethodOptions.OneWay) != 0)

@@ -16,7 +16,7 @@ internal sealed class AttemptRecord(CoordinatorWatch watch, TransactionId id)
     public void Ended(OutcomeEffect outcome, IEnumerable<string> participants)
     {
         // If the code failed, a committed outcome means only that its reads were valid. Nothing takes effect.
-        var told = _failed is not null && outcome.Outcome == TransactionOutcome.Committed
+        var reported = _failed is not null && outcome.Outcome == TransactionOutcome.Committed
             ? new OutcomeEffect(TransactionOutcome.Aborted, _failed)
             : outcome;
         var events = new List<TransactionEvent> { new() { At = _begunAt, Kind = TransactionEventKind.Begun } };
@@ -25,14 +25,14 @@ internal sealed class AttemptRecord(CoordinatorWatch watch, TransactionId id)
         events.Add(new TransactionEvent
         {
             At = watch.Now,
-            Kind = told.Outcome switch
+            Kind = reported.Outcome switch
             {
                 TransactionOutcome.Committed => TransactionEventKind.Committed,
                 TransactionOutcome.Aborted => TransactionEventKind.Aborted,
                 _ => TransactionEventKind.Unknown,
             },
-            Cause = told.Outcome == TransactionOutcome.Aborted ? ClusterTransactions.Public(told.Cause) : null,
+            Cause = reported.Outcome == TransactionOutcome.Aborted ? ClusterTransactions.Public(reported.Cause) : null,
         });
-        watch.Ended(told, new AttemptReport(id, [.. participants], [.. events]));
+        watch.Ended(reported, new AttemptReport(id, [.. participants], [.. events]));
     }
 }

@@ -10,7 +10,7 @@ namespace Cluster.Transactions.Watching;
 /// </summary>
 internal sealed class CoordinatorWatch : IDisposable
 {
-    private const int MaxAtOnce = 200;
+    private const int MaxAttemptsPerReport = 200;
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long a stopping client waits for a silo to acknowledge its final report.</summary>
@@ -21,11 +21,11 @@ internal sealed class CoordinatorWatch : IDisposable
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
-    private readonly Queue<AttemptReport> _untold = new();
+    private readonly Queue<AttemptReport> _unreported = new();
     private readonly OutcomeCounts _counts;
     private readonly ITimer? _timer;
     private bool _isDue;
-    private long? _lastTold;
+    private long? _lastReportedAt;
 
     public CoordinatorWatch(IGrainFactory grains, TransactionJournal? journal, TimeProvider time, ILogger logger)
     {
@@ -33,7 +33,7 @@ internal sealed class CoordinatorWatch : IDisposable
         _counts = journal?.Counts ?? new OutcomeCounts();
         if (journal is null)
             _timer = time.CreateTimer(
-                _ => _ = TellAsync(static (inspector, report) => inspector.ReportAsync(report)),
+                _ => _ = SendReportAsync(static (inspector, report) => inspector.ReportAsync(report)),
                 null,
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan);
@@ -55,9 +55,9 @@ internal sealed class CoordinatorWatch : IDisposable
 
         lock (_gate)
         {
-            if (_untold.Count == MaxAtOnce)
-                _untold.Dequeue();
-            _untold.Enqueue(report);
+            if (_unreported.Count == MaxAttemptsPerReport)
+                _unreported.Dequeue();
+            _unreported.Enqueue(report);
         }
 
         ScheduleReport();
@@ -76,11 +76,11 @@ internal sealed class CoordinatorWatch : IDisposable
     {
         lock (_gate)
         {
-            if (_lastTold is null && !_isDue)
+            if (_lastReportedAt is null && !_isDue)
                 return Task.CompletedTask;
         }
 
-        return TellAsync(static (inspector, report) => inspector.LastReportAsync(report).WaitAsync(ReportTimeout));
+        return SendReportAsync(static (inspector, report) => inspector.LastReportAsync(report).WaitAsync(ReportTimeout));
     }
 
     public void Dispose() => _timer?.Dispose();
@@ -94,7 +94,7 @@ internal sealed class CoordinatorWatch : IDisposable
             if (_isDue)
                 return;
             _isDue = true;
-            pause = _lastTold is { } last && _time.GetElapsedTime(last) is var since && since < ReportInterval
+            pause = _lastReportedAt is { } last && _time.GetElapsedTime(last) is var since && since < ReportInterval
                 ? ReportInterval - since
                 : TimeSpan.Zero;
         }
@@ -102,19 +102,19 @@ internal sealed class CoordinatorWatch : IDisposable
         _timer!.Change(pause, Timeout.InfiniteTimeSpan);
     }
 
-    private async Task TellAsync(Func<ITransactionInspector, CoordinatorReport, Task> tell)
+    private async Task SendReportAsync(Func<ITransactionInspector, CoordinatorReport, Task> send)
     {
         AttemptReport[] reports;
         lock (_gate)
         {
-            (_isDue, _lastTold) = (false, _time.GetTimestamp());
-            reports = [.. _untold];
-            _untold.Clear();
+            (_isDue, _lastReportedAt) = (false, _time.GetTimestamp());
+            reports = [.. _unreported];
+            _unreported.Clear();
         }
 
         try
         {
-            await tell(_grains.GetGrain<ITransactionInspector>(0), new CoordinatorReport(_counts.Take(), reports)).ConfigureAwait(false);
+            await send(_grains.GetGrain<ITransactionInspector>(0), new CoordinatorReport(_counts.Take(), reports)).ConfigureAwait(false);
         }
 #pragma warning disable CA1031 // A failure of diagnostics must not crash the process.
         catch (Exception failure)

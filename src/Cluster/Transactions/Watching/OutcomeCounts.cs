@@ -22,7 +22,7 @@ internal sealed class OutcomeCounts
     private readonly long[] _aborted = new long[Enum.GetValues<TransactionAbortCause>().Length];
     private long _committed;
     private long _unknown;
-    private TransactionStatistics _told = TransactionStatistics.None;
+    private TransactionStatistics _reported = TransactionStatistics.None;
 
     public void Count(OutcomeEffect outcome, TimeSpan took)
     {
@@ -54,18 +54,18 @@ internal sealed class OutcomeCounts
     }
 
     /// <summary>Adds the counts from another process.</summary>
-    public void Add(TransactionStatistics told)
+    public void Add(TransactionStatistics reported)
     {
         lock (_gate)
-            _told += told;
+            _reported += reported;
     }
 
     public TransactionStatistics Read()
     {
-        TransactionStatistics told;
+        TransactionStatistics reported;
         lock (_gate)
-            told = _told;
-        return told + Counted(static (ref long count) => Volatile.Read(ref count));
+            reported = _reported;
+        return reported + Counted(static (ref long count) => Volatile.Read(ref count));
     }
 
     /// <summary>Returns and resets this process's own counts.</summary>

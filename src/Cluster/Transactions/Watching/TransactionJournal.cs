@@ -25,7 +25,7 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
     public DateTimeOffset Now => time.GetUtcNow();
 
     /// <summary>Records an event at a local participant.</summary>
-    public void Saw(
+    public void Record(
         TransactionId transaction, string participant, TransactionEventKind kind, string? item = null,
         IReadOnlyList<string>? waitsFor = null, AbortCause? cause = null)
     {

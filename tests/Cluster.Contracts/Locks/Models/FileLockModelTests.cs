@@ -101,7 +101,7 @@ public sealed class FileLockModelTests
     /// <summary>The folder as one process uses it.</summary>
     private sealed class FolderOf(Folder folder, Strand strand) : ILockFolder
     {
-        public FileLockState Look()
+        public FileLockState ReadState()
         {
             strand.Step();
             return folder.States.MaxBy(state => state.Token);
@@ -143,7 +143,7 @@ public sealed class FileLockModelTests
             return folder.Owners.GetValueOrDefault(token);
         }
 
-        public void Tidy(long upTo)
+        public void DeleteOwnerFiles(long upTo)
         {
             strand.Step();
             foreach (var token in folder.Owners.Keys.Where(token => token <= upTo).ToList())

@@ -27,7 +27,7 @@ internal sealed record ModelTurn(
     {
         var turn = new TokenTurn(Guid.NewGuid());
         return new ModelTurn(
-            turn.Knock, true, () => turn.State, () => turn.Token, turn.Deliver, turn.Confirmed, turn.LookAgain,
+            turn.Knock, true, () => turn.State, () => turn.Token, turn.Deliver, turn.Confirmed, turn.RestartDraining,
             [() => turn.Ask(0), () => turn.Refresh(canPublish: true), () => turn.Ask(0), () => turn.Refresh(canPublish: false)]);
     }
 

@@ -92,7 +92,7 @@ public sealed class SharedLockModelTests
         var protocol = new SharedLock(new Words(words, null, isAtomic: true), 9, _ => throw new IOException("No locks."), floor: 0);
         var waiter = new SharedLockWaiter(protocol, TimeProvider.System);
 
-        Assert.True(waiter.Look());
+        Assert.True(waiter.Poll());
 
         await Assert.ThrowsAsync<IOException>(() => waiter.Task);
         Assert.Empty(protocol.Waiting());

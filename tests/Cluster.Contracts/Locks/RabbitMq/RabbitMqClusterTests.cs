@@ -5,7 +5,7 @@ namespace Cluster.Contracts.Locks;
 /// <summary>Brokers whose nodes fail, are cut off, or forget.</summary>
 public sealed class RabbitMqClusterTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     private static readonly RabbitMqLocksOptions Replicated = new() { Replicated = true };
 
     private readonly List<RabbitMqServer> _others = [];
@@ -34,7 +34,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         var second = await StartAnotherNodeAsync();
         await using var locks = new RabbitMqLocks(_first!.Address, new RabbitMqLocksOptions { AnswerTimeout = TimeSpan.FromSeconds(1) });
         await using var there = new RabbitMqLocks(second.Address, new RabbitMqLocksOptions { Replicated = false });
-        var held = await there.CreateLock("home").AcquireAsync(Patience, Cancellation);
+        var held = await there.CreateLock("home").AcquireAsync(MaxWait, Cancellation);
 
         await second.KillAsync();
         var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(
@@ -43,7 +43,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         // RabbitMQ 4 keeps the request for a minute before it says so.
         Assert.Contains(
             _first.Version < 4 ? "is down or inaccessible" : "the nodes of the queue", thrown.Message, StringComparison.Ordinal);
-        var waiting = locks.CreateLock("home").AcquireAsync(Patience + RabbitMqServer.StartPatience, Cancellation).AsTask();
+        var waiting = locks.CreateLock("home").AcquireAsync(MaxWait + RabbitMqServer.StartTimeout, Cancellation).AsTask();
         await second.StartAsync();
 
         await using var next = await waiting;
@@ -57,8 +57,8 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         await StartAnotherNodeAsync();
         await using var there = new RabbitMqLocks(second.Address, Replicated);
         await using var locks = new RabbitMqLocks(_first!.Address, Replicated);
-        var held = await there.CreateLock("three").AcquireAsync(Patience, Cancellation);
-        var waiting = locks.CreateLock("three").AcquireAsync(Patience, Cancellation).AsTask();
+        var held = await there.CreateLock("three").AcquireAsync(MaxWait, Cancellation);
+        var waiting = locks.CreateLock("three").AcquireAsync(MaxWait, Cancellation).AsTask();
 
         await second.KillAsync();
 
@@ -72,12 +72,12 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
     public async Task Holder_ItsNodeWasCutOffForAMoment_LearnsThatItsLockIsLost()
     {
         await using var locks = new RabbitMqLocks(_first!.Address, Replicated);
-        await (await locks.CreateLock("cut").AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await locks.CreateLock("cut").AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         var second = await StartAnotherNodeAsync();
         await using var there = new RabbitMqLocks(
             second.Address, new RabbitMqLocksOptions { Replicated = true, Lease = TimeSpan.FromSeconds(2) });
-        var held = await there.CreateLock("cut").AcquireAsync(Patience, Cancellation);
-        var waiting = locks.CreateLock("cut").AcquireAsync(Patience, Cancellation).AsTask();
+        var held = await there.CreateLock("cut").AcquireAsync(MaxWait, Cancellation);
+        var waiting = locks.CreateLock("cut").AcquireAsync(MaxWait, Cancellation).AsTask();
 
         await _first.ControlAsync("eval", "[erlang:disconnect_node(Node) || Node <- nodes()].");
 
@@ -92,7 +92,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
     public async Task Acquire_QueueThatTheBrokerLostInACrash_SaysWhatToDo()
     {
         await using var locks = new RabbitMqLocks(_first!.Address, Replicated);
-        await (await locks.CreateLock("forgotten").AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await locks.CreateLock("forgotten").AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         await _first.KillAsync();
         _first.LoseQueues();
         await _first.StartAsync();
@@ -106,7 +106,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         Assert.Contains($"The queue {queue} rejects messages", thrown.Message, StringComparison.Ordinal);
         Assert.Contains("delete it", thrown.Message, StringComparison.Ordinal);
         await _first.ControlAsync("delete_queue", queue);
-        await using var held = await locks.CreateLock("forgotten").AcquireAsync(Patience, Cancellation);
+        await using var held = await locks.CreateLock("forgotten").AcquireAsync(MaxWait, Cancellation);
     }
 
     private async Task<RabbitMqServer> StartAnotherNodeAsync()

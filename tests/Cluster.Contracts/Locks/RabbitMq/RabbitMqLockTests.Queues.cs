@@ -31,7 +31,7 @@ public sealed partial class RabbitMqLockTests
 
         for (var token = 42; token < 45; token++)
         {
-            await using var held = await mine.AcquireAsync(Patience, Cancellation);
+            await using var held = await mine.AcquireAsync(MaxWait, Cancellation);
             Assert.Equal(token, held.FencingToken);
         }
 
@@ -59,7 +59,7 @@ public sealed partial class RabbitMqLockTests
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = true });
         await using var others = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = false });
-        await using (await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation))
+        await using (await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation))
         {
             Assert.Null(await others.CreateLock(Name).TryAcquireAsync(TimeSpan.Zero, Cancellation));
             await using var connection = await ConnectAsync();
@@ -70,7 +70,7 @@ public sealed partial class RabbitMqLockTests
             Assert.Equal((ushort?)406, refused.ShutdownReason?.ReplyCode);
         }
 
-        await using var held = await others.CreateLock(Name).AcquireAsync(Patience, Cancellation);
+        await using var held = await others.CreateLock(Name).AcquireAsync(MaxWait, Cancellation);
         Assert.Equal(2, held.FencingToken);
     }
 
@@ -100,7 +100,7 @@ public sealed partial class RabbitMqLockTests
         await using var channel = await connection.CreateChannelAsync(cancellationToken: Cancellation);
         await channel.QueueDeclareAsync(Queue, durable: true, exclusive: false, autoDelete: false, cancellationToken: Cancellation);
 
-        var thrown = await Assert.ThrowsAsync<ClusterException>(async () => await (await LockAsync()).AcquireAsync(Patience, Cancellation));
+        var thrown = await Assert.ThrowsAsync<ClusterException>(async () => await (await LockAsync()).AcquireAsync(MaxWait, Cancellation));
 
         Assert.Contains(Queue, thrown.Message, StringComparison.Ordinal);
     }
@@ -108,12 +108,12 @@ public sealed partial class RabbitMqLockTests
     [Fact]
     public async Task Acquire_QueueWithAMessageThatIsNoLocks_SaysSo()
     {
-        await (await (await LockAsync()).AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await (await LockAsync()).AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         await using var connection = await ConnectAsync();
         await using var channel = await connection.CreateChannelAsync(new CreateChannelOptions(true, true), Cancellation);
         await channel.BasicPublishAsync("", Queue, true, new BasicProperties(), "hello"u8.ToArray(), Cancellation);
 
-        var thrown = await Assert.ThrowsAsync<ClusterException>(async () => await (await LockAsync()).AcquireAsync(Patience, Cancellation));
+        var thrown = await Assert.ThrowsAsync<ClusterException>(async () => await (await LockAsync()).AcquireAsync(MaxWait, Cancellation));
 
         Assert.Contains("Remove it", thrown.Message, StringComparison.Ordinal);
     }

@@ -19,7 +19,7 @@ public sealed partial class RabbitMqLockTests
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address);
         if (isConnected)
-            await (await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation)).DisposeAsync();
+            await (await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
 
         Setting.Broker.Signal("STOP");
         try
@@ -32,14 +32,14 @@ public sealed partial class RabbitMqLockTests
             Setting.Broker.Signal("CONT");
         }
 
-        await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
     }
 
     [Fact]
     public async Task Acquire_BrokerHangs_EndsWhenItIsCancelled_AndLeavesNoGhost()
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address);
-        await (await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         using var cancel = new CancellationTokenSource();
 
         Setting.Broker.Signal("STOP");
@@ -55,7 +55,7 @@ public sealed partial class RabbitMqLockTests
             Setting.Broker.Signal("CONT");
         }
 
-        await using var held = await (await LockAsync()).AcquireAsync(Patience, Cancellation);
+        await using var held = await (await LockAsync()).AcquireAsync(MaxWait, Cancellation);
     }
 
     [LongestTheory]
@@ -65,7 +65,7 @@ public sealed partial class RabbitMqLockTests
     {
         await using var locks = new RabbitMqLocks(
             Setting.Broker.Address, new RabbitMqLocksOptions { Lease = ShortLease, Replicated = isReplicated });
-        var held = await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation);
+        var held = await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation);
 
         await Setting.Broker.ControlAsync("set_vm_memory_high_watermark", "0");
         try
@@ -84,7 +84,7 @@ public sealed partial class RabbitMqLockTests
         }
 
         await held.DisposeAsync();
-        await using var other = await locks.CreateLock(Name + "/other").AcquireAsync(Patience, Cancellation);
+        await using var other = await locks.CreateLock(Name + "/other").AcquireAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed partial class RabbitMqLockTests
         await using var locks = new RabbitMqLocks(Setting.Broker.Address);
 
         var held = await Task.WhenAll(Enumerable.Range(0, 2 * RabbitMqServer.ChannelsPerConnection + 1)
-            .Select(i => locks.CreateLock($"{Name}/{i}").AcquireAsync(Patience, Cancellation).AsTask()));
+            .Select(i => locks.CreateLock($"{Name}/{i}").AcquireAsync(MaxWait, Cancellation).AsTask()));
 
         Assert.All(held, one => Assert.True(one.IsHeld));
         foreach (var one in held)
@@ -105,7 +105,7 @@ public sealed partial class RabbitMqLockTests
     public async Task Acquire_QueueOfAnotherLockHangs_IsNotHeldUp()
     {
         await using var locks = new RabbitMqLocks(Setting.Broker.Address, new RabbitMqLocksOptions { Replicated = true });
-        await (await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         await Setting.Broker.ControlAsync("eval", $"sys:suspend('%2F_{Queue}').");
         using var cancel = new CancellationTokenSource();
         var stuck = locks.CreateLock(Name).AcquireAsync(cancellationToken: cancel.Token).AsTask();
@@ -118,7 +118,7 @@ public sealed partial class RabbitMqLockTests
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stuck);
         await Setting.Broker.ControlAsync("eval", $"sys:resume('%2F_{Queue}').");
-        await using var held = await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation);
+        await using var held = await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed partial class RabbitMqLockTests
         await using var locks = new RabbitMqLocks(new Uri(Setting.Broker.Address, "nowhere"));
 
         var thrown = await Assert.ThrowsAsync<ClusterException>(
-            async () => await locks.CreateLock(Name).AcquireAsync(Patience, Cancellation));
+            async () => await locks.CreateLock(Name).AcquireAsync(MaxWait, Cancellation));
 
         Assert.Contains("nowhere", thrown.Message, StringComparison.Ordinal);
     }

@@ -10,15 +10,15 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
     public async Task Broker_KilledAndStartedAgain_TakesTheLockFromItsHolder_AndRemembersTheToken()
     {
         var mine = await LockAsync();
-        await (await mine.AcquireAsync(Patience, Cancellation)).DisposeAsync();
+        await (await mine.AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
         await Setting.Broker.SaveQueuesAsync();
-        var held = await mine.AcquireAsync(Patience, Cancellation);
+        var held = await mine.AcquireAsync(MaxWait, Cancellation);
 
         await Setting.Broker.KillAsync();
         await Eventually.TrueAsync(() => held.Lost.IsCancellationRequested, "the holder learns that its lock is lost");
         Assert.False(held.IsHeld);
         await Assert.ThrowsAsync<ClusterUnreachableException>(async () => await mine.TryAcquireAsync(TimeSpan.Zero, Cancellation));
-        var waiting = mine.AcquireAsync(Patience + RabbitMqServer.StartPatience, Cancellation).AsTask();
+        var waiting = mine.AcquireAsync(MaxWait + RabbitMqServer.StartTimeout, Cancellation).AsTask();
         await Setting.Broker.StartAsync();
 
         await using var next = await waiting;

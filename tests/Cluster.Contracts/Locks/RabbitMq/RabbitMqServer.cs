@@ -16,7 +16,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         + "install the package rabbitmq-server, or name another broker's program in CLUSTER_RABBITMQ, to run this test.";
 
     /// <summary>It compiles much as it starts: some seconds on a machine that does nothing else.</summary>
-    public static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>Low, so that tests reach it: RabbitMQ's default is 2,047.</summary>
     public const int ChannelsPerConnection = 8;
@@ -103,7 +103,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         var began = Stopwatch.GetTimestamp();
         while (!await AnswersAsync())
         {
-            Assert.True(Stopwatch.GetElapsedTime(began) < StartPatience, $"The broker does not answer:\n{await LogAsync()}");
+            Assert.True(Stopwatch.GetElapsedTime(began) < StartTimeout, $"The broker does not answer:\n{await LogAsync()}");
             await Task.Delay(100);
         }
     }

@@ -12,7 +12,7 @@ public sealed class ReplicatedRabbitMqLockTests(ReplicatedRabbitMqLockTests.Prov
         var (one, other) = (await LockAsync(), await LockAsync());
         for (var i = 0; i < 20; i++)
         {
-            await (await one.AcquireAsync(Patience, Cancellation)).DisposeAsync();
+            await (await one.AcquireAsync(MaxWait, Cancellation)).DisposeAsync();
             await using var held = await other.TryAcquireAsync(TimeSpan.Zero, Cancellation);
             Assert.NotNull(held);
         }

@@ -69,7 +69,7 @@ internal sealed class EventualWorld
         MakeTrouble();
         World.RunUntil(Trouble);
 
-        Mend();
+        HealFaults();
         var mended = World.Now;
         while (!HasConverged())
         {
@@ -115,7 +115,7 @@ internal sealed class EventualWorld
         MakeTrouble();
     });
 
-    private void Mend()
+    private void HealFaults()
     {
         IsTroubled = false;
         World.Network.Heal();

@@ -173,9 +173,9 @@ internal sealed class PrefixWorld
             Within(Ms(100), () =>
             {
                 if (news is null)
-                    _follower.NotHeard(replica.Name);
+                    _follower.OnNoResponse(replica.Name);
                 else
-                    _follower.Hear(replica.Name, news, _world.Now);
+                    _follower.Receive(replica.Name, news, _world.Now);
                 Ask(replica);
             });
         });

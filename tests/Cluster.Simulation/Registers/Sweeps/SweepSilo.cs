@@ -194,7 +194,7 @@ internal sealed class SweepSilo : ISimulatedProcess
 
     private void Converge(SimulatedNode from, ConvergentMessage message)
     {
-        if (!Replica.HearsFormerMembers && _latest?.Members.Any(member => member.Name == from.Name) != true)
+        if (!Replica.AcceptsFormerMembers && _latest?.Members.Any(member => member.Name == from.Name) != true)
             return;
         var floor = FloorEntry.Of(Replica.Floor);
         Replica.Replay(Fault == SweepFault.MergesBelowFloor ? FloorEntry.None : floor);

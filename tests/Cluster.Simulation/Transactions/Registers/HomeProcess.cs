@@ -37,7 +37,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
                     home.Node, call.Register, change.Value, eTag,
                     written => Answer(RegisterTransactionWorld.Versioned(change.Value, written), changed: true), Begin, Unknown);
             else if (call.Kind is not (RegisterCallKind.Settle or RegisterCallKind.Decide or RegisterCallKind.Forget)
-                && home._rules.IsInTheWay(RegisterContent.Of(current), call.Kind == RegisterCallKind.Read, call.Promise))
+                && home._rules.IsBlocked(RegisterContent.Of(current), call.Kind == RegisterCallKind.Read, call.Promise))
                 new Settling(home, this, call, RegisterContent.Of(current)).Start();
             else
                 Answer(current, changed: false);
@@ -75,8 +75,8 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
     }
 
     /// <summary>Runs the silo's loop in virtual time. Each simulated response resumes the loop inline, so runs are repeatable.</summary>
-    private sealed class Settling(HomeProcess home, Operation blocked, RegisterCallMessage call, RegisterContent met)
-        : PromiseSettling(met, home.World.PromiseRules)
+    private sealed class Settling(HomeProcess home, Operation blocked, RegisterCallMessage call, RegisterContent blocking)
+        : PromiseSettling(blocking, home.World.PromiseRules)
     {
         private Task? _loop;
         private bool _isAnswered;
@@ -88,7 +88,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
         public void Start()
         {
             World.Count("promises met");
-            _loop = RunAsync(call.Promise, call.Kind == RegisterCallKind.Read, World.Patience, TimeSpan.MaxValue);
+            _loop = RunAsync(call.Promise, call.Kind == RegisterCallKind.Read, World.MaxWait, TimeSpan.MaxValue);
             RetryIfSettled();
         }
 
@@ -98,19 +98,20 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
                 home.Node, Promise.DecisionRegister, (table, _) => Found(DecisionRegisters.Find((byte[]?)table, Promise)),
                 () => Found(null));
 
-            void Found(bool? isKept) => home.Node.After(TimeSpan.FromMilliseconds(isKept is null ? 2 : 0), () => done(isKept));
+            void Found(bool? isCommitted) =>
+                home.Node.After(TimeSpan.FromMilliseconds(isCommitted is null ? 2 : 0), () => done(isCommitted));
         });
 
         protected override Task<bool?> BreakAsync() => StepAsync<bool?>("Break", done =>
         {
             World.Count("promises broken by others");
-            World.Decide(home.Node, Promise, isKept: false, done);
+            World.Decide(home.Node, Promise, isCommitted: false, done);
         });
 
-        protected override Task<bool> SettleAsync(bool isKept) => StepAsync<bool>(isKept ? "Keep" : "Undo", done =>
+        protected override Task<bool> SettleAsync(bool isCommitted) => StepAsync<bool>(isCommitted ? "Keep" : "Undo", done =>
             World.Store.Read(home.Node, call.Register, (held, eTag) =>
             {
-                if (home._rules.Settle(RegisterTransactionWorld.Versioned(held, eTag), Promise, isKept) is { } change)
+                if (home._rules.Settle(RegisterTransactionWorld.Versioned(held, eTag), Promise, isCommitted) is { } change)
                 {
                     World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => done(true), () => done(false), () => done(false));
                 }

@@ -15,7 +15,7 @@ internal interface IPromiseWorld
     PromiseRules PromiseRules { get; }
 
     /// <summary>How long a promise may stand undecided before whoever meets it breaks it.</summary>
-    TimeSpan Patience { get; }
+    TimeSpan MaxWait { get; }
 
     /// <summary>How long a client waits for an answer.</summary>
     TimeSpan CallTimeout { get; }
@@ -31,5 +31,5 @@ internal interface IPromiseWorld
     SimulatedNode HomeOf(string register);
 
     /// <summary>Decides unless it is decided, and tells what holds.</summary>
-    void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell);
+    void Decide(SimulatedNode node, RegisterPromise promise, bool isCommitted, Action<bool?> tell);
 }

@@ -47,7 +47,7 @@ internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
                 Value = request.Value,
                 Expected = request.Expected?.ToCarstamp(),
                 Promise = transaction.ToPromise(),
-                IsKept = request.IsKept,
+                IsKept = request.IsCommitted,
             };
             Call(call, answer =>
             {

@@ -81,6 +81,6 @@ internal sealed record RegisterTransactionFault
 
     private sealed class Hopeful : RegisterWorkRules
     {
-        public override bool RefusesTheUnknown => false;
+        public override bool TreatsUnknownAsFailed => false;
     }
 }

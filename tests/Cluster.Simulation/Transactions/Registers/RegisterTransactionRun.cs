@@ -56,7 +56,7 @@ internal sealed class RegisterTransactionRun
 
         _client.Call(new RegisterCallMessage(0, register, RegisterCallKind.Read), answer =>
         {
-            if (answer.Answer != RegisterAnswer.Done || !_work.Saw(register, answer.Version.ToVersion()))
+            if (answer.Answer != RegisterAnswer.Done || !_work.RecordRead(register, answer.Version.ToVersion()))
             {
                 End(false);
                 return;
@@ -95,7 +95,7 @@ internal sealed class RegisterTransactionRun
                 Value = request.Value,
                 Expected = request.Expected?.ToCarstamp(),
                 Promise = _promise,
-                IsKept = request.IsKept,
+                IsKept = request.IsCommitted,
             };
             _client.Call(call, answer =>
             {

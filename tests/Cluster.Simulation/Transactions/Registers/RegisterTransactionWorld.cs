@@ -33,7 +33,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         var random = world.Random;
         _stepCrashes = random.Pick([0, 0.001, 0.005]);
         _strays = random.Pick([0, 0.3]);
-        Patience = TimeSpan.FromMilliseconds(random.Pick([5, 20, 100]));
+        MaxWait = TimeSpan.FromMilliseconds(random.Pick([5, 20, 100]));
         CallTimeout = TimeSpan.FromMilliseconds(random.Pick([30, 300]));
         Registers = [.. Enumerable.Range(1, 2 + random.Next(4)).Select(number => $"r{number}")];
     }
@@ -50,7 +50,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
 
     public PromiseRules PromiseRules => Fault.Promises;
 
-    public TimeSpan Patience { get; }
+    public TimeSpan MaxWait { get; }
 
     public TimeSpan CallTimeout { get; }
 
@@ -99,7 +99,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
     }
 
     /// <summary>Decides unless it is decided, and tells what holds.</summary>
-    public void Decide(SimulatedNode node, RegisterPromise promise, bool isKept, Action<bool?> tell) =>
+    public void Decide(SimulatedNode node, RegisterPromise promise, bool isCommitted, Action<bool?> tell) =>
         Store.Read(node, promise.DecisionRegister, (held, eTag) =>
         {
             var table = (byte[]?)held;
@@ -109,8 +109,8 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
                 return;
             }
 
-            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isKept);
-            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isKept), () => tell(null), () => tell(null));
+            var changed = DecisionRegisters.With(DecisionRegisters.Without(table, promise) ?? table, promise, isCommitted);
+            Store.Write(node, promise.DecisionRegister, changed, eTag, _ => tell(isCommitted), () => tell(null), () => tell(null));
         }, () => tell(null));
 
     private SeedSummary Run()
@@ -118,7 +118,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         Build();
         MakeTrouble();
         World.RunUntil(Trouble);
-        Mend();
+        HealFaults();
         World.RunUntil(World.Now + Calm);
         IsStopping = true;
         World.RunUntil(World.Now + TimeSpan.FromMilliseconds(500));
@@ -223,7 +223,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
             Work(node);
     }
 
-    private void Mend()
+    private void HealFaults()
     {
         _isTroubled = false;
         World.Network.Heal();

@@ -362,7 +362,7 @@ public sealed class PredictFileTests(SharedLearningCluster shared) : IDisposable
         await Cluster.Models.PublishAsync("changing", await TrainAsync("other"), Token);
         await Cluster.Models.PublishAsync("changing", await TrainAsync(), Token);
         var (table, killed) = (await ReadAsync("in.csv", 300_000), false);
-        var progress = new Told(now =>
+        var progress = new SynchronousProgress(now =>
         {
             if (killed)
                 return;

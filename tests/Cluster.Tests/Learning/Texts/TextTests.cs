@@ -151,7 +151,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
         await using var one = await LearningCluster.StartAsync(1);
         await using var three = await LearningCluster.StartAsync(3, losesASilo: true);
         Task? kill = null;
-        var progress = new Told(now =>
+        var progress = new SynchronousProgress(now =>
         {
             if (kill is null && now.Round >= 3 && three.Driver is { } driver)
                 kill = three.Silos.KillSiloAsync(three.Silos.Silos.First(silo => silo == driver == isDriver), Token);
@@ -163,7 +163,7 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
             Assert.Equal(expected, await FitAsync(shared.Cluster, null));
             Assert.Equal(expected, await FitAsync(three, told));
 
-            async Task<byte[]> FitAsync(LearningCluster on, Told? tell) =>
+            async Task<byte[]> FitAsync(LearningCluster on, SynchronousProgress? tell) =>
                 (await pipeline.FitAsync(await on.Client.Learning.ReadAsync(Books, null, Token), "book", tell, Token)).Bytes;
         }
 

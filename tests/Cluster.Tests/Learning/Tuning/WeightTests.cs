@@ -76,12 +76,13 @@ public sealed class WeightTests(SharedLearningCluster shared) : TuningTest(share
         }
 
         Task? killing = null;
-        var kill = new Told(now => killing ??= now.Round > 3 && three.Driver is { } silo ? three.Silos.KillSiloAsync(silo, Token) : null);
+        var kill = new SynchronousProgress(now =>
+            killing ??= now.Round > 3 && three.Driver is { } silo ? three.Silos.KillSiloAsync(silo, Token) : null);
         var slow = new RandomForestClassifier { NEstimators = 300, ClassWeight = ClassWeight.Balanced };
         Assert.Equal(await BitsAsync(one.Client, slow), await BitsAsync(three.Client, slow, kill));
         Assert.NotNull(killing);
 
-        async Task<byte[]> BitsAsync(ClusterClient client, Estimator estimator, Told? progress = null)
+        async Task<byte[]> BitsAsync(ClusterClient client, Estimator estimator, SynchronousProgress? progress = null)
         {
             var table = await client.Learning.ReadAsync(file, cancellationToken: Token);
             return (await Weighted(estimator).FitAsync(table.StratifiedSplit("y", 0.1, 3).Train, "y", progress, Token)).Bytes;

@@ -28,7 +28,7 @@ public sealed class DeadlockFinderTests
                     collected.Add(world.Show(shard));
                 }
 
-                var deadlocked = finder.Look(collected.SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
+                var deadlocked = finder.ProcessScan(collected.SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
                     .Select(e => e.Contender.Owner).ToHashSet()
                     ?? [];
                 var really = OwnersAndLocks.DeadlockedAfter(steps.Take(done));
@@ -52,8 +52,8 @@ public sealed class DeadlockFinderTests
             world.Do(step);
         var finder = new DeadlockFinder();
 
-        Assert.Null(finder.Look(world.ShowAll().SelectMany(GraphEntry.Of)));
-        var found = finder.Look(world.ShowAll().SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
+        Assert.Null(finder.ProcessScan(world.ShowAll().SelectMany(GraphEntry.Of)));
+        var found = finder.ProcessScan(world.ShowAll().SelectMany(GraphEntry.Of))?.Entries.OfType<ClaimEntry>().Where(e => !e.Holds)
             .Select(e => e.Contender.Owner).ToHashSet()
             ?? [];
 
@@ -71,9 +71,9 @@ public sealed class DeadlockFinderTests
         foreach (var step in crossing)
             world.Do(step);
         var finder = new DeadlockFinder();
-        finder.Look(world.ShowAll().SelectMany(GraphEntry.Of));
+        finder.ProcessScan(world.ShowAll().SelectMany(GraphEntry.Of));
 
-        Assert.Null(finder.Look(world.ShowAll().Select(w => w with { Epoch = 2 }).SelectMany(GraphEntry.Of)));
-        Assert.NotNull(finder.Look(world.ShowAll().Select(w => w with { Epoch = 2 }).SelectMany(GraphEntry.Of)));
+        Assert.Null(finder.ProcessScan(world.ShowAll().Select(w => w with { Epoch = 2 }).SelectMany(GraphEntry.Of)));
+        Assert.NotNull(finder.ProcessScan(world.ShowAll().Select(w => w with { Epoch = 2 }).SelectMany(GraphEntry.Of)));
     }
 }

@@ -15,7 +15,7 @@ public sealed class LockShardModelTests
     private static readonly Gen<ShardStep[]> Steps = Gen.Frequency(
         (6, Gen.Select(
             Gen.Int[0, 2], Gen.Int[0, 1], Gen.Int[0, 2], (client, name, mode) => new ShardStep(ShardStepKind.Ask, client, name, mode > 0))),
-        (4, Of(ShardStepKind.LetGo)),
+        (4, Of(ShardStepKind.Release)),
         (2, Of(ShardStepKind.Silence)),
         (3, Of(ShardStepKind.Wake)),
         (2, Of(ShardStepKind.Crash)),

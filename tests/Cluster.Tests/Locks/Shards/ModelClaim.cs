@@ -15,7 +15,7 @@ internal sealed class ModelClaim(int client, long id, int name, bool isExclusive
     public long Rank { get; set; }
 
     /// <summary>The place that its client was told last; 0 for none.</summary>
-    public long ToldRank { get; set; }
+    public long ConfirmedRank { get; set; }
 
     public bool Holds { get; set; }
 

@@ -44,7 +44,7 @@ internal sealed class ShardClient : IClaimListener
     {
     }
 
-    public void Wanted(Claim claim)
+    public void Contended(Claim claim)
     {
     }
 

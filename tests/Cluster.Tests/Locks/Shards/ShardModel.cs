@@ -29,7 +29,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         GoOn(now);
     }
 
-    public void LetGo(ModelClaim claim, TimeSpan now)
+    public void Release(ModelClaim claim, TimeSpan now)
     {
         _queues[claim.Name].Remove(claim);
         GoOn(now);
@@ -47,18 +47,18 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         var wasAwaited = _awaited.Contains(client);
         if (_away.Remove(client, out var claims))
         {
-            foreach (var claim in claims.OrderBy(c => c.ToldRank == 0).ThenBy(c => c.Id))
+            foreach (var claim in claims.OrderBy(c => c.ConfirmedRank == 0).ThenBy(c => c.Id))
             {
                 // The shard says that it has dropped the client; a new shard merely does not know it.
                 if (!wasAwaited && epoch == _epoch)
-                    claim.ToldRank = 0;
+                    claim.ConfirmedRank = 0;
                 Return(claim, wasAwaited, now);
             }
         }
         else if (epoch != _epoch)
         {
             // What was handed over and is not known to the client has to be asked for anew.
-            foreach (var claim in ClaimsOf(client).Where(c => !c.IsKnown && c.ToldRank == 0).ToList())
+            foreach (var claim in ClaimsOf(client).Where(c => !c.IsKnown && c.ConfirmedRank == 0).ToList())
             {
                 _queues[claim.Name].Remove(claim);
                 claim.Holds = false;
@@ -95,7 +95,8 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         }
 
         // Who was told a place has it still; others ask anew, one client after another.
-        var waiting = _queues.SelectMany(q => q).Where(c => !c.Holds).OrderBy(c => c.Client).ThenBy(c => c.ToldRank == 0).ThenBy(c => c.Id)
+        var waiting = _queues.SelectMany(q => q).Where(c => !c.Holds).OrderBy(c => c.Client).ThenBy(c => c.ConfirmedRank == 0)
+            .ThenBy(c => c.Id)
             .ToList();
         waiting.ForEach(claim => _queues[claim.Name].Remove(claim));
         waiting.ForEach(Place);
@@ -159,13 +160,13 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
     /// <summary>Puts a claim in the place that its client was told, or at the end.</summary>
     private void Place(ModelClaim claim)
     {
-        if (claim.ToldRank == 0)
+        if (claim.ConfirmedRank == 0)
         {
             Append(claim);
             return;
         }
 
-        claim.Rank = claim.ToldRank;
+        claim.Rank = claim.ConfirmedRank;
         var queue = _queues[claim.Name];
         var behind = queue.FindIndex(c => !c.Holds && c.Rank > claim.Rank);
         queue.Insert(behind < 0 ? queue.Count : behind, claim);
@@ -181,7 +182,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
     private void GoOn(TimeSpan now)
     {
         foreach (var claim in _queues.SelectMany(q => q).Where(c => !c.Holds && !_silent.ContainsKey(c.Client)))
-            claim.ToldRank = now >= _aloneAt || claim.Rank == claim.ToldRank ? claim.Rank : 0;
+            claim.ConfirmedRank = now >= _aloneAt || claim.Rank == claim.ConfirmedRank ? claim.Rank : 0;
 
         for (var name = 0; name < _queues.Length; name++)
         {

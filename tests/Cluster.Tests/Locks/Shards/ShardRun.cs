@@ -99,8 +99,8 @@ internal sealed class ShardRun : ILockShardHost
             case ShardStepKind.Ask when !client.IsSilent:
                 Ask(client, step.Name % Names, step.IsExclusive);
                 break;
-            case ShardStepKind.LetGo:
-                LetGo(step.Which);
+            case ShardStepKind.Release:
+                Release(step.Which);
                 break;
             case ShardStepKind.Silence when !client.IsSilent:
                 client.IsSilent = true;
@@ -148,14 +148,14 @@ internal sealed class ShardRun : ILockShardHost
         _model.Ask(model, _now);
     }
 
-    private void LetGo(int which)
+    private void Release(int which)
     {
         var mine = _clients.Where(c => !c.IsSilent).SelectMany(c => _model.ClaimsOf(c.Number)).ToList();
         if (mine.Count == 0)
             return;
         var model = mine[which % mine.Count];
         _clients[model.Client].Link.Release(_claims[model], lazily: false, _now);
-        _model.LetGo(model, _now);
+        _model.Release(model, _now);
     }
 
     private HashSet<int> Connected() =>

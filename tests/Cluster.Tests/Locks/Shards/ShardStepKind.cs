@@ -3,7 +3,7 @@ namespace Cluster.Tests.Locks.Shards;
 internal enum ShardStepKind
 {
     Ask,
-    LetGo,
+    Release,
 
     /// <summary>A client neither sends nor hears anything, and does nothing, as a stopped process does.</summary>
     Silence,

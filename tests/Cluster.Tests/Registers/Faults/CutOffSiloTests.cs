@@ -19,7 +19,7 @@ public sealed class CutOffSiloTests
         way => way == (Op(RegisterOpKind.Read, default).Shard + 3) % 8 ? _other : _cut,
         TimeProvider.System,
         new RegistersClientOptions { Timeout = Timeout },
-        near: null);
+        local: null);
 
     [Fact]
     public async Task Read_AtASiloThatIsCutOff_IsAnsweredByAnother() =>

@@ -74,8 +74,8 @@ public sealed class FullSiloTests : IAsyncDisposable
 
         await RegistersOf(_silos[1]).WriteManyAsync(
             Large.ToDictionary(name => name, _ => new byte[5000]), timeToLive: TimeSpan.FromMilliseconds(1), cancellationToken: Token);
-        Assert.Null((await Services(_silos[0]).DescribeAsync()).Untidy);
-        await Eventually.GivesAsync(Services(_silos[1]).DescribeAsync, status => status.Untidy is [0]);
+        Assert.Null((await Services(_silos[0]).DescribeAsync()).ShardsToSweep);
+        await Eventually.GivesAsync(Services(_silos[1]).DescribeAsync, status => status.ShardsToSweep is [0]);
         Assert.Equal(epoch, configurations.Latest!.Shards[0].Epoch);
 
         _disk!.Free();

@@ -5,13 +5,13 @@ namespace Cluster.Tests.Registers;
 
 public sealed class LoopPauseTests
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
 
     private readonly FakeTimeProvider _time = new();
     private readonly LoopPause _pause;
 
-    public LoopPauseTests() => _pause = new LoopPause(Pace, _time);
+    public LoopPauseTests() => _pause = new LoopPause(Interval, _time);
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
@@ -19,8 +19,8 @@ public sealed class LoopPauseTests
     public async Task NotTold_LastsTheLongestTime()
     {
         var waiting = _pause.WaitAsync(Longest, Cancelled);
-        Pass(Pace);
-        Pass(Longest - Pace - TimeSpan.FromMilliseconds(1));
+        Pass(Interval);
+        Pass(Longest - Interval - TimeSpan.FromMilliseconds(1));
         Assert.False(waiting.IsCompleted);
 
         Pass(TimeSpan.FromMilliseconds(1));
@@ -32,9 +32,9 @@ public sealed class LoopPauseTests
     public async Task ToldWhileItWaits_EndsAtOnce()
     {
         var waiting = _pause.WaitAsync(Longest, Cancelled);
-        Pass(Pace * 2);
+        Pass(Interval * 2);
 
-        _pause.Tell();
+        _pause.Signal();
 
         Assert.True(await waiting);
     }
@@ -42,12 +42,12 @@ public sealed class LoopPauseTests
     [Fact]
     public async Task ToldBefore_LastsThePaceAndNoLonger()
     {
-        _pause.Tell();
+        _pause.Signal();
         var waiting = _pause.WaitAsync(Longest, Cancelled);
-        Pass(Pace / 2);
+        Pass(Interval / 2);
         Assert.False(waiting.IsCompleted);
 
-        Pass(Pace / 2);
+        Pass(Interval / 2);
 
         Assert.True(await waiting);
     }
@@ -55,13 +55,13 @@ public sealed class LoopPauseTests
     [Fact]
     public async Task ToldOnce_EndsOnePause()
     {
-        _pause.Tell();
+        _pause.Signal();
         var first = _pause.WaitAsync(Longest, Cancelled);
-        Pass(Pace);
+        Pass(Interval);
         Assert.True(await first);
 
         var second = _pause.WaitAsync(Longest, Cancelled);
-        Pass(Pace * 2);
+        Pass(Interval * 2);
 
         Assert.False(second.IsCompleted);
     }
@@ -71,7 +71,7 @@ public sealed class LoopPauseTests
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Cancelled);
         var waiting = _pause.WaitAsync(Longest, stop.Token);
-        Pass(Pace * 2);
+        Pass(Interval * 2);
 
         await stop.CancelAsync();
 
@@ -88,7 +88,7 @@ public sealed class LoopPauseTests
         var telling = Task.Run(() => Parallel.For(0, Items, _ =>
         {
             Interlocked.Increment(ref left);
-            pause.Tell();
+            pause.Signal();
         }), Cancelled);
         while (taken < Items)
         {

@@ -81,13 +81,13 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         var waits = Enumerable.Range(0, 5).Select(_ =>
         {
             var wait = patience.Within(left: 60 * second);
-            patience.NotHeard();
+            patience.RecordTimeout();
             return wait / second;
         }).ToList();
 
         Assert.Equal([1, 2, 4, 8, 8], waits);
         Assert.Equal([4, 1, 1, 1], new[] { 5, 2, 1, 0 }.Select(left => patience.Within(left * second) / second));
-        patience.Heard();
+        patience.RecordResponse();
         Assert.Equal(second, patience.Within(60 * second));
     }
 
@@ -98,7 +98,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     {
         var time = new FakeTimeProvider();
         var silo = new ObstructedSilo(time);
-        var client = new RegisterClient(_ => silo, time, new RegistersClientOptions { Timeout = Timeout }, near: null);
+        var client = new RegisterClient(_ => silo, time, new RegistersClientOptions { Timeout = Timeout }, local: null);
 
         var reply = await client.ExecuteAsync(
             new RegisterOp
@@ -182,7 +182,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         var over = Task.Delay(stall, time, Token);
         var sent = new ConcurrentBag<RegisterOpId>();
         var client = new RegisterClient(
-            way => new Silo(way, over, sent, known, questionsBefore), time, new RegistersClientOptions { Timeout = Timeout }, near: null);
+            way => new Silo(way, over, sent, known, questionsBefore), time, new RegistersClientOptions { Timeout = Timeout }, local: null);
         var writing = client.ExecuteAsync(
             new RegisterOp { Id = client.NextId(), Name = "stalled", Kind = RegisterOpKind.Write, Value = [1], Timeout = Timeout }, Token);
 
@@ -214,13 +214,13 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
             Task.FromResult(new RegisterBatchReply("forgetful", [_questions++ == 0 ? RegisterReply.NotKnown : Written], []));
 
-        public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
+        public void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
         {
         }
 
-        public void Lost(RegisterCall call, Exception failure) => throw new InvalidOperationException("It was answered.", failure);
+        public void OnNoResponse(RegisterCall call, Exception failure) => throw new InvalidOperationException("It was answered.", failure);
 
-        public void Forgotten(RegisterCall call) => Sender.Collect([call]);
+        public void OnUnknownOperation(RegisterCall call) => Sender.Collect([call]);
     }
 
     /// <summary>Says why it cannot serve, takes a second for each reply, and never ends the operation.</summary>

@@ -19,7 +19,7 @@ public sealed class MapSettlementTests
         Assert.Equal((MapVerdict.Step.Wait, false), (waiting.Kind, waiting.Problem!.IsLasting));
         Assert.Contains("silo-1, silo-2", waiting.Problem.Reason, StringComparison.Ordinal);
 
-        Assert.Equal(MapVerdict.Step.Found, Settle(null, [Empty("silo-0")], []).Kind);
+        Assert.Equal(MapVerdict.Step.Create, Settle(null, [Empty("silo-0")], []).Kind);
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class MapSettlementTests
     {
         var planner = new RegisterPlanner(
             3, [.. silos.Select(name => Empty(name))], new HashSet<string>(), new Dictionary<string, string>());
-        var map = RegisterMap.Found(
+        var map = RegisterMap.Create(
             [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => planner.Plan(shard, [])!)], planner.Zones, founded);
         return map with { Revision = 20, Shards = [.. map.Shards.Select(configuration => configuration.Activate())] };
     }

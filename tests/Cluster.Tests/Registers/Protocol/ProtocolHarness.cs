@@ -35,12 +35,12 @@ internal sealed class ProtocolHarness
     }
 
     /// <summary>As after the loss of a majority: silo-1 alone still has something, and all begin with nothing.</summary>
-    public void BeginAnew()
+    public void RestartEmpty()
     {
         var members = _replicas.Keys
             .Select((name, index) => new ReplicaMember(name, index == 0 ? _replicas[name].Incarnation : (ulong)(100 + index)))
             .ToArray();
-        Configuration = Configuration.BeginAnew(members);
+        Configuration = Configuration.RestartEmpty(members);
         foreach (var member in members)
         {
             if (_replicas[member.Name].Incarnation != member.Incarnation)

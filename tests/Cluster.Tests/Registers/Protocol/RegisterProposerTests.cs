@@ -101,7 +101,7 @@ public sealed class RegisterProposerTests
         var lost = proposer.Write([1]);
         _harness.RunUntilDone(lost);
 
-        _harness.BeginAnew();
+        _harness.RestartEmpty();
         proposer.Configure(_harness.Configuration);
         var (read, expecting) = (proposer.Read(), lost.Result!.Version);
         _harness.RunUntilDone(read);

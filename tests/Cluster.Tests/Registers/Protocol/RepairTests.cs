@@ -57,11 +57,11 @@ public sealed class RepairTests
 
         Assert.Equal(["mine", "theirs"], merged.Select(m => m.Register).Order(StringComparer.Ordinal));
         Assert.Equal(new ReceivedMessage(7), Assert.Single(answers).Message);
-        Assert.Equal(1, replica.Untold);
+        Assert.Equal(1, replica.UnsentCount);
         var (again, news) = replica.Take(withNews: true);
         Assert.Empty(again);
         Assert.Equal("mine", Assert.IsType<DeltaMessage<GrowOnlyCounter>>(Assert.Single(news).Message).Register);
-        Assert.False(replica.HasSomethingToTake);
+        Assert.False(replica.HasOutput);
     }
 
     [Fact]

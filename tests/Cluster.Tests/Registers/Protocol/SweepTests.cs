@@ -131,7 +131,7 @@ public sealed class SweepTests
     {
         var (planner, map) = (new SweepPlanner(TimeSpan.FromSeconds(30), _time), Map());
 
-        Assert.Empty(Amend(planner, map, Status(0, 1), Status(1, 1), Status(2, 1) with { Untidy = null }));
+        Assert.Empty(Amend(planner, map, Status(0, 1), Status(1, 1), Status(2, 1) with { ShardsToSweep = null }));
         Assert.Empty(Amend(planner, map, Status(0, 1), Status(1, 1)));
         Assert.NotNull(Assert.Single(Amend(planner, map, Status(0, 1), Status(1, 1), Status(2, 1))).Value.SweepBefore);
     }
@@ -152,7 +152,7 @@ public sealed class SweepTests
     private static RegisterMap Map() => new(1, [ReplicaConfiguration.First(Members).Activate()]);
 
     private static ReplicaHostStatus Status(int silo, long complete) =>
-        new(Members[silo].Name, Members[silo].Incarnation, 0, null, false, [complete], [complete], Untidy: [0]);
+        new(Members[silo].Name, Members[silo].Incarnation, 0, null, false, [complete], [complete], ShardsToSweep: [0]);
 
     /// <summary>The changes of a master that would activate any configuration by a quorum.</summary>
     private static Dictionary<int, ReplicaConfiguration> Amend(SweepPlanner sweeps, RegisterMap map, params ReplicaHostStatus[] present)

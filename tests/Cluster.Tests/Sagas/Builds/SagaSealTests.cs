@@ -22,7 +22,7 @@ public sealed class SagaSealTests
         var paused = new SagaDriver(Guid.NewGuid(), SagaPlan.Missing, record, isNew: false);
 
         Assert.Null(paused.Signal(0, new SagaSignal("go", "1", "ada", now)));
-        var stored = paused.Wanted.Sealed();
+        var stored = paused.Desired.Sealed();
         var continued = SagaBuilds.Adopt(new SagaPlan([new PlannedStep("go", 0, CanCompensate: false)], 1), stored.Unsealed());
 
         Assert.Equal((3, 2), (stored.Steps.Count, continued.Sealed().Steps.Count));

@@ -140,7 +140,7 @@ public sealed class ContinuousQueryTests : IDisposable
     public void KeptRows_BeyondTheLimit_AreNeverShownInPart()
     {
         var (row, many) = ("{}\n"u8.ToArray(), new byte[9]);
-        var kept = new KeptRows(Settings with { Keep = new TimeSpan(100) }, hasSink: false, mostBytes: 10);
+        var kept = new KeptRows(Settings with { Keep = new TimeSpan(100) }, hasSink: false, maxBytes: 10);
         SqlSegment[] one = [.. kept.Add([], row, 0)];
         SqlSegment[] afterBurst = [.. kept.Add([.. kept.Add(one, many, 10)], row, 50)];
 
@@ -148,6 +148,6 @@ public sealed class ContinuousQueryTests : IDisposable
         Assert.Empty(kept.Add(one, [], 107));
         Assert.Throws<ClusterException>(() => kept.Read(afterBurst));
         Assert.Equal([row], kept.Read([.. kept.Add(afterBurst, [], 120)]));
-        Assert.Throws<ClusterException>(() => new KeptRows(Settings, hasSink: false, mostBytes: 10).Add(one, many, 0));
+        Assert.Throws<ClusterException>(() => new KeptRows(Settings, hasSink: false, maxBytes: 10).Add(one, many, 0));
     }
 }

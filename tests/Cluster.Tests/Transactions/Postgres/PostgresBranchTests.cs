@@ -158,7 +158,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         // The branch is dropped here without a word, as by a client that was killed.
         await RecoverAsync();
         Assert.Equal(expected, await BalanceAsync());
-        Assert.Equal(isDecided ?? false, await Decisions.DecideAsync(_transaction, isKept: true, Token));
+        Assert.Equal(isDecided ?? false, await Decisions.DecideAsync(_transaction, isCommitted: true, Token));
     }
 
     [LongFact]
@@ -167,7 +167,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await using var branch = await BeginAsync();
         await WithdrawAsync(branch);
         await branch.PrepareAsync(Token);
-        Assert.True(await Decisions.DecideAsync(_transaction, isKept: true, Token));
+        Assert.True(await Decisions.DecideAsync(_transaction, isCommitted: true, Token));
         await _server!.KillAsync();
 
         var finishing = branch.FinishAsync(true, Token);
@@ -182,7 +182,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         var branch = await BeginAsync();
         await WithdrawAsync(branch);
         await branch.PrepareAsync(Token);
-        Assert.True(await Decisions.DecideAsync(_transaction, isKept: true, Token));
+        Assert.True(await Decisions.DecideAsync(_transaction, isCommitted: true, Token));
         await _server!.KillAsync();
 
         using var recovery = Recovery(TimeSpan.FromMilliseconds(10));
@@ -202,8 +202,8 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await branch.PrepareAsync(Token);
 
         using var recovery = Recovery(TimeSpan.Zero);
-        await recovery.LookAsync(Token);
-        await recovery.LookAsync(Token);
+        await recovery.PollAsync(Token);
+        await recovery.PollAsync(Token);
         Assert.Equal([name.ToString()], await PreparedAsync());
         await branch.FinishAsync(false, Token);
     }
@@ -256,9 +256,9 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         // Two at once get into nobody's way.
         using var first = Recovery(TimeSpan.Zero);
         using var second = Recovery(TimeSpan.Zero);
-        await Task.WhenAll(first.LookAsync(Token), second.LookAsync(Token));
+        await Task.WhenAll(first.PollAsync(Token), second.PollAsync(Token));
         Assert.Single(await PreparedAsync());
-        await Task.WhenAll(first.LookAsync(Token), second.LookAsync(Token));
+        await Task.WhenAll(first.PollAsync(Token), second.PollAsync(Token));
         Assert.Empty(await PreparedAsync());
     }
 

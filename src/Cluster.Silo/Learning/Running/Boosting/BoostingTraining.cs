@@ -52,7 +52,7 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
         {
             var iteration = await StepAsync($"boosting, {number} of {options.MaxIter}", booster.NextAsync);
             booster.Add(iteration);
-            _learner.CheckSize((nodes += iteration.Trees.Sum(tree => tree.Length)) * BoostingGraph.FewestNodeBytes);
+            _learner.CheckSize((nodes += iteration.Trees.Sum(tree => tree.Length)) * BoostingGraph.MinNodeBytes);
         }
         return new BoostingPredictor(booster.Model, [.. booster.Losses]);
     }

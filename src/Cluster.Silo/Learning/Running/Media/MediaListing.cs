@@ -12,7 +12,7 @@ internal static class MediaListing
     /// <summary>The list of files is a part of each task's message.</summary>
     private const int MaxFiles = 200_000;
 
-    private const int ValuesAPart = 1 << 20;
+    private const int ValuesPerPart = 1 << 20;
 
     // Formats without a decoder are here too: they must fail the read, and not vanish from the table.
     private static readonly string[] Images = ".jpg .jpeg .jfif .png .webp .gif .bmp .tif .tiff .heic .heif .avif .ppm .pgm".Split(' ');
@@ -38,7 +38,7 @@ internal static class MediaListing
             throw new TableException($"{path} holds {folder.Files.Length:N0} files, and the limit is {MaxFiles:N0}. Divide the folder.");
 
         folder = WithClasses(folder);
-        var (rows, size) = (folder.Files.Length, Math.Clamp(ValuesAPart / format.Values, 8, 64));
+        var (rows, size) = (folder.Files.Length, Math.Clamp(ValuesPerPart / format.Values, 8, 64));
         var parts = Enumerable.Sequence(0, rows - 1, size)
             .Select(first => new TablePart(0, new RowRange(first, first + 1, Math.Min(size, rows - first)), first));
         return new TableSource(Guid.NewGuid(), [], [.. parts], new CsvSettings(), [])

@@ -14,7 +14,7 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
     private const int MaxNumbers = 5_000_000;
 
     /// <summary>BatchNorm sees the rows of one shard, and the statistics of fewer rows are too noisy to learn from.</summary>
-    private const int FewestNormalizedRows = 8;
+    private const int MinNormalizedRows = 8;
 
     /// <summary>How many steps are done.</summary>
     public int Step { get; private init; }
@@ -68,7 +68,7 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         if (network.NormalizesRows && options.MaxEpochs > 0)
         {
             Check(shards > 1, $"Network '{shape.Name}' has BatchNorm1d, which cannot train on a step of one row. Raise BatchSize.");
-            shards = Math.Max(1, shards / FewestNormalizedRows);
+            shards = Math.Max(1, shards / MinNormalizedRows);
         }
         var batches = new Batches(rows, (int)Math.Min(options.Shards, shards), steps, seed);
         return new NetworkTraining(batches, options.MaxEpochs * steps, state, optimizer);

@@ -9,9 +9,9 @@ namespace Cluster.Learning.Running;
 /// <summary>Drives a prediction to a file. In each round the silos predict the next slices, and the driver writes them in order.</summary>
 internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, PredictFileTask task, CancellationToken cancellationToken)
 {
-    private const int SlicesACore = 4;
-    private const long CellsASilo = 2_000_000;
-    private const int TextARound = 8 << 20;
+    private const int SlicesPerCore = 4;
+    private const long CellsPerSilo = 2_000_000;
+    private const int TextPerRound = 8 << 20;
 
     private readonly LearningServices _services = learner.Services;
     private readonly List<string> _warnings = [];
@@ -120,8 +120,8 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
     private TableSlice[] NextRound(IEnumerator<TableSlice> slices, int width)
     {
         var (round, cells, text, silos) = (new List<TableSlice>(), 0L, 0L, Math.Max(1, _services.Hosts.Active.Count));
-        while (round.Count < silos * Environment.ProcessorCount * SlicesACore && (round.Count < silos || cells < silos * CellsASilo)
-            && text < TextARound && slices.MoveNext())
+        while (round.Count < silos * Environment.ProcessorCount * SlicesPerCore && (round.Count < silos || cells < silos * CellsPerSilo)
+            && text < TextPerRound && slices.MoveNext())
         {
             round.Add(slices.Current);
             cells += (long)slices.Current.Part.Range.Rows * width;

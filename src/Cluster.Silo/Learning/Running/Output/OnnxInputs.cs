@@ -13,7 +13,7 @@ namespace Cluster.Learning.Running;
 /// <param name="IsPositional">Whether the model takes all columns as one input without names.</param>
 internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool IsPositional)
 {
-    private const int RowsAtOnce = 256;
+    private const int RowsPerBatch = 256;
 
     /// <summary>Finds the model's inputs by name. A single input without such a column takes all <paramref name="others"/>.</summary>
     /// <exception cref="TableException">The table does not fit the model.</exception>
@@ -47,7 +47,7 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
     {
         model = (model as ServedTrainedModel)?.TakingDays() ?? model;
         var (cells, made) = (new Lazy<Cells[]>(() => slice.Read(source, Columns)), new List<ModelPrediction>());
-        foreach (var batch in rows.Chunk(RowsAtOnce))
+        foreach (var batch in rows.Chunk(RowsPerBatch))
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var json = JsonDocument.Parse(ToJson(batch, WriteValue));

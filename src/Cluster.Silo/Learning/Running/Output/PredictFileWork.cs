@@ -39,7 +39,7 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
 {
     public const string Prediction = "prediction";
 
-    private const int FeaturesAtOnce = 1 << 22;
+    private const int FeaturesPerBatch = 1 << 22;
 
     public override Partial? Compute(int unit, TrainingMemory memory, CancellationToken cancellationToken)
     {
@@ -81,7 +81,7 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
     {
         var dense = view.Features with { Reducers = [], Texts = view.Features.Texts is { IsSparse: false } texts ? texts : null };
         Cells[]? all = null;
-        foreach (var batch in rows.Chunk(Math.Max(1, FeaturesAtOnce / Math.Max(1, dense.Width))))
+        foreach (var batch in rows.Chunk(Math.Max(1, FeaturesPerBatch / Math.Max(1, dense.Width))))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var made = Predict(view, model, columns, batch.Length == view.Source.Rows ? null : batch);

@@ -27,8 +27,8 @@ internal sealed record OutputPiece(string[] Names, int Rows, byte[] Bytes, int F
 /// <summary>Joins pieces into one file. Its methods block.</summary>
 internal sealed class TableOutput(TableFormat format, ResultFile file, bool escapeFormulas = false)
 {
-    private const int RowsAGroup = 122_880;
-    private const long BytesAGroup = 16 << 20;
+    private const int RowsPerGroup = 122_880;
+    private const long BytesPerGroup = 16 << 20;
 
     private static readonly SearchValues<char> NumberSigns = SearchValues.Create("0123456789.,% $€£");
 
@@ -156,7 +156,7 @@ internal sealed class TableOutput(TableFormat format, ResultFile file, bool esca
         }
         _group ??= columns;
         _groupBytes += piece.Bytes.Length;
-        if (_group[0].Count >= RowsAGroup || _groupBytes >= BytesAGroup)
+        if (_group[0].Count >= RowsPerGroup || _groupBytes >= BytesPerGroup)
             FlushGroup();
     }
 

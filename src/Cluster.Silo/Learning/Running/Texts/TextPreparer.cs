@@ -40,9 +40,9 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
             var view = new Preparation([], []) { Texts = new TextFeatures([column], [], isSparse) };
             var vocabulary = await trainer("vocabulary", view).RunAsync(Start(source.Columns[column].Name, options));
             Features = new TextFeatures([.. Features?.Columns ?? [], column], [.. Features?.Vocabularies ?? [], vocabulary], isSparse);
-            if ((isSparse ? MaxSparseTerms : MaxDenseTerms) is var most && Features.Width > most)
+            if ((isSparse ? MaxSparseTerms : MaxDenseTerms) is var max && Features.Width > max)
                 throw new TableException(
-                    $"The texts have {Features.Width:N0} terms, and {estimator.GetType().Name} takes up to {most:N0}. Set MaxFeatures or "
+                    $"The texts have {Features.Width:N0} terms, and {estimator.GetType().Name} takes up to {max:N0}. Set MaxFeatures or "
                     + $"MinDf of the TfidfVectorizer{(isSparse ? "" : ", or use LogisticRegression, LinearSVC or MultinomialNB")}.");
         }
         return [.. columns.Except(texts)];
@@ -50,14 +50,14 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
 
     private static VocabularyPass Start(string column, TfidfVectorizer options)
     {
-        var (fewest, most) = options.NgramRange;
-        if (fewest < 1 || most < fewest || most > MaxWords)
+        var (fewest, max) = options.NgramRange;
+        if (fewest < 1 || max < fewest || max > MaxWords)
             throw new TableException($"NgramRange is {options.NgramRange}. Give two numbers from 1 to {MaxWords}, the smaller one first.");
         if (options.MaxFeatures < 1)
             throw new TableException($"MaxFeatures of the TfidfVectorizer is {options.MaxFeatures}. Give a positive number of terms.");
         if (!Enum.IsDefined(options.Norm))
             throw new TableException($"Norm is {options.Norm}. Use L2, L1 or None.");
-        var rules = new TermRules(options.Lowercase, fewest, most, options.Binary, options.SublinearTf, (RowNorm)options.Norm);
+        var rules = new TermRules(options.Lowercase, fewest, max, options.Binary, options.SublinearTf, (RowNorm)options.Norm);
         return new VocabularyPass(column, rules)
         {
             MinDf = Bound(options.EncodedMinDf, nameof(options.MinDf)),

@@ -19,7 +19,7 @@ internal sealed record BarrierRecord
     public (BarrierRecord Changed, BarrierNews Result) Join(Guid id, string client, int participants)
     {
         if (Has(id))
-            return (this, NewsFor(id));
+            return (this, StatusFor(id));
         if (Members.Count == 0)
             return Joined(this with { Participants = participants, Broken = null }, id, client);
         if (Broken is not null)
@@ -34,17 +34,17 @@ internal sealed record BarrierRecord
     public (BarrierRecord Changed, BarrierNews Result) Signal(Guid id, long phase, long attempt)
     {
         if (!IsAwaited(id, phase) || Members.Any(m => m.Id == id && (m.HasReached || attempt <= m.Withdrawn)))
-            return (this, NewsFor(id));
+            return (this, StatusFor(id));
         var signalled = With(id, member => member with { HasReached = true });
         if (signalled.Members.Count == Participants && signalled.Members.All(m => m.HasReached))
             signalled = signalled with { Phase = Phase + 1, Members = [.. signalled.Members.Select(m => m with { HasReached = false })] };
-        return (signalled, signalled.NewsFor(id));
+        return (signalled, signalled.StatusFor(id));
     }
 
     public (BarrierRecord Changed, BarrierNews Result) Withdraw(Guid id, long phase, long attempt) =>
         IsAwaited(id, phase) && Members.Any(m => m.Id == id && attempt > m.Withdrawn)
-            ? (With(id, member => member with { HasReached = false, Withdrawn = attempt }), NewsFor(id))
-            : (this, NewsFor(id));
+            ? (With(id, member => member with { HasReached = false, Withdrawn = attempt }), StatusFor(id))
+            : (this, StatusFor(id));
 
     public (BarrierRecord Changed, bool Result) Leave(Guid id) => Has(id) ? (Without(id), true) : (this, false);
 
@@ -62,12 +62,12 @@ internal sealed record BarrierRecord
     public (BarrierRecord Changed, bool Result) Reset() =>
         Members.Count == 0 ? (this, false) : (this with { Members = [], Broken = null, Phase = Phase + 1 }, true);
 
-    public BarrierNews NewsFor(Guid id)
+    public BarrierNews StatusFor(Guid id)
     {
         if (Broken is not null)
             return new BarrierNews(BarrierStanding.Broken, Phase, Broken);
         return Has(id)
-            ? new BarrierNews(BarrierStanding.Whole, Phase)
+            ? new BarrierNews(BarrierStanding.Intact, Phase)
             : new BarrierNews(
                 BarrierStanding.Broken, Phase, "this participant is no longer part of it: it was declared lost, or the barrier was reset");
     }
@@ -86,6 +86,6 @@ internal sealed record BarrierRecord
     private static (BarrierRecord Changed, BarrierNews Result) Joined(BarrierRecord barrier, Guid id, string client)
     {
         var joined = barrier with { Members = [.. barrier.Members, new BarrierMember(id, client, false)] };
-        return (joined, joined.NewsFor(id));
+        return (joined, joined.StatusFor(id));
     }
 }

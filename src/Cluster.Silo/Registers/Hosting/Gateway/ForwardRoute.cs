@@ -38,20 +38,20 @@ internal sealed class ForwardRoute : IRegisterRoute
     public Task<RegisterBatchReply> CollectAsync(RegisterOpKey[] ops, TimeSpan left) =>
         Host().CollectAsync(ops).WaitAsync(_answerTimeout.Within(left), _dispatcher.Time);
 
-    public void Heard(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
+    public void OnResponse(IReadOnlyList<RegisterOp> ops, RegisterBatchReply reply)
     {
-        _answerTimeout.Heard();
-        _homes.Heard(_silo);
+        _answerTimeout.RecordResponse();
+        _homes.RecordResponse(_silo);
     }
 
     /// <summary>
     /// Retries a read at the next home. Only the unresponsive silo knows the outcome of any other operation, so it is polled for as long as
     /// it may recover.
     /// </summary>
-    public void Lost(RegisterCall call, Exception failure)
+    public void OnNoResponse(RegisterCall call, Exception failure)
     {
-        _answerTimeout.NotHeard();
-        _homes.NotHeard(_silo);
+        _answerTimeout.RecordTimeout();
+        _homes.RecordTimeout(_silo);
         _dispatcher.InvalidateHomes();
         if (call.SentBy is null)
             call.End(RegisterReply.NotKnown);
@@ -66,7 +66,7 @@ internal sealed class ForwardRoute : IRegisterRoute
     }
 
     /// <summary>A call that only polls for an outcome was sent by another route, whose silo may still know it.</summary>
-    public void Forgotten(RegisterCall call)
+    public void OnUnknownOperation(RegisterCall call)
     {
         if (call.SentBy is null)
             call.End(RegisterReply.NotKnown);

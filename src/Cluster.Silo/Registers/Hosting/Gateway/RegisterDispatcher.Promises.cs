@@ -20,7 +20,7 @@ internal sealed partial class RegisterDispatcher
     private static readonly TimeSpan PromiseTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>The retry delay when a decision register is unreachable.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
     private static readonly Guid Client = Guid.NewGuid();
     private static long _numbers;
@@ -30,15 +30,15 @@ internal sealed partial class RegisterDispatcher
 
     /// <summary>Called under a shard's lock, so it only schedules the work.</summary>
     private void Resume(LocalOp op) =>
-        _ = Task.Run(() => op.Overtaken is { } change ? FindOutAndResumeAsync(op, change) : SettleAndResumeAsync(op));
+        _ = Task.Run(() => op.PreemptedChange is { } change ? ResolveAndResumeAsync(op, change) : SettleAndResumeAsync(op));
 
     /// <summary>
     /// Completes a preempted operation that took effect, or restarts one that did not. Two silos preempt each other when both act as a
     /// register's home, for example while one is slow. Replicas remember for a while which changes they accepted.
     /// </summary>
-    private async Task FindOutAndResumeAsync(LocalOp op, ProposedChange change)
+    private async Task ResolveAndResumeAsync(LocalOp op, ProposedChange change)
     {
-        if (op.TryEndOvertaken(await TraceAsync(op, change)))
+        if (op.TryEndPreempted(await TraceAsync(op, change)))
             return;
         if (Now >= op.Deadline)
             op.End(RegisterReply.NoQuorum);
@@ -85,12 +85,12 @@ internal sealed partial class RegisterDispatcher
     {
         try
         {
-            var met = op.Met!;
+            var blocking = op.BlockingContent!;
             if (op.Op.Promise is null)
             {
                 // Operations blocked by the same promise share one task. It ends at the first one's deadline, so the others check again.
-                var key = (op.Op.Name, met.Pending!.At);
-                var settling = new Lazy<Task>(() => SettleAsync(op, met));
+                var key = (op.Op.Name, blocking.Pending!.At);
+                var settling = new Lazy<Task>(() => SettleAsync(op, blocking));
                 var shared = _settling.GetOrAdd(key, settling);
                 try
                 {
@@ -103,7 +103,7 @@ internal sealed partial class RegisterDispatcher
             }
             else
             {
-                await SettleAsync(op, met);
+                await SettleAsync(op, blocking);
             }
 
             if (Now >= op.Deadline)
@@ -120,8 +120,8 @@ internal sealed partial class RegisterDispatcher
     }
 
     /// <summary>Settles a promise, or gives up at the operation's deadline.</summary>
-    private Task SettleAsync(LocalOp op, RegisterContent met) =>
-        new Settling(this, op, met, time).RunAsync(op.Op.Promise, op.Op.IsRead, PromiseTimeout, op.Deadline);
+    private Task SettleAsync(LocalOp op, RegisterContent blocking) =>
+        new Settling(this, op, blocking, time).RunAsync(op.Op.Promise, op.Op.IsRead, PromiseTimeout, op.Deadline);
 
     private RegisterOp PromiseOp(string register, RegisterOpKind kind, LocalOp on, TimeSpan? timeout)
     {
@@ -131,7 +131,7 @@ internal sealed partial class RegisterDispatcher
             Id = NextId(),
             Name = register,
             Kind = kind,
-            Timeout = timeout is { } shorter && shorter < left ? Longer(shorter, Pause) : left,
+            Timeout = timeout is { } shorter && shorter < left ? Longer(shorter, RetryDelay) : left,
         };
     }
 
@@ -156,8 +156,8 @@ internal sealed partial class RegisterDispatcher
     /// <summary>Runs an operation that this silo issued, locally or at the register's home.</summary>
     private Task<RegisterReply> RunAsync(RegisterOp op) => Begin([op], CurrentHomes()).All[0];
 
-    private sealed class Settling(RegisterDispatcher dispatcher, LocalOp op, RegisterContent met, TimeProvider time)
-        : PromiseSettling(met, PromiseRules.Standard)
+    private sealed class Settling(RegisterDispatcher dispatcher, LocalOp op, RegisterContent blocking, TimeProvider time)
+        : PromiseSettling(blocking, PromiseRules.Standard)
     {
         private RegisterOpKind _lookup = RegisterOpKind.Read;
         private RegisterVersion _known = RegisterVersion.None;
@@ -175,8 +175,12 @@ internal sealed partial class RegisterDispatcher
         protected override async Task<bool?> BreakAsync() => DecisionOf(
             await TryAsync(dispatcher.PromiseOp(Promise.DecisionRegister, RegisterOpKind.Decide, op, null) with { Promise = Promise }));
 
-        protected override async Task<bool> SettleAsync(bool isKept) => await TryAsync(
-            dispatcher.PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with { Promise = Promise, IsKept = isKept }) is not null;
+        protected override async Task<bool> SettleAsync(bool isCommitted) => await TryAsync(
+            dispatcher.PromiseOp(op.Op.Name, RegisterOpKind.Settle, op, null) with
+            {
+                Promise = Promise,
+                IsCommitted = isCommitted,
+            }) is not null;
 
         protected override void Answer(RegisterContent content) => op.End(new RegisterReply(
             RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), "", TimeSpan.Zero));
@@ -191,7 +195,7 @@ internal sealed partial class RegisterDispatcher
                 return reply;
             }
 
-            await Task.Delay(Pause, time);
+            await Task.Delay(RetryDelay, time);
             return null;
         }
     }

@@ -12,24 +12,24 @@ internal sealed partial class RegisterDispatcher(
     ReplicaHosts hosts, ReplicaRouter router, RegisterHomes homes, RegisterConfigurations configurations, ConvergentReplicas convergent,
     WeakOps weak, RegisterMeasures measures, ReplicaRanks ranks, TimeProvider time, BackgroundClock clock, IFatalErrorHandler fatal,
     RegisterSpace space, ILogger<RegisterDispatcher> logger)
-    : SiloLoop(fatal), INearRegisters
+    : SiloLoop(fatal), ILocalRegisters
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The number of fast ticks after the last operation completes. They flush requests held back for batching.</summary>
-    private const int RoundsAfter = 5;
+    private const int TrailingTicks = 5;
 
     /// <summary>How long a response waits for slow operations. After that, the caller must poll for their outcomes.</summary>
-    private static readonly TimeSpan AnswerAfter = TimeSpan.FromMilliseconds(40);
+    private static readonly TimeSpan MaxResponseDelay = TimeSpan.FromMilliseconds(40);
 
     /// <summary>The polling interval for a watched register that has no replica on this silo.</summary>
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan WatchPollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long homes are cached, and so how long a silo may keep sending to a home that has left the cluster.</summary>
-    private static readonly TimeSpan HomesAfter = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan HomeCacheDuration = TimeSpan.FromMilliseconds(100);
 
-    private static readonly TimeSpan CollectFor = TimeSpan.FromMilliseconds(400);
-    private static readonly TimeSpan QuorumWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CollectTimeout = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan QuorumTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ShardProposers[] _shards =
         [.. Enumerable.Range(0, RegisterShards.Count).Select(shard => new ShardProposers(shard, ranks, time))];
@@ -52,7 +52,7 @@ internal sealed partial class RegisterDispatcher(
     {
         var (homes, began) = (CurrentHomes(), Now);
         var (replies, prompt) = Begin(ops, isHome ? null : homes);
-        await prompt.WaitAsync(AnswerAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await prompt.WaitAsync(MaxResponseDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var elsewhere = isHome || Array.TrueForAll(ops, op => homes[op.Shard] == hosts.Local)
             ? []
             : ops.Select(op => op.Shard).Distinct().Where(shard => homes[shard] != hosts.Local)
@@ -82,7 +82,7 @@ internal sealed partial class RegisterDispatcher(
     /// <summary>Whether a quorum of the register's replicas responds before the deadline, waiting at most one second.</summary>
     public async Task<bool> HasQuorumAsync(RegisterOp op, TimeSpan deadline)
     {
-        var left = deadline - Now < QuorumWithin ? deadline - Now : QuorumWithin;
+        var left = deadline - Now < QuorumTimeout ? deadline - Now : QuorumTimeout;
         if (left <= TimeSpan.Zero)
             return false;
         var reply = await ExecuteHereAsync(
@@ -97,7 +97,7 @@ internal sealed partial class RegisterDispatcher(
         var (now, begun) = (Now, new HostedRegister?[ops.Count]);
         for (var index = 0; index < begun.Length; index++)
             begun[index] = Begin(
-                new LocalOp(ops[index].Op, now + ops[index].Op.Timeout, hosts.Local, time) { Told = ops[index].Ended }, now);
+                new LocalOp(ops[index].Op, now + ops[index].Op.Timeout, hosts.Local, time) { OnCompleted = ops[index].Ended }, now);
         Send(begun);
     }
 
@@ -110,14 +110,14 @@ internal sealed partial class RegisterDispatcher(
             return null;
         var began = time.GetTimestamp();
         if (!WeakOps.IsImmediate(op))
-            return op.Level == ConsistencyKind.Eventual && op.Convergent is null ? ExecuteNearAsync(op, began) : null;
+            return op.Level == ConsistencyKind.Eventual && op.Convergent is null ? ExecuteLocalAsync(op, began) : null;
         var reply = weak.Execute(op);
         measures.Count(op, reply, time.GetElapsedTime(began));
         return Task.FromResult(reply);
     }
 
     /// <summary>Applies a timeout, so that a hung disk cannot block the caller forever.</summary>
-    private async Task<RegisterReply> ExecuteNearAsync(RegisterOp op, long began)
+    private async Task<RegisterReply> ExecuteLocalAsync(RegisterOp op, long began)
     {
         // Leave the calling grain's scheduler.
         var carriedOut = Task.Run(() => weak.ExecuteAsync(op));
@@ -133,7 +133,7 @@ internal sealed partial class RegisterDispatcher(
         var replies = new Task<RegisterReply>[keys.Length];
         for (var index = 0; index < keys.Length; index++)
             replies[index] = _ops.Find(keys[index].Id) ?? AskHome(keys[index], isHome);
-        await ((Task)Task.WhenAny(replies)).WaitAsync(CollectFor, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)Task.WhenAny(replies)).WaitAsync(CollectTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return new RegisterBatchReply(hosts.Local, Answer(replies), [], hosts.IsCutOff);
     }
 
@@ -164,16 +164,16 @@ internal sealed partial class RegisterDispatcher(
         configurations.Changed += Configure;
         if (configurations.Latest is { } map)
             Configure(map);
-        var roundsLeft = RoundsAfter;
+        var roundsLeft = TrailingTicks;
         try
         {
             while (true)
             {
-                var isTold = roundsLeft > 0
+                var isSignaled = roundsLeft > 0
                     ? await _pause.WaitAsync(TickInterval, stopping)
                     : await _pause.WaitAsync(clock.NextTick(Schedule.Proposers.Interval), stopping);
                 Tick();
-                roundsLeft = isTold || Array.Exists(_shards, shard => shard.IsBusy) ? RoundsAfter : Math.Max(0, roundsLeft - 1);
+                roundsLeft = isSignaled || Array.Exists(_shards, shard => shard.IsBusy) ? TrailingTicks : Math.Max(0, roundsLeft - 1);
             }
         }
         finally
@@ -279,7 +279,7 @@ internal sealed partial class RegisterDispatcher(
         }
 
         var begun = _shards[local.Op.Shard].Begin(local, now, Resume);
-        _pause.Tell();
+        _pause.Signal();
         return begun;
     }
 
@@ -306,7 +306,7 @@ internal sealed partial class RegisterDispatcher(
             var reply = await ExecuteHereAsync(op with { Kind = RegisterOpKind.Read, Timeout = left > TickInterval ? left : TickInterval });
             if (reply.Kind != RegisterReplyKind.Done || reply.Version != op.Expected || Now >= deadline)
                 return reply;
-            await change.WaitAsync(LookAgainAfter, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await change.WaitAsync(WatchPollInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -337,8 +337,15 @@ internal sealed partial class RegisterDispatcher(
 
         // Only poll for the outcome. Restarting the operation could apply it twice.
         var call = new RegisterCall(
-            new RegisterOp { Id = key.Id, Name = key.Name, Durability = key.Durability, Kind = RegisterOpKind.Write, Timeout = CollectFor },
-            Now + CollectFor);
+            new RegisterOp
+            {
+                Id = key.Id,
+                Name = key.Name,
+                Durability = key.Durability,
+                Kind = RegisterOpKind.Write,
+                Timeout = CollectTimeout,
+            },
+            Now + CollectTimeout);
         RouteTo(home).Sender.Collect([call]);
         return call.Reply;
     }
@@ -346,7 +353,7 @@ internal sealed partial class RegisterDispatcher(
     private ForwardRoute RouteTo(string silo) => _routes.GetOrAdd(silo, name => new ForwardRoute(this, hosts, homes, name));
 
     private string[] CurrentHomes() =>
-        (_homes is { } known && Now - known.At <= HomesAfter ? known : _homes = new KnownHomes(Now, homes.All())).Homes;
+        (_homes is { } known && Now - known.At <= HomeCacheDuration ? known : _homes = new KnownHomes(Now, homes.All())).Homes;
 
     private void Configure(RegisterMap map)
     {
@@ -360,7 +367,7 @@ internal sealed partial class RegisterDispatcher(
     private void Tick()
     {
         var (now, isBehind, outgoing) = (Now, false, new List<OutgoingCall>());
-        var isCrowded = ShardProposers.AreCrowded(_shards);
+        var isCrowded = ShardProposers.AreOverLimit(_shards);
         foreach (var shard in _shards)
             isBehind |= shard.Tick(now, isCrowded, outgoing);
         router.Send(outgoing);

@@ -14,7 +14,7 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
     : Grain, IRegisterGateway, IIncomingGrainCallFilter
 {
     /// <summary>The prefix that Orleans gives the ID of a silo's in-process client.</summary>
-    private const string OfASilo = "hosted-";
+    private const string HostedClientPrefix = "hosted-";
 
     // Run off the grain's scheduler, because operations outlive both this call and the grain.
     public Task<RegisterBatchReply> ExecuteAsync(RegisterOp[] ops) => Task.Run(() => dispatcher.ExecuteAsync(ops, isHome: false));
@@ -64,5 +64,5 @@ internal sealed class RegisterGateway(RegisterDispatcher dispatcher, ReplicaHost
     public static bool IsRefused(RegisterOp op) => !op.IsRead && ReservedNames.IsOfSilos(op.Name);
 
     private static bool IsFromOutside(GrainId? caller) =>
-        caller is { } id && id.IsClient() && !id.Key.ToString()!.StartsWith(OfASilo, StringComparison.Ordinal);
+        caller is { } id && id.IsClient() && !id.Key.ToString()!.StartsWith(HostedClientPrefix, StringComparison.Ordinal);
 }

@@ -9,13 +9,13 @@ namespace Cluster.Silo.Registers.Hosting;
 /// </summary>
 internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations configurations, TimeProvider time)
 {
-    private readonly SilentSilos _silent = new(time);
+    private readonly UnresponsiveSilos _silent = new(time);
     private volatile Found? _found;
 
     /// <summary>Records that the silo did not respond. Other silos run its operations for a while.</summary>
-    public void NotHeard(string silo) => _silent.NotHeard(silo);
+    public void RecordTimeout(string silo) => _silent.RecordTimeout(silo);
 
-    public void Heard(string silo) => _silent.Heard(silo);
+    public void RecordResponse(string silo) => _silent.RecordResponse(silo);
 
     /// <summary>Returns the home of each shard, or this silo where the home is unknown.</summary>
     public string[] All()
@@ -29,7 +29,7 @@ internal sealed class RegisterHomes(ReplicaHosts hosts, RegisterConfigurations c
         return homes;
     }
 
-    private bool IsTrusted(string silo) => silo == hosts.Local || !(_silent.IsPassedOver(silo) || hosts.IsUnreachable(silo));
+    private bool IsTrusted(string silo) => silo == hosts.Local || !(_silent.IsAvoided(silo) || hosts.IsUnreachable(silo));
 
     /// <summary>The cached result. Homes are requested many times a second and rarely change.</summary>
     private sealed record Found(RegisterMap? Map, HashSet<string> Present, string[] Homes);

@@ -14,13 +14,13 @@ internal sealed class RegisterSpace
     private const double DefaultShare = 0.4;
 
     /// <summary>A sweep stops its shard for a moment, so it waits until it frees this much, and a quarter of the shard.</summary>
-    private const long WorthASweep = 64 << 10;
+    private const long MinSweepBytes = 64 << 10;
 
     /// <summary>Limits the shards scanned per call. Counting garbage visits every register while the master waits.</summary>
-    private const int CountedAtOnce = 16;
+    private const int MaxShardsPerScan = 16;
 
-    private static readonly TimeSpan SumAfter = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan CountAfter = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SumInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly ReplicaStorage _storage;
@@ -46,7 +46,7 @@ internal sealed class RegisterSpace
     {
         get
         {
-            if (_time.GetElapsedTime(_summedAt) > SumAfter && _storage.IsOpen)
+            if (_time.GetElapsedTime(_summedAt) > SumInterval && _storage.IsOpen)
                 (_bytes, _summedAt) = (_storage.Replicas.Bytes, _time.GetTimestamp());
             return _bytes;
         }
@@ -68,7 +68,7 @@ internal sealed class RegisterSpace
     }
 
     /// <summary>The shards in which enough is deleted or expired for a sweep.</summary>
-    public int[] Untidy()
+    public int[] FindShardsToSweep()
     {
         var (before, counted, untidy) = (Garbage.TimeOf(_time.GetUtcNow() - _removeAfter), 0, new List<int>());
         var isTight = Bytes > Quota * 0.9;
@@ -80,10 +80,10 @@ internal sealed class RegisterSpace
                 lock (durable.Gate)
                 {
                     var replica = durable.Replica;
-                    var worth = isTight ? Math.Max(1, replica.Bytes / 32) : Math.Max(WorthASweep, replica.Bytes / 4);
-                    if (!replica.IsServing || replica.MortalBytes < worth)
+                    var worth = isTight ? Math.Max(1, replica.Bytes / 32) : Math.Max(MinSweepBytes, replica.Bytes / 4);
+                    if (!replica.IsServing || replica.DeletedOrExpiringBytes < worth)
                         continue;
-                    if (_time.GetElapsedTime(_garbage[shard].At) > CountAfter && counted++ < CountedAtOnce)
+                    if (_time.GetElapsedTime(_garbage[shard].At) > CountInterval && counted++ < MaxShardsPerScan)
                         _garbage[shard] = (_time.GetTimestamp(), replica.Floor.Version, replica.GarbageBytes(before));
                     if (_garbage[shard].Floor == replica.Floor.Version && _garbage[shard].Bytes >= worth)
                         untidy.Add(shard);

@@ -48,7 +48,7 @@ internal sealed class RegisterHealthCheck(
                 continue;
             if (!configuration.IsActive
                 || self.Incarnation != storage.Replicas.IncarnationOf(shard)
-                || (await storage.Replicas.StandAsync(shard)).Complete != configuration.Epoch)
+                || (await storage.Replicas.GetEpochsAsync(shard)).Complete != configuration.Epoch)
             {
                 behind++;
             }

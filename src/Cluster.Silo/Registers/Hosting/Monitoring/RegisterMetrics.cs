@@ -18,9 +18,9 @@ internal sealed class RegisterMetrics : IDisposable
 
     public void Converged(TimeSpan after) => _convergence.Record(Math.Max(0, after.TotalSeconds));
 
-    public void ObserveOwed(Func<int> owed) =>
+    public void ObserveHints(Func<int> hintCount) =>
         _meter.CreateObservableGauge(
-            "cluster.registers.hints", owed, "{register}", "Registers with writes pending for unreachable replicas.");
+            "cluster.registers.hints", hintCount, "{register}", "Registers with writes pending for unreachable replicas.");
 
     public void ObservePromises(Func<int> standing) => _meter.CreateObservableGauge(
         "cluster.registers.promises", standing, "{register}",

@@ -14,7 +14,7 @@ internal sealed class VoteCount(IReadOnlyList<ReplicaConfiguration> configuratio
 
     /// <summary>Whether all replicas of a silo vote and need no sweep. A silo of 0.3.0 or earlier would not report a change.</summary>
     public bool IsSettled(string name) =>
-        silos.FirstOrDefault(silo => silo.Name == name) is { Voting: not null, Untidy: { } untidy, IsLeaving: false } status
+        silos.FirstOrDefault(silo => silo.Name == name) is { Voting: not null, ShardsToSweep: { } untidy, IsLeaving: false } status
         && configurations.Index().All(shard => !shard.Item.Members.Any(member => member.Name == name)
             || (shard.Item.IsActive && status.Votes(shard.Index, shard.Item) && !untidy.Contains(shard.Index)));
 

@@ -36,7 +36,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     public bool IsBehind => _proposer.LaterEpoch is not null;
 
     /// <summary>Starts an operation. The caller takes its requests afterward, so that operations started together share messages.</summary>
-    public void Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
+    public void Begin(LocalOp op, TimeSpan now, Action<LocalOp> blocking)
     {
         UsedAt = now;
         if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null } && _lastRead is var (reply, asOf)
@@ -49,7 +49,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         if (!IsBusy)
             (_resendAt, _widenAt) = (now + ResendAfter, now + WidenAfter);
         _ops.Add(op);
-        op.Begin(_proposer, ended => End(ended, now, met));
+        op.Begin(_proposer, ended => End(ended, now, blocking));
     }
 
     /// <summary>Takes the outgoing requests. Call without holding the shard's lock.</summary>
@@ -82,7 +82,7 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
         {
             _widenAt = now + WidenAfter;
             foreach (var slow in _proposer.Widen())
-                owner.Ranks.NotHeard(slow);
+                owner.Ranks.RecordTimeout(slow);
             Take(calls);
         }
 
@@ -96,11 +96,11 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
     }
 
     /// <summary>Caches a bounded read under its start time: its result was the newest value at some moment after that.</summary>
-    private void End(LocalOp op, TimeSpan began, Action<LocalOp> met)
+    private void End(LocalOp op, TimeSpan began, Action<LocalOp> blocking)
     {
         _ops.Remove(op);
-        if (op.IsHeldUp)
-            met(op);
+        if (op.IsBlocked)
+            blocking(op);
         if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null }
             && op.Ended is { Kind: RegisterReplyKind.Done } reply)
             _lastRead = (reply, began);

@@ -23,7 +23,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     public Task<RegisterReply> Reply => _reply.Task;
 
     /// <summary>A synchronous completion callback, for callers that do not await <see cref="Reply"/>.</summary>
-    public Action<RegisterReply>? Told { get; init; }
+    public Action<RegisterReply>? OnCompleted { get; init; }
 
     /// <summary>The proposer's state for this operation. Null until it starts.</summary>
     public RegisterOperation? Operation { get; private set; }
@@ -35,32 +35,34 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     /// The content whose promise blocks the operation, or null. A blocked operation has had no effect and restarts once the promise is
     /// settled.
     /// </summary>
-    public RegisterContent? Met { get; private set; }
+    public RegisterContent? BlockingContent { get; private set; }
 
     /// <summary>The proposed change, if another proposer preempted it and its outcome must be traced. Otherwise null.</summary>
-    public ProposedChange? Overtaken { get; private set; }
+    public ProposedChange? PreemptedChange { get; private set; }
 
-    /// <summary>Whether the operation is blocked outside the proposer; see <see cref="Met"/> and <see cref="Overtaken"/>.</summary>
-    public bool IsHeldUp => Met is not null || Overtaken is not null;
+    /// <summary>
+    /// Whether the operation is blocked outside the proposer; see <see cref="BlockingContent"/> and <see cref="PreemptedChange"/>.
+    /// </summary>
+    public bool IsBlocked => BlockingContent is not null || PreemptedChange is not null;
 
     /// <summary>Submits the operation to the proposer. Calls <paramref name="ended"/> when it completes or is blocked.</summary>
     public void Begin(RegisterProposer proposer, Action<LocalOp> ended)
     {
         void Completed(RegisterOperation operation)
         {
-            if (operation.Overtaken is { } change)
+            if (operation.PreemptedChange is { } change)
             {
-                Overtaken = change;
+                PreemptedChange = change;
                 ended(this);
                 return;
             }
 
-            if (operation is { Outcome: RegisterOutcome.Done, Changed: false, Result: { Value: not null } found } && !IsAboutPromises)
+            if (operation is { Outcome: RegisterOutcome.Done, Changed: false, Result: { Value: not null } found } && !IsPromiseOperation)
             {
                 var content = RegisterContent.Of(found);
-                if (PromisedRegister.Standard.IsInTheWay(content, op.IsRead, op.Promise))
+                if (PromisedRegister.Standard.IsBlocked(content, op.IsRead, op.Promise))
                 {
-                    Met = content;
+                    BlockingContent = content;
                     ended(this);
                     return;
                 }
@@ -78,7 +80,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
             ended(this);
         }
 
-        (Met, Overtaken) = (null, null);
+        (BlockingContent, PreemptedChange) = (null, null);
         Operation = op.Kind switch
         {
             RegisterOpKind.Read => proposer.Read(Completed, op.MaxVersions ?? 0),
@@ -86,7 +88,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
             RegisterOpKind.CompareAndSet => proposer.Update(CompareAndSet(), Completed),
             RegisterOpKind.Promise => proposer.Update(Promise(), Completed),
             RegisterOpKind.Settle =>
-                proposer.Update(current => PromisedRegister.Standard.Settle(current, op.Promise!, op.IsKept), Completed),
+                proposer.Update(current => PromisedRegister.Standard.Settle(current, op.Promise!, op.IsCommitted), Completed),
             RegisterOpKind.Decide => proposer.Update(Decide, Completed),
             RegisterOpKind.Forget => proposer.Update(Forget, Completed),
             _ => throw new InvalidOperationException($"There is no strong operation of kind {op.Kind}."),
@@ -100,20 +102,20 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     {
         Ended = reply;
         if (_reply.TrySetResult(reply))
-            Told?.Invoke(reply);
+            OnCompleted?.Invoke(reply);
         Interlocked.Exchange(ref _batch, null)?.Signal();
     }
 
     /// <summary>Completes an operation that was preempted.</summary>
     /// <param name="isChosen">Whether its change was chosen, or null if that cannot be determined.</param>
     /// <returns>False if the operation had no effect and may be restarted.</returns>
-    public bool TryEndOvertaken(bool? isChosen)
+    public bool TryEndPreempted(bool? isChosen)
     {
         // An operation that changed nothing is safe to restart.
         if (isChosen == false || !Operation!.Tentative.Changed)
             return false;
         if (isChosen == true)
-            Operation.Find();
+            Operation.MarkChosen();
         End(ToReply(Operation));
         return true;
     }
@@ -129,7 +131,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
     }
 
     /// <summary>Whether the operation settles, decides or forgets a promise. Promises never block such an operation.</summary>
-    private bool IsAboutPromises => op.Kind is RegisterOpKind.Settle or RegisterOpKind.Decide or RegisterOpKind.Forget;
+    private bool IsPromiseOperation => op.Kind is RegisterOpKind.Settle or RegisterOpKind.Decide or RegisterOpKind.Forget;
 
     private byte[]? Stored() => StoredValue.Wrap(op.Value, StoredValue.EndAfter(op.TimeToLive, time));
 
@@ -153,7 +155,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
 
     private RegisterChange? Decide(Versioned current) =>
         DecisionRegisters.Find(Table(current), op.Promise!) is null
-            ? new RegisterChange(StoredValue.Wrap(DecisionRegisters.With(Table(current), op.Promise!, op.IsKept), null))
+            ? new RegisterChange(StoredValue.Wrap(DecisionRegisters.With(Table(current), op.Promise!, op.IsCommitted), null))
             : null;
 
     private RegisterChange? Forget(Versioned current) =>
@@ -177,7 +179,7 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         if (op.Kind == RegisterOpKind.Decide)
             return new RegisterReply(RegisterReplyKind.Done, result.Version.ToVersion(), Table(result), silo, TimeSpan.Zero);
         var content = RegisterContent.Of(result);
-        var isDone = op.IsRead || operation.Changed || IsAboutPromises
+        var isDone = op.IsRead || operation.Changed || IsPromiseOperation
             || (op.Kind == RegisterOpKind.Promise && content.Pending?.Promise == op.Promise);
         var value = operation.Changed ? null : StoredValue.Unwrap(content.Stored, time.GetUtcNow());
         var behind = operation.VersionsBehind;

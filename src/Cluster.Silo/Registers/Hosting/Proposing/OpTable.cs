@@ -26,13 +26,13 @@ internal sealed class OpTable(TimeProvider time)
     }
 
     /// <summary>Records the operations whose index matches the predicate.</summary>
-    public void Add(RegisterOp[] ops, Task<RegisterReply>[] replies, Predicate<int> isKept)
+    public void Add(RegisterOp[] ops, Task<RegisterReply>[] replies, Predicate<int> isCommitted)
     {
         lock (_gate)
         {
             for (var index = 0; index < ops.Length; index++)
             {
-                if (!isKept(index))
+                if (!isCommitted(index))
                     continue;
                 _young.Replies[ops[index].Id] = replies[index];
                 if (_young.Longest < ops[index].Timeout)

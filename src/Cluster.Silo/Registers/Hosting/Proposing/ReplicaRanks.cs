@@ -11,7 +11,7 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
 {
     private const int Last = int.MaxValue;
 
-    private readonly SilentSilos _silent = new(time);
+    private readonly UnresponsiveSilos _silent = new(time);
     private volatile Order? _order;
 
     /// <summary>Returns the rank of a silo's replica. Reads query the lowest ranks.</summary>
@@ -19,7 +19,7 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
     {
         if (silo == hosts.Local)
             return 0;
-        if (hosts.IsUnreachable(silo) || hosts.Find(silo) is null || _silent.IsPassedOver(silo) || configurations.Latest is not { } map)
+        if (hosts.IsUnreachable(silo) || hosts.Find(silo) is null || _silent.IsAvoided(silo) || configurations.Latest is not { } map)
             return Last;
         if (_order is not { } order || !ReferenceEquals(order.Map, map))
             _order = order = new Order(map, map.DistancesFrom(hosts.Local));
@@ -27,9 +27,9 @@ internal sealed class ReplicaRanks(ReplicaHosts hosts, RegisterConfigurations co
     }
 
     /// <summary>Records that the silo was too slow to answer a read.</summary>
-    public void NotHeard(string silo) => _silent.NotHeard(silo);
+    public void RecordTimeout(string silo) => _silent.RecordTimeout(silo);
 
-    public void Heard(string silo) => _silent.Heard(silo);
+    public void RecordResponse(string silo) => _silent.RecordResponse(silo);
 
     private sealed record Order(RegisterMap Map, Dictionary<string, int> Distances);
 }

@@ -10,7 +10,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// <summary>Routes proposers' requests to local and remote replicas, and delivers the responses.</summary>
 internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, ReplicaRanks ranks, ILogger<ReplicaRouter> logger)
 {
-    public static readonly OutboxLimits Limits = new(UnderWay: 4, ItemsPerMessage: 1024, BytesPerMessage: 2 << 20, Kept: 16 * 1024);
+    public static readonly OutboxLimits Limits = new(MaxInFlight: 4, ItemsPerMessage: 1024, BytesPerMessage: 2 << 20, Kept: 16 * 1024);
 
     /// <summary>Reads have separate batchers, so that they do not queue after requests that wait for a disk.</summary>
     private readonly ConcurrentDictionary<(string Silo, bool Reads), Outbox<OutgoingCall>> _outboxes = new();
@@ -70,7 +70,7 @@ internal sealed class ReplicaRouter(ReplicaHosts hosts, ReplicaStorage storage, 
 
     private void Deliver(string silo, IReadOnlyList<OutgoingCall> calls, ReplicaResponse?[] responses)
     {
-        ranks.Heard(silo);
+        ranks.RecordResponse(silo);
         var further = new List<OutgoingCall>();
         Pass.Together(further, outgoing =>
         {

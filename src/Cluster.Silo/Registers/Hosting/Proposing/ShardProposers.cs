@@ -10,7 +10,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     private const int Kept = 4096;
 
     /// <summary>A shard with more proposers may forget those that were not used for <see cref="IdleAfter"/>. Each takes 1 KB.</summary>
-    private const int KeptIdle = 128;
+    private const int MaxIdleProposers = 128;
 
     private static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(10);
 
@@ -39,20 +39,21 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     }
 
     /// <summary>Whether a silo has too many proposers. In a large cluster, its few home shards use the allowance of all shards.</summary>
-    public static bool AreCrowded(ShardProposers[] shards) => shards.Sum(one => one._registers.Count) > KeptIdle * RegisterShards.Durable;
+    public static bool AreOverLimit(ShardProposers[] shards) =>
+        shards.Sum(one => one._registers.Count) > MaxIdleProposers * RegisterShards.Durable;
 
     /// <summary>Starts an operation, or queues it until there is a configuration.</summary>
     /// <param name="op">The operation.</param>
     /// <param name="now">The time.</param>
-    /// <param name="met">Called under the lock to take over the operation if a promise blocks it or it is preempted.</param>
+    /// <param name="blocking">Called under the lock to take over the operation if a promise blocks it or it is preempted.</param>
     /// <returns>The register to take outgoing requests from, or null if there is nothing to send yet.</returns>
-    public HostedRegister? Begin(LocalOp op, TimeSpan now, Action<LocalOp> met)
+    public HostedRegister? Begin(LocalOp op, TimeSpan now, Action<LocalOp> blocking)
     {
         lock (_gate)
         {
             if (_configuration is not null)
-                return BeginUnder(_configuration, op, now, met);
-            _waiting.Add((op, met));
+                return BeginUnder(_configuration, op, now, blocking);
+            _waiting.Add((op, blocking));
             return null;
         }
     }
@@ -78,8 +79,8 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
             _configuration = configuration;
             foreach (var register in _registers.Values)
                 register.Configure(configuration, calls);
-            foreach (var (op, met) in _waiting)
-                BeginUnder(configuration, op, now, met).Continue(answer: null, calls);
+            foreach (var (op, blocking) in _waiting)
+                BeginUnder(configuration, op, now, blocking).Continue(answer: null, calls);
             _waiting.Clear();
         }
     }
@@ -89,7 +90,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
     {
         lock (_gate)
         {
-            if (isCrowded && _registers.Count > KeptIdle && now >= _forgetAt)
+            if (isCrowded && _registers.Count > MaxIdleProposers && now >= _forgetAt)
             {
                 _forgetAt = now + IdleAfter / 2;
                 ForgetIdle(now - IdleAfter);
@@ -119,7 +120,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
         }
     }
 
-    private HostedRegister BeginUnder(ReplicaConfiguration configuration, LocalOp op, TimeSpan now, Action<LocalOp> met)
+    private HostedRegister BeginUnder(ReplicaConfiguration configuration, LocalOp op, TimeSpan now, Action<LocalOp> blocking)
     {
         if (!_registers.TryGetValue(op.Op.Name, out var register))
         {
@@ -129,7 +130,7 @@ internal sealed class ShardProposers(int shard, ReplicaRanks ranks, TimeProvider
         }
 
         _busy.Add(register);
-        register.Begin(op, now, met);
+        register.Begin(op, now, blocking);
         return register;
     }
 

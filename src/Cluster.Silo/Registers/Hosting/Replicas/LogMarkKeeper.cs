@@ -29,7 +29,7 @@ internal sealed class LogMarkKeeper(
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
-    private static readonly TimeSpan AtStop = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
     private readonly LoopPause _pause = new(CheckInterval, time);
     private volatile LogMark? _mark;
@@ -45,20 +45,20 @@ internal sealed class LogMarkKeeper(
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
-        Replicas.Advanced = _pause.Tell;
+        Replicas.Advanced = _pause.Signal;
         try
         {
             while (true)
             {
-                var isKept = await TryAsync(_mark is null ? CheckAsync : AdvanceAsync, stopping);
-                await _pause.WaitAsync(isKept ? IdleInterval : CheckInterval, stopping);
+                var isCommitted = await TryAsync(_mark is null ? CheckAsync : AdvanceAsync, stopping);
+                await _pause.WaitAsync(isCommitted ? IdleInterval : CheckInterval, stopping);
             }
         }
         finally
         {
-            using var patience = new CancellationTokenSource(AtStop, time);
+            using var timeout = new CancellationTokenSource(StopTimeout, time);
             if (_mark is not null)
-                await TryAsync(AdvanceAsync, patience.Token);
+                await TryAsync(AdvanceAsync, timeout.Token);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class LogMarkKeeper(
         if (configurations.Latest is not { } taken || taken.Identity != map.Identity || taken.Revision < map.Revision)
             return false;
 
-        var (standings, found) = (await StandAsync(), mark.Judge(start));
+        var (standings, found) = (await GetEpochsAsync(), mark.CheckForLoss(start));
         if (found == Recall.Lost)
             logger.LogIsOld(storage.Folder, start.Last, mark.Position);
         if (found != Recall.Restarted)
@@ -132,10 +132,11 @@ internal sealed class LogMarkKeeper(
     private async Task<bool> IsInDoubtAsync()
     {
         var map = configurations.Latest!;
-        return (await StandAsync()).Where((standing, shard) => standing.Outdated > 0 && Doubt.Matters(silo.Name, map.Shards[shard])).Any();
+        return (await GetEpochsAsync()).Where((epochs, shard) => epochs.Outdated > 0 && Doubt.Matters(silo.Name, map.Shards[shard])).Any();
     }
 
-    private Task<ReplicaStanding[]> StandAsync() => Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(Replicas.StandAsync));
+    private Task<ReplicaEpochs[]> GetEpochsAsync() =>
+        Task.WhenAll(Enumerable.Range(0, RegisterShards.Durable).Select(Replicas.GetEpochsAsync));
 
     private async Task<LogMark?> ReadAsync(CancellationToken cancellationToken)
     {

@@ -7,10 +7,10 @@ namespace Cluster.Silo.Registers.Hosting;
 internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, TimeProvider time, IFatalErrorHandler fatal)
     : SiloLoop(fatal)
 {
-    private const long WorthACollection = 32 << 20;
+    private const long MinBytesToCollect = 32 << 20;
 
     /// <summary>A process that allocates less than this between two checks counts as idle.</summary>
-    private const long AtRest = 8 << 20;
+    private const long IdleAllocationBytes = 8 << 20;
 
     /// <summary>Compacting stops every call, for a time that grows with the live objects. A larger heap is only swept.</summary>
     private const long MaxCompacted = 128 << 20;
@@ -26,7 +26,7 @@ internal sealed class MemoryReturn(RegisterSpace space, BackgroundClock clock, T
             await clock.WaitAsync(Schedule.MemoryReturn, stopping);
             var now = space.Bytes;
             (size, changed) = (now, changed + Math.Abs(now - size));
-            if (changed < WorthACollection || GC.GetTotalAllocatedBytes() - allocated > AtRest)
+            if (changed < MinBytesToCollect || GC.GetTotalAllocatedBytes() - allocated > IdleAllocationBytes)
                 continue;
             changed = 0;
             await SweepAsync(stopping);

@@ -25,17 +25,17 @@ internal sealed class MissedWrites(
     private const int PerMessage = 32;
 
     /// <summary>The number of consecutive checks that must find nothing. Anti-entropy reports a long gap in parts.</summary>
-    private const int QuietLooks = 3;
+    private const int RequiredQuietChecks = 3;
 
     private readonly ConcurrentDictionary<(int Shard, string Register), Carstamp> _reported = new();
-    private volatile int _quiet = QuietLooks;
+    private volatile int _quiet = RequiredQuietChecks;
 
     /// <summary>Whether the replicas lack writes, or did so a moment ago.</summary>
-    public bool IsCatchingUp => _quiet < QuietLooks;
+    public bool IsCatchingUp => _quiet < RequiredQuietChecks;
 
     protected override async Task RunAsync(CancellationToken stopping)
     {
-        convergent.Heard = Note;
+        convergent.MessageReceived = Note;
         while (true)
         {
             // Under load, most reported writes are merely in flight and arrive during the delay.
@@ -44,7 +44,7 @@ internal sealed class MissedWrites(
             var shards = reported.GroupBy(write => write.Key.Shard);
             var isBehind = storage.Replicas.IsFull
                 || (await Task.WhenAll(shards.Select(writes => RepairAsync(writes.Key, writes, stopping)))).Contains(true);
-            _quiet = isBehind ? 0 : Math.Min(_quiet + 1, QuietLooks);
+            _quiet = isBehind ? 0 : Math.Min(_quiet + 1, RequiredQuietChecks);
         }
     }
 

@@ -64,9 +64,9 @@ internal sealed class ReplicaHost(GrainId id, Orleans.Runtime.Silo silo, ILogger
 
     public Task<string[]> NamesAsync(string prefix, int limit) => Task.Run(() => services.Census.Names(prefix, limit));
 
-    public Task<ReplicaViews> LookAsync(string[] keys) => Task.Run(() => services.Census.LookAsync(keys));
+    public Task<ReplicaViews> LookAsync(string[] keys) => Task.Run(() => services.Census.InspectAsync(keys));
 
-    public Task<RegisterStatistics> CountAsync() => Task.FromResult(services.Measures.Read(services.Convergent.Owed));
+    public Task<RegisterStatistics> CountAsync() => Task.FromResult(services.Measures.Read(services.Convergent.HintCount));
 
     public Task<RegisterBatchReply> EnterAsync(RegisterOp[] ops) => Task.Run(() => services.Dispatcher.ExecuteAsync(ops, isHome: false));
 

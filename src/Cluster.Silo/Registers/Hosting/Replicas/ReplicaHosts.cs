@@ -41,7 +41,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
             // Read the counter before rebuilding, so that a concurrent change makes the next caller rebuild again.
             var changes = Volatile.Read(ref _changes);
             if (_found is not { } found || found.Changes != changes)
-                _found = found = new Found(changes, Look());
+                _found = found = new Found(changes, FindHosts());
             return found.Present;
         }
     }
@@ -67,7 +67,7 @@ internal sealed class ReplicaHosts : GrainServiceClient<IReplicaHost>
             : host.HandleAsync(requests);
     }
 
-    private SortedList<string, FoundHost> Look()
+    private SortedList<string, FoundHost> FindHosts()
     {
         // After a restart, the previous incarnation may still be listed. Use the newest.
         var present = new SortedList<string, FoundHost>(StringComparer.Ordinal);

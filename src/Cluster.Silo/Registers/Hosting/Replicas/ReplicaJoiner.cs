@@ -22,7 +22,7 @@ internal sealed class ReplicaJoiner(
     private static readonly TimeSpan StalledPause = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long to wait for an unresponsive source before relying on restarted sources without it.</summary>
-    private static readonly TimeSpan WaitsForSilent = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan SourceTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>
     /// A transfer that receives no page for this long is abandoned, and the master requests a new one. A source that was in doubt may have
@@ -53,7 +53,7 @@ internal sealed class ReplicaJoiner(
             var (epoch, lastPage) = (target.Configuration.Epoch, time.GetTimestamp());
             while (!transfer.IsComplete)
             {
-                if (time.GetElapsedTime(lastPage) > StallTimeout || (await storage.Replicas.StandAsync(target.Shard)).Epoch > epoch)
+                if (time.GetElapsedTime(lastPage) > StallTimeout || (await storage.Replicas.GetEpochsAsync(target.Shard)).Epoch > epoch)
                     return;
                 var fetched = await Task.WhenAll(
                     transfer.Outstanding.ToArray().Select(page => FetchAsync(target.Shard, page.Source, page.Request)));
@@ -61,7 +61,7 @@ internal sealed class ReplicaJoiner(
                 if (added > 0)
                     lastPage = time.GetTimestamp();
                 else
-                    await PauseAsync(target.Shard, transfer, hasWaited: time.GetElapsedTime(lastPage) > WaitsForSilent);
+                    await PauseAsync(target.Shard, transfer, hasWaited: time.GetElapsedTime(lastPage) > SourceTimeout);
             }
 
             configurations.Stall(target.Shard, epoch, reason: null);

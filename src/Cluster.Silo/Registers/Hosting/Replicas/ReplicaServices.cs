@@ -92,7 +92,7 @@ internal sealed class ReplicaServices(
     public async Task<ReplicaHostStatus> DescribeAsync()
     {
         // Check vacancy after reading the epochs. A replica reported to reject earlier epochs can then accept no more writes under them.
-        var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.StandAsync));
+        var standings = await Task.WhenAll(Enumerable.Range(0, RegisterShards.Count).Select(storage.Replicas.GetEpochsAsync));
         return new ReplicaHostStatus(
             silo.Name,
             storage.Replicas.Incarnation,
@@ -106,11 +106,11 @@ internal sealed class ReplicaServices(
             storage.Map.Latest?.Revision ?? 0,
             configurations.Latest is null ? RegisterFolder.Neighbours(storage.Folder) : null,
             [.. standings.Select(standing => standing.Outdated)],
-            IsFull ? null : space.Untidy(),
+            IsFull ? null : space.FindShardsToSweep(),
             [.. standings.Select(VotingEpoch)]);
     }
 
-    private long VotingEpoch(ReplicaStanding standing, int shard) =>
+    private long VotingEpoch(ReplicaEpochs standing, int shard) =>
         standing.Complete == standing.Epoch && storage.Replicas.HasRoom(shard) ? standing.Epoch : 0;
 
     /// <summary>A full silo requests no sweeps. A sweep needs every member, and would block its shard until abandoned.</summary>

@@ -20,7 +20,7 @@ internal sealed partial class ReplicaStorage(
 
     private readonly CancellationTokenSource _stopping = new();
     private DurableReplicas? _replicas;
-    private KeptMap? _map;
+    private RegisterMapFile? _map;
     private Task _shortening = Task.CompletedTask;
 
     public bool IsOpen => _replicas is not null;
@@ -29,7 +29,7 @@ internal sealed partial class ReplicaStorage(
         _replicas ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
     /// <summary>The map that the silo has saved next to its log.</summary>
-    public KeptMap Map => _map ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
+    public RegisterMapFile Map => _map ?? throw new InvalidOperationException("The log of registers is open only while the silo runs.");
 
     /// <summary>The folder of the log.</summary>
     public string Folder => RegisterFolder.Of(silo.Name, options.Value, configuration);
@@ -48,7 +48,7 @@ internal sealed partial class ReplicaStorage(
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         StorageFormatFile.Open(RegisterFolder.Root(options.Value, configuration));
-        _map = new KeptMap(Folder);
+        _map = new RegisterMapFile(Folder);
         var replicas = OpenLog();
         if (replicas.Start is not null)
             replicas.Suspect(_ => Doubt.Unchecked);

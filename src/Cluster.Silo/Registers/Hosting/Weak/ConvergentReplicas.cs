@@ -22,17 +22,17 @@ internal sealed class ConvergentReplicas : SiloLoop
     private const int FastTicks = 10;
 
     /// <summary>How long weak writes are batched before they go to the disk and to the other replicas.</summary>
-    private static readonly TimeSpan LeaveInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(25);
 
     /// <summary>
     /// The extra batching delay for each register in the previous batch. It limits the cost of weak writes on all silos to a fraction of a
     /// core, regardless of the write rate.
     /// </summary>
-    private static readonly TimeSpan LeaveIntervalPerRegister = TimeSpan.FromMicroseconds(75);
+    private static readonly TimeSpan FlushIntervalPerRegister = TimeSpan.FromMicroseconds(75);
 
     private static readonly TimeSpan MaxLeaveInterval = TimeSpan.FromMilliseconds(100);
 
-    private static readonly OutboxLimits Limits = new(UnderWay: 1, ItemsPerMessage: 16_384, BytesPerMessage: 1 << 20, Kept: 16_384);
+    private static readonly OutboxLimits Limits = new(MaxInFlight: 1, ItemsPerMessage: 16_384, BytesPerMessage: 1 << 20, Kept: 16_384);
 
     private readonly LoopPause _pause;
     private readonly BackgroundClock _background;
@@ -56,12 +56,12 @@ internal sealed class ConvergentReplicas : SiloLoop
         (_hosts, _storage, _configurations, _metrics, _measures, _logger, Time) =
             (hosts, storage, configurations, metrics, measures, logger, time);
         _clock = new Lazy<HybridClock>(() => new HybridClock(time, Actor, MaxAhead));
-        Promises = new StandingPromises(time);
-        (_pause, _background) = (new LoopPause(LeaveInterval, time), clock);
+        Promises = new PendingPromises(time);
+        (_pause, _background) = (new LoopPause(FlushInterval, time), clock);
         metrics.ObservePromises(() => Promises.Count);
         _memoryClock = new Lazy<HybridClock>(
             () => new HybridClock(time, (long)_storage.Replicas.IncarnationOf(RegisterShards.Durable), MaxAhead));
-        metrics.ObserveOwed(() => Owed);
+        metrics.ObserveHints(() => HintCount);
         configurations.Changed += Configure;
         configurations.IsVacant = () => IsVacant;
     }
@@ -75,7 +75,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     public event Action<string, byte[]?>? Learned;
 
     /// <summary>The pending promises in this silo's replicas.</summary>
-    public StandingPromises Promises { get; }
+    public PendingPromises Promises { get; }
 
     /// <summary>
     /// The clock that stamps this silo's weaker writes. In-memory shards use a separate clock with a new actor ID at each start, because
@@ -87,7 +87,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     public long Actor => _storage.Actor;
 
     /// <summary>The number of registers with changes waiting for unreachable replicas.</summary>
-    public int Owed => Existing.Sum(shard => shard.Owed);
+    public int HintCount => Existing.Sum(shard => shard.HintCount);
 
     /// <summary>Whether this silo has no register of any kind, not even an accepted but undecided strong value.</summary>
     /// <remarks>A floor counts as a register, because a new map would reissue the versions below it.</remarks>
@@ -128,12 +128,12 @@ internal sealed class ConvergentReplicas : SiloLoop
         {
             var message = ConvergentCodec.Decode(item.Message);
             Shard(item.Shard).Receive(from, message);
-            Heard?.Invoke(item.Shard, message);
+            MessageReceived?.Invoke(item.Shard, message);
         }
     }
 
     /// <summary>Called with the shard and the content of each message from another silo.</summary>
-    public Action<int, Repair.ConvergentMessage>? Heard { get; set; }
+    public Action<int, Repair.ConvergentMessage>? MessageReceived { get; set; }
 
     /// <summary>Sends messages to another silo's convergent replicas. Anti-entropy makes up for lost messages.</summary>
     public void Send(string silo, IEnumerable<ConvergentItem> items) =>
@@ -153,7 +153,7 @@ internal sealed class ConvergentReplicas : SiloLoop
     }
 
     /// <summary>Wakes the loop because a shard has changes for the next batch.</summary>
-    public void LeavesSoon() => _pause.Tell();
+    public void RequestFlush() => _pause.Signal();
 
     public void Failed(Exception failure, int shard) => _logger.ReplicaFailed(failure, shard);
 
@@ -164,13 +164,13 @@ internal sealed class ConvergentReplicas : SiloLoop
         {
             if (!RegisterShards.IsInMemory(shard))
                 Learned?.Invoke(register, value.Value);
-            Shard(shard).Learn(register, value);
+            Shard(shard).OnDecided(register, value);
         };
         _storage.Replicas.Accepted = (register, value) => Learned?.Invoke(register, value.Value);
         foreach (var (shard, register, value) in _storage.Replicas.AllDecided())
         {
             Learned?.Invoke(register, value.Value);
-            Shard(shard).Learn(register, value);
+            Shard(shard).OnDecided(register, value);
         }
 
         foreach (var (register, value) in _storage.Replicas.AllAccepted())
@@ -201,9 +201,9 @@ internal sealed class ConvergentReplicas : SiloLoop
                 longer = TimeSpan.Zero;
                 if (await _pause.WaitAsync(tick, stopping) || fastTicks > 0)
                 {
-                    longer = Shorter(Existing.Sum(shard => shard.Untold) * LeaveIntervalPerRegister, MaxLeaveInterval - LeaveInterval);
+                    longer = Shorter(Existing.Sum(shard => shard.UnsentCount) * FlushIntervalPerRegister, MaxLeaveInterval - FlushInterval);
                     foreach (var shard in Existing)
-                        _ = shard.LeaveAsync();
+                        _ = shard.FlushAsync();
                 }
 
                 if (!tick.IsCompleted)
@@ -220,7 +220,7 @@ internal sealed class ConvergentReplicas : SiloLoop
         }
         finally
         {
-            await Task.WhenAll(Existing.Select(shard => shard.LeaveAsync()));
+            await Task.WhenAll(Existing.Select(shard => shard.FlushAsync()));
         }
     }
 

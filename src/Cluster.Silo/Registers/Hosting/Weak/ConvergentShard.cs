@@ -38,10 +38,10 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     private long? _agreedAt;
     private long? _memberSince;
     private Task _durable = Task.CompletedTask;
-    private TaskCompletionSource _left = NotYet();
+    private TaskCompletionSource _flushed = NewSignal();
     private bool _isUrgent;
-    private bool _takesNews;
-    private bool _isLeaving;
+    private bool _takesUnsent;
+    private bool _isFlushing;
     private bool _wasRead;
     private bool _hasReceived;
     private ulong _lastRoot;
@@ -55,12 +55,12 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>The number of registers with changes waiting for unreachable replicas.</summary>
-    public int Owed
+    public int HintCount
     {
         get
         {
             lock (_gate)
-                return _replica.Owed;
+                return _replica.HintCount;
         }
     }
 
@@ -74,12 +74,12 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>The number of registers with changes not yet sent to the other replicas.</summary>
-    public int Untold
+    public int UnsentCount
     {
         get
         {
             lock (_gate)
-                return _replica.Untold;
+                return _replica.UnsentCount;
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     }
 
     /// <summary>Like <see cref="Read"/>, plus the time since the last change, or null if that preceded the silo's start.</summary>
-    public (ConvergentState State, TimeSpan? Since, TimeSpan? Staleness) Look(string key)
+    public (ConvergentState State, TimeSpan? Since, TimeSpan? Staleness) Inspect(string key)
     {
         lock (_gate)
             return (Store[key], Store.ChangedAt(key) is var at and not 0 ? _owner.Time.GetElapsedTime(at) : null, Staleness);
@@ -158,7 +158,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             var (delta, result) = change(Store[key]);
             _replica.Write(key, delta);
             Wake(key);
-            return (result, Leave(isUrgent));
+            return (result, ScheduleFlush(isUrgent));
         }
     }
 
@@ -169,19 +169,19 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             _replica.Receive("", new DeltaMessage<ConvergentState>(0, key, state));
             Wake(key);
-            return Leave(isUrgent: true);
+            return ScheduleFlush(isUrgent: true);
         }
     }
 
     /// <summary>Flushes the batched changes. Completes when all changes so far are durable.</summary>
-    public Task LeaveAsync()
+    public Task FlushAsync()
     {
         lock (_gate)
-            return _replica.HasSomethingToTake ? Leave(isUrgent: true) : _durable;
+            return _replica.HasOutput ? ScheduleFlush(isUrgent: true) : _durable;
     }
 
     /// <summary>Called when the strong replica has a new decided value, which weaker readers now see.</summary>
-    public void Learn(string register, Versioned value)
+    public void OnDecided(string register, Versioned value)
     {
         lock (_gate)
         {
@@ -202,7 +202,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.HearsFormerMembers || _others.Contains(from)))
+            if ((message is TreeMessage or LeavesMessage && AwaitsTransfer) || !(_strong.AcceptsFormerMembers || _others.Contains(from)))
                 return;
             var agrees = message is TreeMessage { Digest: { Level: 0 } digest } && digest.Nodes.GetValueOrDefault(0) == Store.Tree.Root;
             _hasReceived |= !agrees;
@@ -224,8 +224,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
 
             // An acknowledgment needs no response. A response does not flush this replica's own batched changes, or two writing silos would
             // defeat each other's batching.
-            if (message is not ReceivedMessage && _replica.HasSomethingToTake)
-                Leave(isUrgent: true, takesNews: false);
+            if (message is not ReceivedMessage && _replica.HasOutput)
+                ScheduleFlush(isUrgent: true, takesNews: false);
         }
     }
 
@@ -236,7 +236,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             var isActive = _wasRead || _hasReceived || _lastRoot != Store.Tree.Root || _replica.AwaitsConfirmation;
             (_hasReceived, _lastRoot) = (false, Store.Tree.Root);
-            return isActive || _replica.HasSomethingToTake;
+            return isActive || _replica.HasOutput;
         }
     }
 
@@ -247,8 +247,8 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             // A non-member compares only if it has weak writes to hand off, because a comparison would send it the whole shard.
             _replica.Tick(AwaitsTransfer || (_memberSince is null && !HasWeakWrites()) ? null : partner, wantsComparisons: _wasRead);
             _wasRead = false;
-            if (_replica.HasSomethingToTake)
-                Leave(isUrgent: true);
+            if (_replica.HasOutput)
+                ScheduleFlush(isUrgent: true);
         }
     }
 
@@ -319,28 +319,28 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     /// <param name="isUrgent">Whether to flush now instead of with the next batch.</param>
     /// <param name="takesNews">Whether the flush also sends this replica's own changes.</param>
     /// <returns>A task that completes when all changes so far are durable.</returns>
-    private Task Leave(bool isUrgent, bool takesNews = true)
+    private Task ScheduleFlush(bool isUrgent, bool takesNews = true)
     {
         _isUrgent |= isUrgent;
-        _takesNews |= isUrgent && takesNews;
-        if (_isUrgent && !_isLeaving)
+        _takesUnsent |= isUrgent && takesNews;
+        if (_isUrgent && !_isFlushing)
         {
-            _isLeaving = true;
+            _isFlushing = true;
 
             // Leave the writing grain's scheduler.
             Pass.Begin(this);
         }
-        else if (!isUrgent && !_takesNews)
+        else if (!isUrgent && !_takesUnsent)
         {
-            _owner.LeavesSoon();
+            _owner.RequestFlush();
         }
 
-        return _left.Task;
+        return _flushed.Task;
     }
 
-    void IThreadPoolWorkItem.Execute() => _ = LeaveAllAsync();
+    void IThreadPoolWorkItem.Execute() => _ = FlushAllAsync();
 
-    private async Task LeaveAllAsync()
+    private async Task FlushAllAsync()
     {
         while (Take() is var (durable, messages, left) && left is not null)
         {
@@ -371,15 +371,15 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         {
             if (!_isUrgent)
             {
-                _isLeaving = false;
+                _isFlushing = false;
                 return (Task.CompletedTask, [], null);
             }
 
             _isUrgent = false;
-            var (merged, messages) = _replica.Take(withNews: _takesNews);
-            _takesNews = false;
-            var left = _left;
-            _left = NotYet();
+            var (merged, messages) = _replica.Take(withNews: _takesUnsent);
+            _takesUnsent = false;
+            var left = _flushed;
+            _flushed = NewSignal();
             try
             {
                 foreach (var (key, state) in merged)
@@ -394,7 +394,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
         }
     }
 
-    private static TaskCompletionSource NotYet() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private void Wake(string key)
     {

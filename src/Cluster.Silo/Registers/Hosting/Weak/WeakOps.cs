@@ -191,7 +191,7 @@ internal sealed class WeakOps(
         foreach (var lagging in repair.Lagging)
         {
             if (lagging != hosts.Local)
-                _ = TellAsync(lagging, host => host.MergeStateAsync(op.Shard, key, merged));
+                _ = NotifyAsync(lagging, host => host.MergeStateAsync(op.Shard, key, merged));
             else if (replicas.Shard(op.Shard).Merge(key, repair.Merged) is var durable && replicas.HasRoom(op.Shard))
                 await durable; // On a full disk the read is answered from memory.
         }
@@ -234,9 +234,9 @@ internal sealed class WeakOps(
         }
     }
 
-    private Task TellAsync(string silo, Func<Messages.IReplicaHost, Task> tell) => TryAskAsync(silo, async host =>
+    private Task NotifyAsync(string silo, Func<Messages.IReplicaHost, Task> notify) => TryAskAsync(silo, async host =>
     {
-        await tell(host);
+        await notify(host);
         return true;
     });
 

@@ -5,8 +5,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
 {
     private readonly List<(string Replica, ReplicaResponse Response)> _answers = [];
     private readonly List<(string Replica, ReplicaRequest Request)> _unanswered = [];
-    private readonly List<string> _spared = [];
-    private ReplicaRequest? _question;
+    private readonly List<string> _skipped = [];
+    private ReplicaRequest? _request;
     private int _agreed;
     private int _refused;
 
@@ -32,7 +32,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     protected bool IsRefusedByAll => _unanswered.Count == 0 && Holders == 0 && _agreed == 0;
 
     /// <summary>Whether so many replicas rejected the request that a quorum is impossible.</summary>
-    protected bool IsHopeless => _refused > proposer.Configuration.Members.Count - Quorum;
+    protected bool IsQuorumImpossible => _refused > proposer.Configuration.Members.Count - Quorum;
 
     /// <summary>Begins the round, or begins it again under another configuration.</summary>
     public abstract void Start();
@@ -77,12 +77,12 @@ internal abstract class QuorumRound(RegisterProposer proposer)
     /// <returns>The replicas that were slow to respond; empty if no replica was skipped.</returns>
     public IReadOnlyList<string> Widen()
     {
-        if (_spared.Count == 0)
+        if (_skipped.Count == 0)
             return [];
         string[] waitedFor = [.. _unanswered.Select(asked => asked.Replica)];
-        foreach (var replica in _spared)
-            Send(replica, _question!);
-        _spared.Clear();
+        foreach (var replica in _skipped)
+            Send(replica, _request!);
+        _skipped.Clear();
         return waitedFor;
     }
 
@@ -101,8 +101,8 @@ internal abstract class QuorumRound(RegisterProposer proposer)
         _answers.Clear();
         (_agreed, _refused) = (0, 0);
         _unanswered.Clear();
-        _spared.Clear();
-        _question = request;
+        _skipped.Clear();
+        _request = request;
         var members = proposer.Configuration.Members;
         var rank = spares ? proposer.Rank : null;
         Span<long> order = stackalloc long[members.Count];
@@ -117,7 +117,7 @@ internal abstract class QuorumRound(RegisterProposer proposer)
             if (rank is null || _unanswered.Count + Holders < Quorum)
                 Send(name, request);
             else
-                _spared.Add(name);
+                _skipped.Add(name);
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class RegisterOperation(Func<Versioned, RegisterChange?>? change
     /// With <see cref="RegisterOutcome.Unknown"/>, the change that may or may not have been chosen. Replicas may still know; see
     /// <see cref="RecentChanges"/>.
     /// </summary>
-    public ProposedChange? Overtaken { get; private set; }
+    public ProposedChange? PreemptedChange { get; private set; }
 
     /// <summary>The operation's result if the current round succeeds.</summary>
     internal (Versioned Result, bool Changed) Tentative { get; set; }
@@ -40,12 +40,12 @@ internal sealed class RegisterOperation(Func<Versioned, RegisterChange?>? change
 
     internal void CompleteTentative() => Complete(Tentative.Result, Tentative.Changed);
 
-    internal void Lose(ProposedChange change)
+    internal void CompleteUnknown(ProposedChange change)
     {
-        (Outcome, Overtaken) = (RegisterOutcome.Unknown, change);
+        (Outcome, PreemptedChange) = (RegisterOutcome.Unknown, change);
         completed?.Invoke(this);
     }
 
     /// <summary>Records that the overtaken change was chosen after all. Does not invoke the callback again.</summary>
-    internal void Find() => (Outcome, Result, Changed) = (RegisterOutcome.Done, Tentative.Result, Tentative.Changed);
+    internal void MarkChosen() => (Outcome, Result, Changed) = (RegisterOutcome.Done, Tentative.Result, Tentative.Changed);
 }

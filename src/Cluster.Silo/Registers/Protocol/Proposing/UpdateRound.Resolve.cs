@@ -7,7 +7,7 @@ internal sealed partial class UpdateRound
     /// must be recreated at the origin: a lower version would not supersede weaker writes made since the sweep began.
     /// </summary>
     private bool PrecedesSweep =>
-        Proposer.Configuration is { SweepBefore: not null, Origin: var origin } && _mine!.Result.Version.Time < origin;
+        Proposer.Configuration is { SweepBefore: not null, Origin: var origin } && _ownProposal!.Result.Version.Time < origin;
 
     /// <summary>
     /// Resolves our proposal after it missed a quorum. A replica may still hold it, and another proposer may get it chosen. The quorum that
@@ -15,13 +15,13 @@ internal sealed partial class UpdateRound
     /// </summary>
     private void Resolve(RegisterState merged)
     {
-        var mine = _mine!;
+        var mine = _ownProposal!;
         if (merged.Current.Author == mine.Result.Author)
             Complete();
         else if (merged.Current.Version > mine.Base ? WasLeftOut(merged.Current) : PrecedesSweep)
             StartOver(merged);
         else if (merged.Current.Version > mine.Base)
-            Lose();
+            CompleteUnknown();
         else if (merged.Open is not { } open)
             ProposeAgain();
         else if (open.Base == mine.Base || open.Result.Version == mine.Base)
@@ -34,11 +34,11 @@ internal sealed partial class UpdateRound
     /// Whether a sweep shows that our proposal was never chosen. It removes only changes with lower numbers than the floor's, so it
     /// would have kept ours, and whatever was built on it.
     /// </summary>
-    private bool WasLeftOut(Versioned current) => current.IsBlank && _mine!.Result.Author.Number >= current.Author.Number;
+    private bool WasLeftOut(Versioned current) => current.IsBlank && _ownProposal!.Result.Author.Number >= current.Author.Number;
 
     private void StartOver(RegisterState merged)
     {
-        _mine = null;
+        _ownProposal = null;
         OnPrepared(merged);
     }
 
@@ -47,15 +47,15 @@ internal sealed partial class UpdateRound
     /// </summary>
     private void ProposeAgain()
     {
-        _mine = _mine! with { Ballot = _ballot, Guarded = false };
-        AskToAccept(baseBallot: null, _mineBase);
+        _ownProposal = _ownProposal! with { Ballot = _ballot, Guarded = false };
+        AskToAccept(baseBallot: null, _ownBase);
     }
 
     /// <summary>Reports an unknown outcome: the register is past our base, and the responses don't show if our proposal won.</summary>
-    private void Lose()
+    private void CompleteUnknown()
     {
         Proposer.Finish(this);
         foreach (var operation in operations)
-            operation.Lose(new ProposedChange(_mine!.Result.Author, _mine.Base));
+            operation.CompleteUnknown(new ProposedChange(_ownProposal!.Result.Author, _ownProposal.Base));
     }
 }

@@ -11,8 +11,8 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     private Ballot _ballot;
     private Versioned _known = Versioned.Nothing;
     private Proposal? _other;
-    private Proposal? _mine;
-    private Versioned? _mineBase;
+    private Proposal? _ownProposal;
+    private Versioned? _ownBase;
     private bool _isProposing;
 
     private enum Phase
@@ -42,7 +42,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     public override void Start()
     {
-        if (Proposer.Lead is { } lead && _mine is null)
+        if (Proposer.Lead is { } lead && _ownProposal is null)
         {
             (_ballot, _known) = (lead.Ballot, lead.Known);
             ProposeOwn(isGuarded: true);
@@ -68,7 +68,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
         if (_isProposing && IsRefusedByAll && Refusals.All(refusal => _tried.TrueForAll(refusal.State.Recent.Exclude)))
         {
             // No replica has accepted our proposal and none will, so it can never be chosen.
-            (_mine, _isProposing) = (null, false);
+            (_ownProposal, _isProposing) = (null, false);
             Prepare();
             return;
         }
@@ -77,7 +77,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
             return;
         if (!HasQuorum)
         {
-            if (IsHopeless)
+            if (IsQuorumImpossible)
                 Yield();
             return;
         }
@@ -104,7 +104,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     }
 
     protected override ProposeRequest WithBase(ProposeRequest request) =>
-        request with { BaseValue = _phase == Phase.Proposing ? _mineBase : _known };
+        request with { BaseValue = _phase == Phase.Proposing ? _ownBase : _known };
 
     private void Prepare()
     {
@@ -124,7 +124,7 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     private void OnPrepared(RegisterState merged)
     {
-        if (_mine is not null)
+        if (_ownProposal is not null)
         {
             Resolve(merged);
         }
@@ -151,16 +151,16 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     private void OnOtherChosen()
     {
         _known = _other!.Result;
-        if (_mine is null)
+        if (_ownProposal is null)
             ProposeOwn(isGuarded: false);
-        else if (_known.Author == _mine.Result.Author)
+        else if (_known.Author == _ownProposal.Result.Author)
             Complete();
-        else if (_known.Version == _mine.Base)
+        else if (_known.Version == _ownProposal.Base)
             ProposeAgain();
         else
         {
             // Another proposal was chosen on our base, so ours never was and never will be.
-            _mine = null;
+            _ownProposal = null;
             ProposeOwn(isGuarded: false);
         }
     }
@@ -179,8 +179,8 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
         if (steps > 0)
         {
-            _mine = new Proposal(_ballot, _known.Version, value, isGuarded);
-            _mineBase = _known;
+            _ownProposal = new Proposal(_ballot, _known.Version, value, isGuarded);
+            _ownBase = _known;
             _tried.Clear();
             AskToAccept(_ballot, isGuarded ? null : _known);
         }
@@ -202,16 +202,16 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
 
     private void AskToAccept(Ballot? baseBallot, Versioned? baseValue)
     {
-        _tried.Add(_mine!.Mark);
+        _tried.Add(_ownProposal!.Mark);
         _phase = Phase.Proposing;
         _isProposing = true;
-        Ask(new ProposeRequest(Epoch, Proposer.Register, _mine, baseBallot, baseValue));
+        Ask(new ProposeRequest(Epoch, Proposer.Register, _ownProposal, baseBallot, baseValue));
     }
 
     private void OnOwnChosen()
     {
-        Proposer.Lead = new RegisterLead(_ballot, _mine!.Result);
-        Proposer.Announce(new CommitRequest(Epoch, Proposer.Register, _ballot, _mine.Result.Version));
+        Proposer.Lead = new RegisterLead(_ballot, _ownProposal!.Result);
+        Proposer.Announce(new CommitRequest(Epoch, Proposer.Register, _ballot, _ownProposal.Result.Version));
         Complete();
     }
 

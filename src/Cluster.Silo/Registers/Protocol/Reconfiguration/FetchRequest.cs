@@ -37,7 +37,7 @@ internal sealed record FetchResponse(
     [property: Id(1)] long Epoch,
     [property: Id(2)] IReadOnlyList<KeyValuePair<string, RegisterState>> Registers,
     [property: Id(3)] bool IsLast,
-    [property: Id(4)] Recall Recall = Recall.Untold,
+    [property: Id(4)] Recall Recall = Recall.Unknown,
     [property: Id(20)] byte[]? Packed = null,
     [property: Id(21)] int Next = 0,
     [property: Id(22)] Versioned? Floor = null);

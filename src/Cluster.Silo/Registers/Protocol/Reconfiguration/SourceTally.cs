@@ -7,18 +7,19 @@ namespace Cluster.Silo.Registers.Protocol;
 /// <param name="members">The sources.</param>
 internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
 {
-    private readonly Dictionary<string, Heard> _sources = members.ToDictionary(m => m.Name, _ => new Heard(), StringComparer.Ordinal);
+    private readonly Dictionary<string, SourceProgress> _sources =
+        members.ToDictionary(m => m.Name, _ => new SourceProgress(), StringComparer.Ordinal);
     private readonly int _quorum = ReplicaConfiguration.QuorumOf(members.Count);
     private bool _hasWaited;
 
     /// <summary>Whether the sources that sent their last page hold every acknowledged write.</summary>
     public bool IsEnough =>
-        Given(Recall.Whole) >= _quorum
-        || (_hasWaited && Given(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum)
-        || (!Silent.Any() && Given(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum);
+        CountCompleted(Recall.Whole) >= _quorum
+        || (_hasWaited && CountCompleted(Recall.Restarted) is > 0 and var given && given + NeverVoted >= _quorum)
+        || (!Silent.Any() && CountCompleted(Recall.Lost) > 0 && With(Recall.Lost).Count() < _quorum);
 
     /// <summary>The sources that have neither sent their last page nor reported that they have no data.</summary>
-    public IEnumerable<string> Silent => With(Recall.Untold);
+    public IEnumerable<string> Silent => With(Recall.Unknown);
 
     /// <summary>
     /// How many sources missed their configuration and show no sign of a loss. They are sealed and acknowledged none of its writes, so
@@ -56,9 +57,9 @@ internal sealed class SourceTally(IReadOnlyList<ReplicaMember> members)
             _sources[name].Refusal = Recall.Lost;
     }
 
-    private int Given(Recall atWorst) => _sources.Values.Count(source => source.IsDone && source.Pages <= atWorst);
+    private int CountCompleted(Recall atWorst) => _sources.Values.Count(source => source.IsDone && source.Pages <= atWorst);
 
-    private sealed class Heard
+    private sealed class SourceProgress
     {
         public Recall Pages { get; set; } = Recall.Whole;
 

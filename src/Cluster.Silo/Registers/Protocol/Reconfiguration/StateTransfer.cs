@@ -48,7 +48,7 @@ internal sealed class StateTransfer
     /// <summary>Adds a response. Returns false for a rejection or a duplicate.</summary>
     public bool TryAdd(string name, FetchRequest request, FetchResponse response)
     {
-        if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !Suits(response))
+        if (!_sources.TryGetValue(name, out var source) || source.Complete || request != RequestFor(source) || !IsAcceptable(response))
             return false;
         var floor = response.Floor?.Version ?? default;
         var weakFollow = response.IsLast && !source.HasGivenStrong
@@ -65,7 +65,7 @@ internal sealed class StateTransfer
     }
 
     /// <summary>All members of a sweep must get the same registers: none from a disk that may be older, or that is swept already.</summary>
-    private bool Suits(FetchResponse response) =>
+    private bool IsAcceptable(FetchResponse response) =>
         !IsSweep || (response.Answer == FetchAnswer.Page && response.Floor?.Version.Time < Configuration.Origin);
 
     /// <summary>

@@ -38,7 +38,7 @@ internal sealed class TableReader<T>(
     private DirectoryInfo? _folder;
     private StreamReader? _page;
     private long _pageEnd;
-    private long? _restingSince;
+    private long? _idleSince;
     private long _polledAt;
 
     public string Position => JsonSerializer.Serialize(_at);
@@ -97,7 +97,7 @@ internal sealed class TableReader<T>(
 
     private async Task<bool> TryOpenPageAsync(CancellationToken cancellationToken)
     {
-        if (_restingSince is { } since && time.GetElapsedTime(since) < Period)
+        if (_idleSince is { } since && time.GetElapsedTime(since) < Period)
         {
             return false;
         }
@@ -128,7 +128,7 @@ internal sealed class TableReader<T>(
             Waiting = e.Message;
         }
 
-        _restingSince = time.GetTimestamp();
+        _idleSince = time.GetTimestamp();
         return false;
     }
 

@@ -87,7 +87,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
     public ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
-        Look(refresh: false, cancellationToken);
+        UpdateTrackedFiles(refresh: false, cancellationToken);
         _given.Clear();
         (_stopped, Waiting) = (null, _unopened);
         var room = limit;
@@ -106,10 +106,10 @@ internal sealed class FilesReader<T> : IStreamReader<T>
                     return ValueTask.FromResult(true);
                 case FileState.Replaced:
                     file.Close();
-                    Look(refresh: true, cancellationToken);
+                    UpdateTrackedFiles(refresh: true, cancellationToken);
                     i = -1;
                     break;
-                case FileState.Ended when room == before && file.Waiting is null && file.Rests():
+                case FileState.Ended when room == before && file.Waiting is null && file.IsQuiescent():
                     file.Settle(_found?[_part].FirstOrDefault(found => found.Key == file.Progress.Key));
                     _found = null;
                     break;
@@ -131,7 +131,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     /// <summary>Updates the tracked files from the current listing.</summary>
     /// <param name="refresh">Whether to bypass the cached listing, because a file is known to have changed.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
-    public void Look(bool refresh, CancellationToken cancellationToken)
+    public void UpdateTrackedFiles(bool refresh, CancellationToken cancellationToken)
     {
         var all = _files.Find(refresh, cancellationToken);
         if (ReferenceEquals(all, _found) && !refresh)
@@ -244,7 +244,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
         // The folder is searched twice, since a file that is renamed meanwhile may show under neither name.
         IEnumerable<string> Heirs() => own.Select(heir => heir.Path).Where(progress.MayHaveBecome).OrderBy(RotatedLogs.IsCompressed)
-            .Concat(Enumerable.Repeat(progress, progress.HasLeft ? 0 : 2).SelectMany(_files.HeirsOf));
+            .Concat(Enumerable.Repeat(progress, progress.HasLeft ? 0 : 2).SelectMany(_files.SuccessorsOf));
 
         bool Continues(string heir) =>
             FileKey.Of(heir) is { } key && (key == progress.Key || !IsTracked(key)) && file.Follow(heir) == FileState.Continues;

@@ -17,7 +17,7 @@ namespace Cluster.Silo.Streams.Inputs.Files;
 internal sealed record FoundFile(string Path, FileKey Key, long Length, DateTime Modified, string? Part)
 {
     /// <summary>Whether the file has been unmodified long enough to count as complete.</summary>
-    public bool Rests { get; init; }
+    public bool IsQuiescent { get; init; }
 
     /// <summary>Whether the source's path does not match it: it is a generation of a log that the path matches.</summary>
     public bool IsUnnamed { get; init; }
@@ -46,14 +46,14 @@ internal sealed class FoundFiles(
     private const int SampleBytes = 1024;
     private const int MaxOfRecord = 4 * 1024;
     private const int Attempts = 3;
-    private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ListingLifetime = TimeSpan.FromSeconds(1);
     private readonly Lock _lock = new();
     private readonly HashSet<string> _warned = [];
     private readonly RotatedLogs _rotated = new();
     private readonly ConcurrentDictionary<FileKey, (long At, long Since)> _openQuotes = [];
     private List<FoundFile> _found = [];
     private ILookup<string?, FoundFile> _parts = Array.Empty<FoundFile>().ToLookup(file => file.Part);
-    private long? _lookedAt;
+    private long? _scannedAt;
 
     /// <summary>The encoding of files without a byte-order mark, or null to detect it.</summary>
     public Encoding? Encoding { get; } = encoding is null
@@ -90,13 +90,13 @@ internal sealed class FoundFiles(
     {
         lock (_lock)
         {
-            if (refresh || _lookedAt is not { } at || time.GetElapsedTime(at) >= FreshFor)
+            if (refresh || _scannedAt is not { } at || time.GetElapsedTime(at) >= ListingLifetime)
             {
-                var found = Look(cancellationToken);
+                var found = Scan(cancellationToken);
                 if (_found.Where(known => known.Part is not null).Select(known => known.Key).Except(found.Select(file => file.Key)).Any())
                 {
                     // A file that is renamed while its folder is read may show under neither name.
-                    found = Look(cancellationToken);
+                    found = Scan(cancellationToken);
                 }
 
                 if (!found.SequenceEqual(_found))
@@ -104,7 +104,7 @@ internal sealed class FoundFiles(
                     (_found, _parts) = (found, found.ToLookup(file => file.Waiting is null ? file.Part : WaitingPart));
                 }
 
-                _lookedAt = time.GetTimestamp();
+                _scannedAt = time.GetTimestamp();
             }
 
             return _parts;
@@ -112,7 +112,7 @@ internal sealed class FoundFiles(
     }
 
     /// <summary>Lists the files near a file's last path that may now have its content. Uses the folder's current entries.</summary>
-    public IEnumerable<string> HeirsOf(FileProgress file)
+    public IEnumerable<string> SuccessorsOf(FileProgress file)
     {
         var (folder, name) = (Path.GetDirectoryName(file.Path)!, Path.GetFileName(file.Path));
         var listed = _found.Select(found => found.Path).ToHashSet();
@@ -149,7 +149,7 @@ internal sealed class FoundFiles(
             open = _openQuotes[file] = (at, time.GetTimestamp());
         }
 
-        return time.GetElapsedTime(open.Since) >= TextFile.RestsAfter;
+        return time.GetElapsedTime(open.Since) >= TextFile.QuiescentAfter;
     }
 
     /// <summary>Logs each distinct warning once.</summary>
@@ -164,7 +164,7 @@ internal sealed class FoundFiles(
         }
     }
 
-    private List<FoundFile> Look(CancellationToken cancellationToken)
+    private List<FoundFile> Scan(CancellationToken cancellationToken)
     {
         var before = _found.ToDictionary(file => file.Path);
         var found = new List<FoundFile>();
@@ -186,7 +186,7 @@ internal sealed class FoundFiles(
             var isKnown = known?.Part is not null && known.Key == key && known.Length == listed.Length && known.Modified == modified;
             var file = new FoundFile(listed.Path, key, listed.Length, modified, isKnown ? known!.Part : null)
             {
-                Rests = TextFile.Rests(modified, time),
+                IsQuiescent = TextFile.IsQuiescent(modified, time),
                 IsUnnamed = isUnnamed,
                 IsRotated = isUnnamed || (RotatedLogs.LogOf(Path.GetFileName(listed.Path)) is { } log && names.Contains(log)),
             };
@@ -297,7 +297,7 @@ internal sealed class FoundFiles(
             }
 
             var isWhole = end > 0 || isFull || head.Length >= MaxOfRecord || text.Format.IsCompressed
-                || (!head.IsEmpty && text.Rests(time));
+                || (!head.IsEmpty && text.IsQuiescent(time));
             var record = (end > 0 ? head[..end] : head).TrimEnd("\0\r\n"u8);
             waiting = isWhole || head.IsEmpty ? null : Unfinished(text.Path, number + 1);
             return isWhole ? Convert.ToHexStringLower(XxHash128.Hash(record[..Math.Min(record.Length, MaxOfRecord)])) : null;
@@ -315,12 +315,12 @@ internal sealed class FoundFiles(
         {
             // A file that is still being written may become readable, unless it is not text. A deleted file is ignored.
             var exists = File.Exists(file.Path);
-            if (file.Rests && exists)
+            if (file.IsQuiescent && exists)
             {
                 Warn($"{e.Message} It is left out.");
             }
 
-            var mayBeRead = exists && !file.Rests && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
+            var mayBeRead = exists && !file.IsQuiescent && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
             return file with { Waiting = mayBeRead ? e.Message : null };
         }
     }

@@ -24,10 +24,10 @@ internal abstract class LineFormat<T>
     public abstract RecordReader CreateReader(Receiver<T> next, int maxLineBytes);
 
     /// <summary>Whether a line is a header rather than a record, so that many files may begin with it.</summary>
-    public virtual bool IsTitle(ReadOnlySpan<byte> line, int number) => false;
+    public virtual bool IsHeader(ReadOnlySpan<byte> line, int number) => false;
 
     /// <summary>Whether the file has header lines before its records.</summary>
-    public virtual bool BeginsWithTitle(ReadOnlySpan<byte> lines) => false;
+    public virtual bool BeginsWithHeader(ReadOnlySpan<byte> lines) => false;
 
     /// <summary>The length of the first record in complete lines, or 0 if it continues after them.</summary>
     public virtual int EndOfRecord(ReadOnlySpan<byte> lines) => EndOfLine(lines);
@@ -53,7 +53,7 @@ internal sealed class JsonLines<T> : LineFormat<T>
 {
     public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) => new JsonReader<T>(next, maxLineBytes, isGrowing: true);
 
-    public override bool IsTitle(ReadOnlySpan<byte> line, int number) => line.Trim(" \t\r\n"u8) is [] or [(byte)'['];
+    public override bool IsHeader(ReadOnlySpan<byte> line, int number) => line.Trim(" \t\r\n"u8) is [] or [(byte)'['];
 }
 
 /// <summary>CSV, whose values may have line breaks.</summary>
@@ -71,9 +71,9 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
     public override RecordReader CreateReader(Receiver<T> next, int maxLineBytes) =>
         new CsvReader<T>(next, options, maxLineBytes, isGrowing: true, shape);
 
-    public override bool IsTitle(ReadOnlySpan<byte> line, int number) => options.HasTitles && number == 0;
+    public override bool IsHeader(ReadOnlySpan<byte> line, int number) => options.HasTitles && number == 0;
 
-    public override bool BeginsWithTitle(ReadOnlySpan<byte> lines) => options.HasTitles || lines.StartsWith("sep="u8);
+    public override bool BeginsWithHeader(ReadOnlySpan<byte> lines) => options.HasTitles || lines.StartsWith("sep="u8);
 
     /// <summary>A row takes several lines only within a value that is quoted from its beginning to its end.</summary>
     public override int EndOfRecord(ReadOnlySpan<byte> lines)

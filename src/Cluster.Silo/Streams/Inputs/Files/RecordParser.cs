@@ -25,7 +25,7 @@ internal sealed partial class RecordParser<T>
     private bool _isBegun;
 
     /// <summary>Whether a bad record was met just now, so that reading a whole chunk at once is likely to fail.</summary>
-    private bool _isWary;
+    private bool _sawBadRecord;
 
     public RecordParser(LineFormat<T> format, string path, Func<int, byte[]> readHead, Action<string> warn, int maxLineBytes)
     {
@@ -73,7 +73,7 @@ internal sealed partial class RecordParser<T>
     /// <exception cref="InputException">The header does not fit, so no record can be read.</exception>
     public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, List<T> records, bool isFinal)
     {
-        if (!_isWary && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records) is null)
+        if (!_sawBadRecord && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records) is null)
         {
             return (whole, null);
         }
@@ -94,9 +94,9 @@ internal sealed partial class RecordParser<T>
             {
                 good = end;
             }
-            else if (good > 0 || _head.WrittenCount > 0 || !_format.BeginsWithTitle(lines))
+            else if (good > 0 || _head.WrittenCount > 0 || !_format.BeginsWithHeader(lines))
             {
-                _isWary = true;
+                _sawBadRecord = true;
                 return good > 0 ? (good, null) : (end, error);
             }
             else
@@ -106,7 +106,7 @@ internal sealed partial class RecordParser<T>
             }
         }
 
-        _isWary = false;
+        _sawBadRecord = false;
         return error is null ? (good, null) : throw new InputException(error);
     }
 

@@ -18,7 +18,7 @@ internal sealed partial class TextFile : IDisposable
     /// A file that is unmodified for this long counts as complete. A last line without a line feed is then read, and damage is treated as
     /// permanent.
     /// </summary>
-    public static readonly TimeSpan RestsAfter = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan QuiescentAfter = TimeSpan.FromMinutes(1);
 
     private const int ChunkBytes = 64 * 1024;
     private readonly SafeFileHandle _file;
@@ -210,10 +210,11 @@ internal sealed partial class TextFile : IDisposable
         }
     }
 
-    /// <summary>Whether the file has been unmodified for <see cref="RestsAfter"/>. A file server's clock may be ahead.</summary>
-    public bool Rests(TimeProvider time) => Rests(File.GetLastWriteTimeUtc(_file), time);
+    /// <summary>Whether the file has been unmodified for <see cref="QuiescentAfter"/>. A file server's clock may be ahead.</summary>
+    public bool IsQuiescent(TimeProvider time) => IsQuiescent(File.GetLastWriteTimeUtc(_file), time);
 
-    public static bool Rests(DateTime modified, TimeProvider time) => (time.GetUtcNow().UtcDateTime - modified).Duration() >= RestsAfter;
+    public static bool IsQuiescent(DateTime modified, TimeProvider time) =>
+        (time.GetUtcNow().UtcDateTime - modified).Duration() >= QuiescentAfter;
 
     public void Dispose()
     {

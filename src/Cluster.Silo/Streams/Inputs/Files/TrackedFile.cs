@@ -41,7 +41,7 @@ internal sealed class TrackedFile<T>(
     private (byte[] At, byte[] Seen) _before = ([], []);
 
     /// <summary>The position after the buffered records or the bad record, and the bytes just before it.</summary>
-    private (FileProgress Progress, byte[] Before) _behind = (progress, []);
+    private (FileProgress Progress, byte[] Before) _afterBuffer = (progress, []);
 
     public FileProgress Progress { get; private set; } = progress;
 
@@ -88,7 +88,7 @@ internal sealed class TrackedFile<T>(
         catch (InputException e)
         {
             // A compressed file may be complete soon. A deleted file is ignored.
-            var isDamaged = file?.Rests(time) == true;
+            var isDamaged = file?.IsQuiescent(time) == true;
             Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
             if (isDamaged)
             {
@@ -108,7 +108,7 @@ internal sealed class TrackedFile<T>(
     {
         if (path != Progress.Path)
         {
-            (Progress, _behind.Progress) = (Progress with { Path = path }, _behind.Progress with { Path = path });
+            (Progress, _afterBuffer.Progress) = (Progress with { Path = path }, _afterBuffer.Progress with { Path = path });
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class TrackedFile<T>(
     }
 
     /// <summary>Whether the file has been unmodified long enough to count as complete.</summary>
-    public bool Rests() => _file?.Rests(time) == true;
+    public bool IsQuiescent() => _file?.IsQuiescent(time) == true;
 
     /// <summary>Reads records until none are available or the limit is reached.</summary>
     /// <param name="records">Receives the records.</param>
@@ -174,7 +174,7 @@ internal sealed class TrackedFile<T>(
     }
 
     /// <summary>Moves past the records that were read last, or past the bad one.</summary>
-    public void Pass() => (Progress, _before) = (_behind.Progress, (_behind.Before, _behind.Before));
+    public void Pass() => (Progress, _before) = (_afterBuffer.Progress, (_afterBuffer.Before, _afterBuffer.Before));
 
     public void Dispose() => Close();
 
@@ -280,8 +280,8 @@ internal sealed class TrackedFile<T>(
         var (kept, count) = (format.IsRecordPerLine ? null : decoded[..length].ToArray(), _records.Count);
         _places = new RecordPlaces(Progress.Path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
         _next = Math.Min(Progress.Taken, count);
-        _before.Seen = _behind.Before;
-        var behind = _behind.Progress = _behind.Progress with { Taken = Progress.Taken - _next };
+        _before.Seen = _afterBuffer.Before;
+        var behind = _afterBuffer.Progress = _afterBuffer.Progress with { Taken = Progress.Taken - _next };
         Progress = Progress with { Seen = behind.Seen, Start = behind.Start, End = behind.End, HasRest = true };
         return FileState.Continues;
     }
@@ -321,13 +321,13 @@ internal sealed class TrackedFile<T>(
     /// <param name="lineFeed">The bytes of a line feed.</param>
     private void Plan(long end, ReadOnlySpan<byte> first, ReadOnlySpan<byte> last, int lines, ReadOnlySpan<byte> lineFeed)
     {
-        _behind.Before = last[^Math.Min(last.Length, SampleBytes)..].ToArray();
-        _behind.Progress = Progress with
+        _afterBuffer.Before = last[^Math.Min(last.Length, SampleBytes)..].ToArray();
+        _afterBuffer.Progress = Progress with
         {
             At = end,
             Seen = end,
             Start = Progress.At < SampleBytes ? Hash(first[..Math.Min(first.Length, SampleBytes)]) : Progress.Start,
-            End = Hash(_behind.Before),
+            End = Hash(_afterBuffer.Before),
             IsCut = !last.EndsWith(lineFeed),
             Lines = Progress.Lines + lines,
             HasRest = true,
@@ -341,7 +341,7 @@ internal sealed class TrackedFile<T>(
         return parser;
     }
 
-    private bool IsComplete(TextFile file) => file.Format.IsCompressed || file.Rests(time);
+    private bool IsComplete(TextFile file) => file.Format.IsCompressed || file.IsQuiescent(time);
 
     /// <summary>The number of bytes before the next record: a byte-order mark, or the late line feed of a line already read.</summary>
     private int Skipped(TextFile file, ReadOnlySpan<byte> text) =>

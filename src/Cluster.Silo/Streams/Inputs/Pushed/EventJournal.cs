@@ -32,7 +32,7 @@ internal sealed class EventJournal : IAsyncDisposable
         }
 
         _durable = last;
-        _log.Hurry(last);
+        _log.RequestFlush(last);
         return last;
     }
 

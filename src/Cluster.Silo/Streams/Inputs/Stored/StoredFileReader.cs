@@ -148,22 +148,22 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
     }
 
     /// <summary>Reads the records within a number of lines and bytes. Returns false if the first record is longer.</summary>
-    private bool TryRead(StoredText text, ICollection<T> events, long mostLines, int mostBytes)
+    private bool TryRead(StoredText text, ICollection<T> events, long maxLines, int maxBytes)
     {
-        var ahead = text.Peek(mostBytes);
+        var ahead = text.Peek(maxBytes);
         if (ahead.IsEmpty)
         {
             MoveTo(text.Position with { IsDone = true });
             return true;
         }
 
-        var (line, isEnd, isLimit) = (text.Position.Lines + 1, ahead.Length < mostBytes, mostBytes == source.MaxLineBytes);
-        var lines = ahead[..EndOfLines(ahead, isLimit ? long.MaxValue : mostLines, isEnd)];
+        var (line, isEnd, isLimit) = (text.Position.Lines + 1, ahead.Length < maxBytes, maxBytes == source.MaxLineBytes);
+        var lines = ahead[..EndOfLines(ahead, isLimit ? long.MaxValue : maxLines, isEnd)];
         if (lines.IsEmpty && isLimit)
         {
             var shown = ahead[..Math.Min(ahead.Length, ShownBytes)].ToArray();
             text.SkipLine();
-            Refuse(shown, line, RecordParser<T>.TooLong(path, mostBytes), text.Position);
+            Refuse(shown, line, RecordParser<T>.TooLong(path, maxBytes), text.Position);
             return true;
         }
 

@@ -15,7 +15,7 @@ internal sealed class StoredFileSource<T>(
     : IStreamSource<T>
 {
     /// <summary>How long a replaced file may go unnoticed. Stores charge for each listing.</summary>
-    private static readonly TimeSpan FreshFor = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListingLifetime = TimeSpan.FromSeconds(5);
 
     private readonly (FileStore Store, string Key) _place = stores.Resolve(path);
     private readonly ConcurrentDictionary<string, bool> _warned = [];
@@ -44,7 +44,7 @@ internal sealed class StoredFileSource<T>(
     /// <summary>The version that a file had in a recent listing, or null. All parts share that listing, and its failure.</summary>
     public async ValueTask<string?> RecentVersionAsync(string part, CancellationToken cancellationToken)
     {
-        if (_versions is null || time.GetElapsedTime(_listedAt) >= FreshFor)
+        if (_versions is null || time.GetElapsedTime(_listedAt) >= ListingLifetime)
         {
             _versions = ListAsync(cancellationToken);
         }

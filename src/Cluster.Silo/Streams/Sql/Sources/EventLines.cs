@@ -14,7 +14,7 @@ internal sealed class JsonEventLines(RecordCheck check) : LineFormat<SqlEvent>
 {
     public override RecordReader CreateReader(Receiver<SqlEvent> next, int maxLineBytes) => new Reader(check, next);
 
-    public override bool IsTitle(ReadOnlySpan<byte> line, int number) => line.Trim(" \t\r\n"u8) is [] or [(byte)'['];
+    public override bool IsHeader(ReadOnlySpan<byte> line, int number) => line.Trim(" \t\r\n"u8) is [] or [(byte)'['];
 
     private sealed class Reader(RecordCheck check, Receiver<SqlEvent> next) : RecordReader
     {

@@ -35,8 +35,8 @@ internal sealed partial class FieldType
     /// <summary>A double holds every number with this many digits.</summary>
     private const int DoubleDigits = 15;
     private const int FloatDigits = 6;
-    private const int LongestNumber = 400;
-    private const int LongestShown = 60;
+    private const int MaxNumberLength = 400;
+    private const int MaxShownLength = 60;
 
     private static readonly string[] Integers = ["TINYINT", "SMALLINT", "INTEGER", "BIGINT", "HUGEINT"];
     private static readonly string[] Times = ["H:mm:ss.FFFFFFF", "H:mm"];
@@ -124,7 +124,7 @@ internal sealed partial class FieldType
     };
 
     public string Misfit(string value) =>
-        $"The column {Path} is {Text}, and cannot hold {(value.Length > LongestShown ? "the value" : value)}. "
+        $"The column {Path} is {Text}, and cannot hold {(value.Length > MaxShownLength ? "the value" : value)}. "
         + "To read such values, create the stream with other types in columns = {...}.";
 
     public string Unknown(string field) =>
@@ -153,7 +153,7 @@ internal sealed partial class FieldType
     /// <summary>The number times ten to the power of the scale, if that is an integer.</summary>
     private static BigInteger? Unscaled(string text, int scale)
     {
-        if (text.Length > LongestNumber || Number().Match(text) is not { Success: true, Groups: var parts })
+        if (text.Length > MaxNumberLength || Number().Match(text) is not { Success: true, Groups: var parts })
         {
             return null;
         }

@@ -163,15 +163,15 @@ internal static class PlainJson
         return Take(json, at, ']');
     }
 
-    private static int Number(ReadOnlySpan<byte> json, int at, int mostDigits, int mostPlaces)
+    private static int Number(ReadOnlySpan<byte> json, int at, int maxDigits, int maxPlaces)
     {
         at += Peek(json, at) == '-' ? 1 : 0;
-        at = Digits(json, at, Peek(json, at) == '0' ? Math.Min(1, mostDigits) : mostDigits);
-        return Peek(json, at) == '.' ? Digits(json, at + 1, mostPlaces) : at;
+        at = Digits(json, at, Peek(json, at) == '0' ? Math.Min(1, maxDigits) : maxDigits);
+        return Peek(json, at) == '.' ? Digits(json, at + 1, maxPlaces) : at;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static int Digits(ReadOnlySpan<byte> json, int start, int most)
+    private static int Digits(ReadOnlySpan<byte> json, int start, int max)
     {
         var at = start;
         while ((uint)at < (uint)json.Length && (uint)(json[at] - '0') < 10)
@@ -179,7 +179,7 @@ internal static class PlainJson
             at++;
         }
 
-        return at > start && at - start <= most ? at : No;
+        return at > start && at - start <= max ? at : No;
     }
 
     private static int Quoted(ReadOnlySpan<byte> json, int at)

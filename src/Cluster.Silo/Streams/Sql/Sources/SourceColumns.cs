@@ -24,7 +24,7 @@ internal sealed class SourceColumns(
     private const string Remedy = "Give the columns, as in columns = {page: 'VARCHAR', ms: 'BIGINT'}.";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestSampling = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SamplingTimeout = TimeSpan.FromSeconds(15);
 
     public async Task<SqlSource> FixAsync(
         SqlSource source, SqlQuestion query, Func<Task<SqlField[]>> findTargets, StatementAttempt attempt, CancellationToken stop)
@@ -193,6 +193,6 @@ internal sealed class SourceColumns(
 
         return (sample.ToArray(), keys, folders);
 
-        bool HasRoom() => sample.Length < SampleBytes && time.GetElapsedTime(start) < LongestSampling;
+        bool HasRoom() => sample.Length < SampleBytes && time.GetElapsedTime(start) < SamplingTimeout;
     }
 }

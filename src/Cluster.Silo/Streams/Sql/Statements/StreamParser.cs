@@ -33,7 +33,7 @@ internal sealed record SkipEvent(string Name) : StreamOrder(Name);
 /// <summary>Parses CREATE, ALTER and DROP STREAM, except for the query.</summary>
 internal static class StreamParser
 {
-    private const int LongestName = 64;
+    private const int MaxNameLength = 64;
     private const int MaxUnits = 100_000;
 
     /// <exception cref="SqlFailedException">The statement is malformed.</exception>
@@ -83,9 +83,9 @@ internal static class StreamParser
     private static CreateStream Create(StatementReader reader, SqlQuestion question)
     {
         var (mayExist, name) = (reader.Take("IF", "NOT", "EXISTS"), reader.TableName());
-        if (name.Length is 0 or > LongestName || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_'))
+        if (name.Length is 0 or > MaxNameLength || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_'))
         {
-            throw new SqlFailedException($"'{name}' cannot name a stream. Use 1 to {LongestName} ASCII letters, digits and _.");
+            throw new SqlFailedException($"'{name}' cannot name a stream. Use 1 to {MaxNameLength} ASCII letters, digits and _.");
         }
 
         var sink = reader.Take("INTO") ? WithKeysAndChanges(reader, Sink(reader, question.Folder)) : null;

@@ -42,8 +42,8 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         {
         }
 
-        var told = $"{failure.GetType()}: {failure.Message}";
-        return _serializer.SerializeToArray<Exception>(new InvalidOperationException(told[..Math.Min(told.Length, 1000)]));
+        var message = $"{failure.GetType()}: {failure.Message}";
+        return _serializer.SerializeToArray<Exception>(new InvalidOperationException(message[..Math.Min(message.Length, 1000)]));
     }
 
     /// <summary>Encodes the error message for a transaction that cannot run.</summary>

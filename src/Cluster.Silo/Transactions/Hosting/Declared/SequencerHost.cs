@@ -87,11 +87,11 @@ internal sealed class SequencerHost : IDisposable
     public void Recall(long startedAt) => Do(() => _sequencer.Recall(startedAt, _services.Now));
 
     /// <summary>Receives responses from participants.</summary>
-    public void Hear(IReadOnlyList<ParticipantAnswer> answers) => Do(() =>
+    public void Receive(IReadOnlyList<ParticipantAnswer> answers) => Do(() =>
     {
         var replies = new List<ParticipantReply>(answers.Count);
         foreach (var answer in answers)
-            Hear(answer, replies);
+            Receive(answer, replies);
         _sequencer.Receive(replies, _services.Now);
     });
 
@@ -107,7 +107,7 @@ internal sealed class SequencerHost : IDisposable
         }
     }
 
-    private void Hear(ParticipantAnswer answer, List<ParticipantReply> replies)
+    private void Receive(ParticipantAnswer answer, List<ParticipantReply> replies)
     {
         if (answer.Route is { } route)
             _routes[answer.Participant] = route;

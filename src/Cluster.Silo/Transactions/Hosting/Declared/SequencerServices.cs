@@ -51,7 +51,7 @@ internal sealed class SequencerServices
 
     public void Add(SequencerHost sequencer)
     {
-        _runner.Value.Messenger.DispatchToSequencers = Hear;
+        _runner.Value.Messenger.DispatchToSequencers = Receive;
         lock (_gate)
             _sequencers = [.. _sequencers, sequencer];
     }
@@ -75,21 +75,21 @@ internal sealed class SequencerServices
     /// The responses that are not addressed to a sequencer. These include responses to a local participant's inquiries about a sequencer's
     /// transaction.
     /// </returns>
-    private IReadOnlyList<ParticipantAnswer> Hear(IReadOnlyList<ParticipantAnswer> answers)
+    private IReadOnlyList<ParticipantAnswer> Receive(IReadOnlyList<ParticipantAnswer> answers)
     {
         var left = answers;
         foreach (var sequencer in _sequencers)
         {
             if (left.Count == 0)
                 break;
-            var heard = left.Where(answer => IsTo(sequencer, answer)).ToList();
-            if (heard.Count == 0)
+            var received = left.Where(answer => IsTo(sequencer, answer)).ToList();
+            if (received.Count == 0)
                 continue;
-            if (heard.Count < left.Count)
+            if (received.Count < left.Count)
                 left = [.. left.Where(answer => !IsTo(sequencer, answer))];
             else
                 left = [];
-            sequencer.Hear(heard);
+            sequencer.Receive(received);
         }
 
         return left;

@@ -50,7 +50,7 @@ internal sealed class DeclaredBatch(
         {
             sessions[session] = sessions[session].Acknowledge(acknowledged.GetValueOrDefault(session) ?? DeclaredAcknowledgement.None) with
             {
-                HeardAt = now,
+                LastActiveAt = now,
             };
             kept.Add(session, sessions[session].Results.ToBuilder());
         }
@@ -78,7 +78,7 @@ internal sealed class DeclaredBatch(
                 sizes.Add(request.Session, 0);
             }
 
-            if (_rules.KnowsLateCopies && !sessions[request.Session].Acknowledged.IsOpen(request.Number))
+            if (_rules.IgnoresLateDuplicates && !sessions[request.Session].Acknowledged.IsOpen(request.Number))
                 continue;
             if (!_rules.RemembersResults || !results.TryGetValue(request.Number, out var result))
             {
@@ -96,7 +96,7 @@ internal sealed class DeclaredBatch(
         foreach (var (session, results) in kept)
             sessions[session] = sessions[session] with { Results = results.ToImmutable() };
         sessions.RemoveRange(
-            sessions.Where(session => now - session.Value.HeardAt > settings.RememberFor).Select(session => session.Key).ToArray());
+            sessions.Where(session => now - session.Value.LastActiveAt > settings.RememberFor).Select(session => session.Key).ToArray());
         writes[Home] = new DeclaredResults(last, sessions.ToImmutable()).Encode();
         return (writes, answers);
     }

@@ -10,7 +10,7 @@ internal abstract class DeclaredRules
     public virtual bool RemembersResults => true;
 
     /// <summary>Whether a late duplicate of an acknowledged request is recognized by its number and ignored.</summary>
-    public virtual bool KnowsLateCopies => true;
+    public virtual bool IgnoresLateDuplicates => true;
 
     /// <summary>Whether requests from an unknown session are rejected.</summary>
     public virtual bool RefusesUnknownSessions => true;

@@ -6,9 +6,9 @@ namespace Cluster.Silo.Transactions.Protocol;
 /// <summary>The stored state of one caller.</summary>
 /// <param name="Acknowledged">The acknowledged requests. Late duplicates of these are recognized by number alone.</param>
 /// <param name="Results">The results that the caller has not acknowledged.</param>
-/// <param name="HeardAt">When a batch last included a request from the caller, by the sequencer's clock.</param>
+/// <param name="LastActiveAt">When a batch last included a request from the caller, by the sequencer's clock.</param>
 internal sealed record DeclaredSession(
-    DeclaredAcknowledgement Acknowledged, ImmutableSortedDictionary<long, DeclaredResult> Results, TimeSpan HeardAt)
+    DeclaredAcknowledgement Acknowledged, ImmutableSortedDictionary<long, DeclaredResult> Results, TimeSpan LastActiveAt)
 {
     public static DeclaredSession Open(TimeSpan now) =>
         new(DeclaredAcknowledgement.None, ImmutableSortedDictionary<long, DeclaredResult>.Empty, now);
@@ -29,7 +29,7 @@ internal sealed record DeclaredSession(
 
     public static DeclaredSession Read(BinaryReader reader, long id)
     {
-        var heardAt = new TimeSpan(reader.ReadInt64());
+        var lastActiveAt = new TimeSpan(reader.ReadInt64());
         var through = reader.Read7BitEncodedInt64();
         var open = ImmutableSortedSet.CreateBuilder<long>();
         for (var count = reader.Read7BitEncodedInt(); count > 0; count--)
@@ -42,12 +42,12 @@ internal sealed record DeclaredSession(
             results.Add(number, new DeclaredResult(id, number, kind, length < 0 ? null : reader.ReadBytes(length)));
         }
 
-        return new DeclaredSession(new DeclaredAcknowledgement(through, open.ToImmutable()), results.ToImmutable(), heardAt);
+        return new DeclaredSession(new DeclaredAcknowledgement(through, open.ToImmutable()), results.ToImmutable(), lastActiveAt);
     }
 
     public void Write(BinaryWriter writer)
     {
-        writer.Write(HeardAt.Ticks);
+        writer.Write(LastActiveAt.Ticks);
         writer.Write7BitEncodedInt64(Acknowledged.Through);
         writer.Write7BitEncodedInt(Acknowledged.Open.Count);
         foreach (var open in Acknowledged.Open)

@@ -8,7 +8,7 @@ namespace Cluster.Data.Pipelines;
 /// <summary>A buffer for encoding keys and rows. Not thread-safe.</summary>
 internal sealed class RowWriter
 {
-    private const int LongestVarint = 5;
+    private const int MaxVarintBytes = 5;
     private const int ShortText = 16;
     private byte[] _buffer = new byte[256];
 
@@ -61,7 +61,7 @@ internal sealed class RowWriter
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteCount(int value)
     {
-        Reserve(LongestVarint);
+        Reserve(MaxVarintBytes);
         var rest = (uint)value;
         while (rest >= 0x80)
         {

@@ -43,7 +43,7 @@ internal sealed record BarrierNews(
 internal enum BarrierStanding : byte
 {
     /// <summary>The barrier is intact, and the participant is a member.</summary>
-    Whole,
+    Intact,
 
     /// <summary>A participant was lost, or this one is no longer a member.</summary>
     Broken,

@@ -24,7 +24,7 @@ internal sealed class Claim(long id, LockTerms terms, IClaimListener listener)
     public bool NoWait { get; init; }
 
     /// <summary>Whether the shard should notify the holder when the lock has a waiter.</summary>
-    public bool TellWanted { get; init; }
+    public bool NotifyOnContention { get; init; }
 
     public int TokensWanted { get; init; } = 1;
 

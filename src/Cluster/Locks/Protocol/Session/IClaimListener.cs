@@ -16,7 +16,7 @@ internal interface IClaimListener
     void Lost(Claim claim, LockReason reason, string? detail);
 
     /// <summary>The lock that the claim holds has a waiter.</summary>
-    void Wanted(Claim claim);
+    void Contended(Claim claim);
 
     /// <summary>The claim received <paramref name="count"/> more tokens, starting at <paramref name="first"/>.</summary>
     void MoreTokens(Claim claim, long first, int count);

@@ -33,7 +33,7 @@ internal sealed partial class LockLink
                 StartOver(now);
                 break;
             case LockReplyKind.Stream when State == LinkState.Open && reply.Link == _link:
-                Hear(reply, now);
+                HandleStream(reply, now);
                 break;
             default:
                 break; // from an earlier link, or a duplicate
@@ -73,7 +73,7 @@ internal sealed partial class LockLink
             }
         }
 
-        Say(new LockOp { Kind = LockOpKind.CheckedIn }, now, urgent: true);
+        Enqueue(new LockOp { Kind = LockOpKind.CheckedIn }, now, urgent: true);
         _checkIn = _ops.Last;
         foreach (var claim in _claims.Values.Where(c => c.PendingTokens > 0).OrderBy(c => c.Id))
             AskForTokens(claim, claim.PendingTokens, now);
@@ -106,16 +106,16 @@ internal sealed partial class LockLink
         }
 
         if (_claims.Count == 0)
-            Shut();
+            MarkClosed();
         else
             Greet();
         _lastUsed = now;
     }
 
-    private void Hear(LockReply reply, TimeSpan now)
+    private void HandleStream(LockReply reply, TimeSpan now)
     {
         _ops.Acknowledge(reply.OpsThrough);
-        if (reply.HeardBeat >= _lastSent)
+        if (reply.AcknowledgedHeartbeat >= _lastSent)
             _unanswered = false;
         if (_closing != 0 && reply.OpsThrough >= _closing)
         {
@@ -142,7 +142,7 @@ internal sealed partial class LockLink
         // A heartbeat from before the check-in was applied does not renew the reclaimed locks.
         if (reply.OpsThrough >= _checkIn)
         {
-            var until = _times.HeldUntil(reply.HeardBeat, now, _lease);
+            var until = _times.HeldUntil(reply.AcknowledgedHeartbeat, now, _lease);
             if (until > HeldUntil)
                 HeldUntil = until;
             Confirm(now);
@@ -155,11 +155,11 @@ internal sealed partial class LockLink
     /// </summary>
     private void RefuseNoWaitUpgrades(long opsThrough, TimeSpan now)
     {
-        if (_upgradingAtOnce.Count == 0)
+        if (_noWaitUpgrades.Count == 0)
             return;
-        foreach (var claim in _upgradingAtOnce.FindAll(c => c.State != ClaimState.Held || !c.Upgrading || c.UpgradeOp <= opsThrough))
+        foreach (var claim in _noWaitUpgrades.FindAll(c => c.State != ClaimState.Held || !c.Upgrading || c.UpgradeOp <= opsThrough))
         {
-            _upgradingAtOnce.Remove(claim);
+            _noWaitUpgrades.Remove(claim);
             if (claim.State != ClaimState.Held || !claim.Upgrading)
                 continue;
             CancelUpgrade(claim, now);
@@ -213,7 +213,7 @@ internal sealed partial class LockLink
                     claim.Listener.Refused(claim, news.Reason, news.Detail);
                 break;
             case LockEventKind.Wanted:
-                claim.Listener.Wanted(claim);
+                claim.Listener.Contended(claim);
                 break;
             case LockEventKind.Tokens:
                 claim.PendingTokens = 0;

@@ -90,7 +90,7 @@ internal sealed partial class LockLink
             _resendAt = Earlier(_resendAt, now + after);
     }
 
-    private void Say(LockOp op, TimeSpan now, bool urgent)
+    private void Enqueue(LockOp op, TimeSpan now, bool urgent)
     {
         _ops.Add(op);
         _lastUsed = now;

@@ -16,7 +16,7 @@ internal sealed partial class LockLink
     private readonly LockLinkSettings _settings;
     private readonly Dictionary<long, Claim> _claims = [];
     private readonly List<Claim> _granted = [];
-    private readonly List<Claim> _upgradingAtOnce = [];
+    private readonly List<Claim> _noWaitUpgrades = [];
     private readonly ReliableOutbox<LockOp> _ops = new();
     private int _held;
     private int _unconfirmed;
@@ -62,7 +62,7 @@ internal sealed partial class LockLink
     {
         _claims.Add(claim.Id, claim);
         if (State == LinkState.Open)
-            Say(AcquireOp(claim), now, urgent: true);
+            Enqueue(AcquireOp(claim), now, urgent: true);
         else if (State == LinkState.Closed)
             Greet();
     }
@@ -77,24 +77,24 @@ internal sealed partial class LockLink
             return;
         End(claim);
         if (State == LinkState.Open)
-            Say(new LockOp { Kind = LockOpKind.Release, Claim = claim.Id }, now, urgent: !lazily);
+            Enqueue(new LockOp { Kind = LockOpKind.Release, Claim = claim.Id }, now, urgent: !lazily);
     }
 
     /// <summary>
-    /// Requests an upgrade of a held, upgradeable claim. With <paramref name="atOnce"/>, the upgrade is refused if readers block it.
+    /// Requests an upgrade of a held, upgradeable claim. With <paramref name="noWait"/>, the upgrade is refused if readers block it.
     /// </summary>
-    public void Upgrade(Claim claim, bool atOnce, TimeSpan now)
+    public void Upgrade(Claim claim, bool noWait, TimeSpan now)
     {
         if (claim.State != ClaimState.Held || claim.Mode != LockMode.Upgradeable || claim.Upgrading)
             throw new InvalidOperationException($"Only a held, upgradeable claim that is not being upgraded can be upgraded, not {claim}.");
         claim.Upgrading = true;
         claim.UpgradeAttempt++;
-        _upgradingAtOnce.Remove(claim);
-        if (atOnce)
-            _upgradingAtOnce.Add(claim);
+        _noWaitUpgrades.Remove(claim);
+        if (noWait)
+            _noWaitUpgrades.Add(claim);
         if (State == LinkState.Open)
         {
-            Say(UpgradeOp(claim), now, urgent: true);
+            Enqueue(UpgradeOp(claim), now, urgent: true);
             claim.UpgradeOp = _ops.Last;
         }
     }
@@ -106,7 +106,7 @@ internal sealed partial class LockLink
             return;
         claim.Upgrading = false;
         if (State == LinkState.Open)
-            Say(new LockOp { Kind = LockOpKind.CancelUpgrade, Claim = claim.Id }, now, urgent: true);
+            Enqueue(new LockOp { Kind = LockOpKind.CancelUpgrade, Claim = claim.Id }, now, urgent: true);
     }
 
     /// <summary>Asks for more tokens for a held, exclusive claim.</summary>
@@ -114,7 +114,7 @@ internal sealed partial class LockLink
     {
         claim.PendingTokens = count;
         if (claim.State == ClaimState.Held && State == LinkState.Open)
-            Say(new LockOp { Kind = LockOpKind.MoreTokens, Claim = claim.Id, Tokens = count }, now, urgent: true);
+            Enqueue(new LockOp { Kind = LockOpKind.MoreTokens, Claim = claim.Id, Tokens = count }, now, urgent: true);
     }
 
     /// <summary>Whether the shard's view of a claim matches the client's.</summary>
@@ -136,12 +136,12 @@ internal sealed partial class LockLink
             Release(claim, lazily: false, now);
         if (State == LinkState.Open)
         {
-            Say(new LockOp { Kind = LockOpKind.Close }, now, urgent: true);
+            Enqueue(new LockOp { Kind = LockOpKind.Close }, now, urgent: true);
             _closing = _ops.Last;
         }
         else
         {
-            Shut();
+            MarkClosed();
         }
     }
 
@@ -162,7 +162,7 @@ internal sealed partial class LockLink
         OwnerName = claim.OwnerName,
         Transaction = claim.Transaction,
         NoWait = claim.NoWait,
-        TellWanted = claim.TellWanted,
+        NotifyOnContention = claim.NotifyOnContention,
         Tokens = claim.TokensWanted,
     };
 
@@ -198,7 +198,7 @@ internal sealed partial class LockLink
         ForgetStream();
     }
 
-    private void Shut()
+    private void MarkClosed()
     {
         State = LinkState.Closed;
         ForgetStream();

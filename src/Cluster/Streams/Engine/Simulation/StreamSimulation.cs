@@ -23,7 +23,7 @@ internal sealed class StreamSimulation(
     private readonly bool _isFenced = isFenced;
     private readonly Func<int, int> _draw = draw;
     private readonly List<Action> _waiting = [];
-    private readonly List<Action> _lookers = [];
+    private readonly List<Action> _observers = [];
     private readonly Dictionary<string, byte[]> _documents = [];
     private readonly List<SimulatedSilo> _silos = [];
     private long _now = TimeProvider.System.GetUtcNow().UtcTicks;
@@ -33,7 +33,7 @@ internal sealed class StreamSimulation(
     private StreamDriver _stream = null!;
     private Task _driving = Task.CompletedTask;
     private int _named;
-    private int _lastTrouble;
+    private int _lastFault;
     private int _version;
 
     /// <summary>The initial number of silos.</summary>
@@ -43,10 +43,10 @@ internal sealed class StreamSimulation(
     public Func<string, bool> IsOlder { get; init; } = _ => false;
 
     /// <summary>The average number of steps between two faults.</summary>
-    public int StepsPerTrouble { get; init; } = 60;
+    public int StepsPerFault { get; init; } = 60;
 
     /// <summary>Whether one more fault may occur while the last windows close. Views may then be unreadable after the run.</summary>
-    public bool TroublesTheEnd { get; init; }
+    public bool InjectsFaultAtEnd { get; init; }
 
     /// <summary>How many steps have run.</summary>
     public int Steps { get; private set; }
@@ -85,13 +85,13 @@ internal sealed class StreamSimulation(
                 Step();
                 observe?.Invoke();
                 Pause();
-                DrawTrouble(ref troubles);
+                InjectFault(ref troubles);
             }
 
-            (_isOver, events.IsPaused, troubles) = (true, false, TroublesTheEnd ? 1 : 0);
+            (_isOver, events.IsPaused, troubles) = (true, false, InjectsFaultAtEnd ? 1 : 0);
             while (_stream.Record.Watermark < End || Record.Results.Count > 0 || Record.Run != _stream.Record.Run)
             {
-                DrawTrouble(ref troubles);
+                InjectFault(ref troubles);
                 Step();
             }
         }
@@ -141,7 +141,7 @@ internal sealed class StreamSimulation(
             StartDriver();
         }
 
-        if (++Steps - _lastTrouble > MaxSteps || Record.Run > MaxRuns)
+        if (++Steps - _lastFault > MaxSteps || Record.Run > MaxRuns)
         {
             throw new InvalidOperationException(
                 $"The stream makes no progress: after {Steps} steps it is in run {Record.Run} and epoch {Record.Epoch}.");
@@ -186,7 +186,7 @@ internal sealed class StreamSimulation(
             var next = other.Member.Receive(messages);
             if (_draw(10) > 0)
             {
-                silo.Member.Taken(share.Run, to, next);
+                silo.Member.Acknowledge(share.Run, to, next);
             }
         }
 
@@ -200,14 +200,14 @@ internal sealed class StreamSimulation(
         }
     }
 
-    private void DrawTrouble(ref int troubles)
+    private void InjectFault(ref int troubles)
     {
-        if (troubles == 0 || _draw(StepsPerTrouble) > 0)
+        if (troubles == 0 || _draw(StepsPerFault) > 0)
         {
             return;
         }
 
-        (troubles, _lastTrouble) = (troubles - 1, Steps);
+        (troubles, _lastFault) = (troubles - 1, Steps);
         Recoveries += Record.State.Any(stored => stored.Documents is not []) ? 1 : 0;
         var active = _silos.FindAll(silo => silo.IsActive);
         switch (_draw(4))
@@ -233,8 +233,8 @@ internal sealed class StreamSimulation(
         }
 
         Deaths++;
-        var lookers = _lookers.ToList();
-        _lookers.Clear();
+        var lookers = _observers.ToList();
+        _observers.Clear();
         lookers.ForEach(Later);
     }
 
@@ -391,7 +391,7 @@ internal sealed class StreamSimulation(
                 }
                 else if (!IsDead && !left.Task.IsCompleted)
                 {
-                    world._lookers.Add(Look);
+                    world._observers.Add(Look);
                 }
             }
 

@@ -22,7 +22,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     private (long Epoch, List<WindowPairs> Tables)? _replaced;
 
     /// <summary>Whether pairs can be retracted. A pair with the value zero then counts as absent.</summary>
-    public bool TakesBack { get; set; }
+    public bool SupportsRetraction { get; set; }
 
     /// <summary>The current run, or null if the state is only being read.</summary>
     public StreamRun? Run { get; set; }
@@ -91,7 +91,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         var block = new PairBlockWriter();
         foreach (var window in _open.Values)
         {
-            window.Compact(isWhole, TakesBack);
+            window.Compact(isWhole, SupportsRetraction);
             window.WriteChanges(block, isWhole);
             if (!isWhole && Run!.Rules.StoresRemovedPairs)
             {

@@ -7,7 +7,7 @@ namespace Cluster.Silo.Sagas.Protocol;
 /// on the plan, the record, the running attempts and the time. See Garcia-Molina and Salem, "Sagas", SIGMOD 1987, section 4 (backward and
 /// forward recovery).
 /// </summary>
-internal static class SagaCourse
+internal static class SagaTransitions
 {
     public static SagaRecord Advance(SagaPlan plan, SagaRecord record, IAttempts attempts, DateTimeOffset now, SagaRules rules)
     {
@@ -59,7 +59,7 @@ internal static class SagaCourse
         }
 
         var running = Where(record, state => state == SagaStepState.Running);
-        if ((rules.AwaitsAttempts && running.Any(attempts.IsUnderWay)) || record.Steps.Any(step => step.AwaitsChild))
+        if ((rules.AwaitsAttempts && running.Any(attempts.IsInFlight)) || record.Steps.Any(step => step.AwaitsChild))
             return record;
 
         // These steps are marked as running but have no active attempt, so no outcome will ever be reported.
@@ -77,7 +77,7 @@ internal static class SagaCourse
                 : record.With(step, old => old with { State = SagaStepState.Waiting, StartedAt = null });
         }
 
-        var undone = Where(record, NeedsUndoing(rules)).Where(step => plan.Steps[step].CanCompensate).ToList();
+        var undone = Where(record, NeedsCompensation(rules)).Where(step => plan.Steps[step].CanCompensate).ToList();
         if (undone.Count == 0)
             return record with { State = SagaState.Compensated, EndedAt = now };
 
@@ -89,7 +89,7 @@ internal static class SagaCourse
         return record;
     }
 
-    private static Func<SagaStepState, bool> NeedsUndoing(SagaRules rules) => state =>
+    private static Func<SagaStepState, bool> NeedsCompensation(SagaRules rules) => state =>
         state is SagaStepState.Done or SagaStepState.Compensating || (state == SagaStepState.Failed && rules.CompensatesUnknown);
 
     private static List<int> Where(SagaRecord record, Func<SagaStepState, bool> wanted) =>

@@ -4,7 +4,7 @@ using System.Globalization;
 namespace Cluster.Cli;
 
 /// <summary>Parses integers within a range, with error messages that name no .NET type.</summary>
-internal static class WholeNumber
+internal static class IntegerParser
 {
     /// <summary>A parser for an argument or an option called <paramref name="name"/>.</summary>
     public static Func<ArgumentResult, int> InRange(string name, int least, int greatest) =>

@@ -1,7 +1,7 @@
 namespace Cluster.Browser;
 
 /// <summary>How long a test waits for what must come: so long that only what never comes fails, on a slow and busy machine too.</summary>
-internal static class Patience
+internal static class Polling
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 

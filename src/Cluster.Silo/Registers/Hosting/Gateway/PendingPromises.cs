@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Cluster.Silo.Registers.Hosting;
 
 /// <summary>Tracks which registers on this silo hold a pending promise, and when each was first seen. Thread-safe.</summary>
-internal sealed class StandingPromises(TimeProvider time)
+internal sealed class PendingPromises(TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, long> _since = new(StringComparer.Ordinal);
 

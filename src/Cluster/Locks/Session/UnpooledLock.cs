@@ -6,14 +6,14 @@ namespace Cluster.Locks.Session;
 /// <summary>
 /// A claim that belongs to a single caller. A reentrant owner may have several handles to it. Used only under the shard's lock.
 /// </summary>
-internal sealed class OwnLock(
+internal sealed class UnpooledLock(
     ClientShard shard, LockTerms terms, LocalWaiter waiter, LockOwner? owner, TransactionOrigin? transaction = null)
-    : IClaimListener, ILockOwner
+    : IClaimListener, IClaimManager
 {
     private readonly List<LockHandle> _handles = new(1);
     private Claim? _claim;
     private TaskCompletionSource<bool>? _upgrade;
-    private bool _isWanted;
+    private bool _isContended;
 
     public void Ask(TimeSpan now)
     {
@@ -23,7 +23,7 @@ internal sealed class OwnLock(
             Owner = owner?.Number ?? 0,
             OwnerName = owner?.Name ?? (transaction is null ? null : $"transaction {transaction.Id.Name}"),
             Transaction = transaction,
-            TellWanted = true,
+            NotifyOnContention = true,
         };
         shard.Link.Acquire(_claim, now);
     }
@@ -58,13 +58,13 @@ internal sealed class OwnLock(
         if (_handles.Count > 0)
             return;
         Forget();
-        shard.Link.Release(_claim!, lazily: !_isWanted, now);
+        shard.Link.Release(_claim!, lazily: !_isContended, now);
     }
 
     /// <summary>
-    /// Requests an upgrade. Completes with true when it is granted, or false if <paramref name="atOnce"/> is set and it is blocked.
+    /// Requests an upgrade. Completes with true when it is granted, or false if <paramref name="noWait"/> is set and it is blocked.
     /// </summary>
-    public Task<bool> Upgrade(bool atOnce, TimeSpan now)
+    public Task<bool> Upgrade(bool noWait, TimeSpan now)
     {
         if (_claim!.State != ClaimState.Held)
             throw new LeaseLostException($"The lock {terms.Name} is no longer held, and cannot be upgraded.");
@@ -73,7 +73,7 @@ internal sealed class OwnLock(
         if (_claim.Upgrading)
             throw new InvalidOperationException($"The lock {terms.Name} is already being upgraded.");
         _upgrade = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        shard.Link.Upgrade(_claim, atOnce, now);
+        shard.Link.Upgrade(_claim, noWait, now);
         return _upgrade.Task;
     }
 
@@ -128,7 +128,7 @@ internal sealed class OwnLock(
         _upgrade?.TrySetException(new LeaseLostException($"The lock {terms.Name} was lost during its upgrade."));
     }
 
-    void IClaimListener.Wanted(Claim claim) => _isWanted = true;
+    void IClaimListener.Contended(Claim claim) => _isContended = true;
 
     void IClaimListener.MoreTokens(Claim claim, long first, int count)
     {
@@ -143,5 +143,5 @@ internal sealed class OwnLock(
         return handle;
     }
 
-    private void Forget() => owner?.LetGo(shard.Session, terms.Key, this);
+    private void Forget() => owner?.RemoveHeld(shard.Session, terms.Key, this);
 }

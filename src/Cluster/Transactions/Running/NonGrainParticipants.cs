@@ -7,11 +7,11 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Transactions.Running;
 
 /// <summary>The non-grain participants of one attempt. Thread-safe.</summary>
-internal sealed class OuterParticipants(
+internal sealed class NonGrainParticipants(
     string transaction, Func<RegisterParticipant> registers, ClusterIdentity identity, TimeProvider time, ILogger logger)
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private readonly List<ITransactionParticipant> _all = [];
@@ -101,7 +101,7 @@ internal sealed class OuterParticipants(
         if (!Array.Exists(answers, answer => answer.Vote == TransactionVote.No))
             return new OuterVote(
                 Array.Exists(answers, answer => answer.Vote == TransactionVote.Yes) ? TransactionVote.Yes : TransactionVote.ReadOnly);
-        var refusal = asked.OfType<IInnerParticipant>().Select(participant => participant.Refusal)
+        var refusal = asked.OfType<IBuiltInParticipant>().Select(participant => participant.Refusal)
             .FirstOrDefault(refusal => refusal is not null);
         if (refusal is not null)
             return new OuterVote(TransactionVote.No, AbortCause.Requested, refusal);
@@ -115,7 +115,7 @@ internal sealed class OuterParticipants(
     /// <summary>Called after the code threw. Returns whether it read a consistent snapshot at all built-in participants.</summary>
     public async Task<bool> ConfirmAsync(Exception failure, CancellationToken cancellationToken)
     {
-        var asked = Close().OfType<IInnerParticipant>().ToList();
+        var asked = Close().OfType<IBuiltInParticipant>().ToList();
         var root = failure is TransactionAbortedException { InnerException: { } inner } ? inner : failure;
         if (asked.Exists(participant => participant.IsConflict(root)))
             return false;
@@ -131,12 +131,12 @@ internal sealed class OuterParticipants(
     /// </summary>
     public async Task EndAsync(bool isCommitted)
     {
-        var told = Close();
+        var participants = Close();
         Task preparing;
         lock (_gate)
             preparing = _preparing;
         await preparing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(told.Where(participant => !_done.Contains(participant))
+        await Task.WhenAll(participants.Where(participant => !_done.Contains(participant))
             .Select(participant => EndAsync(participant, isCommitted))).ConfigureAwait(true);
     }
 
@@ -147,7 +147,7 @@ internal sealed class OuterParticipants(
         {
             var vote = await participant.PrepareAsync(transaction, cancellationToken).ConfigureAwait(true);
             if (vote != TransactionVote.ReadOnly)
-                return (vote, (participant as IInnerParticipant)?.Obstacle);
+                return (vote, (participant as IBuiltInParticipant)?.RefusalCause);
             lock (_gate)
                 _done.Add(participant);
             return (vote, null);
@@ -164,7 +164,7 @@ internal sealed class OuterParticipants(
 
     private async Task EndAsync(ITransactionParticipant participant, bool isCommitted)
     {
-        for (var pause = ShortestPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var pause = MinDelay; ; pause = pause * 2 < MaxDelay ? pause * 2 : MaxDelay)
         {
             try
             {
@@ -178,7 +178,7 @@ internal sealed class OuterParticipants(
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                if (pause == ShortestPause)
+                if (pause == MinDelay)
                     logger.ParticipantFailed(failure, participant.Name, transaction);
                 if (!isCommitted)
                     return;
@@ -203,7 +203,8 @@ internal sealed class OuterParticipants(
             throw new InvalidOperationException(
                 "The transaction is being committed, or has finished: it accepts no more participants. "
                 + "Await every operation in a transaction.");
-        if (participant is not IInnerParticipant && _all.Exists(other => other is not IInnerParticipant && other.Name == participant.Name))
+        if (participant is not IBuiltInParticipant
+            && _all.Exists(other => other is not IBuiltInParticipant && other.Name == participant.Name))
             throw new ArgumentException(
                 $"Transaction {transaction} has a participant named '{participant.Name}' already.", nameof(participant));
         _all.Add(participant);

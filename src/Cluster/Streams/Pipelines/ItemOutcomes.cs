@@ -4,9 +4,9 @@ using Cluster.Streams.Protocol;
 namespace Cluster.Streams.Pipelines;
 
 /// <summary>Counts the outcomes of a task's items. Each item counts once, however many branches it takes.</summary>
-internal sealed class ItemFates
+internal sealed class ItemOutcomes
 {
-    private Fate _fate;
+    private Outcome _outcome;
     private string? _error;
     private EventCounts _counts;
 
@@ -14,7 +14,7 @@ internal sealed class ItemFates
     private long _filtered;
 
     [Flags]
-    private enum Fate
+    private enum Outcome
     {
         None = 0,
         Used = 1,
@@ -24,31 +24,31 @@ internal sealed class ItemFates
     }
 
     /// <summary>Whether the current item reached a state or a result, and was neither late nor set aside.</summary>
-    public bool IsPlain => _fate == Fate.Used;
+    public bool IsPlain => _outcome == Outcome.Used;
 
-    public void Begin() => _fate = Fate.None;
+    public void Begin() => _outcome = Outcome.None;
 
-    public void Used() => _fate |= Fate.Used;
+    public void Used() => _outcome |= Outcome.Used;
 
-    public void Late(bool isByIdleness) => _fate |= isByIdleness ? Fate.Late : Fate.Late | Fate.LateInAnyCase;
+    public void Late(bool isByIdleness) => _outcome |= isByIdleness ? Outcome.Late : Outcome.Late | Outcome.LateInAnyCase;
 
-    public void SetAside(string error) => (_fate, _error) = (_fate | Fate.SetAside, error);
+    public void SetAside(string error) => (_outcome, _error) = (_outcome | Outcome.SetAside, error);
 
     /// <summary>Counts the current item. Returns why it was set aside, or null.</summary>
     /// <param name="isEvent">False for a result, which does not count as filtered.</param>
     public string? End(bool isEvent)
     {
-        if (_fate.HasFlag(Fate.SetAside))
+        if (_outcome.HasFlag(Outcome.SetAside))
         {
             return _error;
         }
 
-        if (_fate.HasFlag(Fate.Late))
+        if (_outcome.HasFlag(Outcome.Late))
         {
-            _counts += new EventCounts { Late = 1, LateByIdleness = _fate.HasFlag(Fate.LateInAnyCase) ? 0 : 1 };
+            _counts += new EventCounts { Late = 1, LateByIdleness = _outcome.HasFlag(Outcome.LateInAnyCase) ? 0 : 1 };
         }
 
-        _filtered += isEvent && _fate == Fate.None ? 1 : 0;
+        _filtered += isEvent && _outcome == Outcome.None ? 1 : 0;
         return null;
     }
 
@@ -68,7 +68,7 @@ internal sealed class ItemFates
 /// <summary>Passes each item of a source or operator to all downstream branches, or to none if a function throws.</summary>
 internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
 {
-    private readonly ItemFates _fates = flow.Fates;
+    private readonly ItemOutcomes _outcomes = flow.Outcomes;
     private readonly bool _mayUndo = flow.Policy.MayUndo;
     private Receiver<T>[] _receivers = [];
 
@@ -102,7 +102,7 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
                 flow.Accept();
             }
 
-            if (_fates.End(isEvent: flow.IsEvent) is { } error)
+            if (_outcomes.End(isEvent: flow.IsEvent) is { } error)
             {
                 flow.SetAside(flow.LetterOf(items[Index], error));
             }
@@ -116,7 +116,7 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
     /// </summary>
     private bool TakePlain(ReadOnlySpan<T> items)
     {
-        var (fates, receivers, mayUndo) = (_fates, _receivers, _mayUndo);
+        var (outcomes, receivers, mayUndo) = (_outcomes, _receivers, _mayUndo);
         if (mayUndo)
         {
             flow.Mark();
@@ -124,13 +124,13 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
 
         for (var index = Index; index < items.Length; Index = ++index)
         {
-            fates.Begin();
+            outcomes.Begin();
             foreach (var receiver in receivers)
             {
                 receiver.Take(items[index]);
             }
 
-            if (mayUndo || !fates.IsPlain)
+            if (mayUndo || !outcomes.IsPlain)
             {
                 return false;
             }

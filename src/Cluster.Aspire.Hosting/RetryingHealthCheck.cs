@@ -7,7 +7,7 @@ namespace Cluster.AspireHosting;
 /// Retries a failing check for up to 10 s. Aspire backs off one second longer after each failure, so it would detect an 11 s startup only
 /// after 15 s, which delays the silo's dependents.
 /// </summary>
-internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
+internal sealed class RetryingHealthCheck(IHealthCheck check) : IHealthCheck
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
@@ -28,10 +28,10 @@ internal sealed class PatientHealthCheck(IHealthCheck check) : IHealthCheck
     }
 }
 
-internal static class PatientHealthCheckExtensions
+internal static class RetryingHealthCheckExtensions
 {
     /// <summary>Adds retries to the health checks of the cluster's resources, including those added later.</summary>
-    public static IServiceCollection AddPatientHealthChecks(this IServiceCollection services, IEnumerable<IResource> resources) =>
+    public static IServiceCollection AddRetryingHealthChecks(this IServiceCollection services, IEnumerable<IResource> resources) =>
         services.PostConfigure<HealthCheckServiceOptions>(options =>
         {
             var own = resources.Where(resource => resource is ClusterResource || resource.HasAnnotationOfType<ShownAnnotation>())
@@ -40,7 +40,7 @@ internal static class PatientHealthCheckExtensions
             foreach (var registration in options.Registrations.Where(registration => own.Contains(registration.Name)))
             {
                 var create = registration.Factory;
-                registration.Factory = provider => new PatientHealthCheck(create(provider));
+                registration.Factory = provider => new RetryingHealthCheck(create(provider));
             }
         });
 }

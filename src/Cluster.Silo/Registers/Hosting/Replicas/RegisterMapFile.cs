@@ -8,7 +8,7 @@ namespace Cluster.Silo.Registers.Hosting;
 /// Persists the newest map that this silo has acted on, next to its log. The file identifies whose registers the log holds, and lets the
 /// silos continue if the cluster's record of the map is lost.
 /// </summary>
-internal sealed class KeptMap
+internal sealed class RegisterMapFile
 {
     private const string Name = "map.json";
 
@@ -16,7 +16,7 @@ internal sealed class KeptMap
     private volatile RegisterMap? _latest;
 
     /// <exception cref="ClusterException">The file is damaged.</exception>
-    public KeptMap(string folder)
+    public RegisterMapFile(string folder)
     {
         _folder = folder;
         var file = Path.Combine(folder, Name);
@@ -38,7 +38,7 @@ internal sealed class KeptMap
     public RegisterMap? Latest => _latest;
 
     /// <summary>Saves a map and flushes it to disk.</summary>
-    public void Keep(RegisterMap map)
+    public void Save(RegisterMap map)
     {
         // Flush, then rename, so that a crash cannot leave a partial file. The log deletes leftover temporary files.
         var file = Path.Combine(_folder, Name);

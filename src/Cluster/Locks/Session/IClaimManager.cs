@@ -3,7 +3,7 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Locks.Session;
 
 /// <summary>Manages the claim that backs a handle. Called under the lock of the handle's shard.</summary>
-internal interface ILockOwner
+internal interface IClaimManager
 {
     /// <summary>Called when the handle is disposed.</summary>
     void Release(LockHandle handle, TimeSpan now);

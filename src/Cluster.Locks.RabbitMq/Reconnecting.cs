@@ -3,7 +3,7 @@ namespace Cluster.Locks.RabbitMq;
 /// <summary>
 /// A connection that is opened on first use and reopened after it closes. Callers share the attempt, so they cannot cancel it.
 /// </summary>
-internal sealed class Remade<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsyncDisposable
+internal sealed class Reconnecting<T>(Func<Task<T>> make, Func<T, bool> isOpen) : IAsyncDisposable
     where T : class, IAsyncDisposable
 {
     private readonly Lock _gate = new();
