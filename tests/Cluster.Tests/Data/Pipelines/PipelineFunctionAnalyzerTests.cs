@@ -1,6 +1,5 @@
 using System.Globalization;
 using Cluster.Analyzers;
-using Cluster.Data;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.Diagnostics;
@@ -52,16 +51,13 @@ public sealed class PipelineFunctionAnalyzerTests
     [InlineData("new[] { 1 }.Where(number => number > _least && stream.CanRead)", null)]
     public async Task Function_ThatCannotBeSent_IsMarked_WithTheRemedy(string body, string? expected)
     {
-        var references = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Where(File.Exists)
-            .Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create(
             "program",
             [
                 CSharpSyntaxTree.ParseText(
                     Program.Replace("BODY", body, StringComparison.Ordinal), cancellationToken: TestContext.Current.CancellationToken),
             ],
-            references.Append(MetadataReference.CreateFromFile(typeof(Dataset<>).Assembly.Location))
-                .DistinctBy(reference => Path.GetFileName(reference.Display)),
+            CompilerReferences.Get(),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary));
         Assert.DoesNotContain(
             compilation.GetDiagnostics(TestContext.Current.CancellationToken), found => found.Severity == DiagnosticSeverity.Error);

@@ -81,12 +81,10 @@ internal sealed class ShopProgram : IDisposable
 
     private void Compile(string name, OutputKind kind, string source, params string[] libraries)
     {
-        var platform = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path) is "Cluster.dll" || Path.GetFileName(path).Split('.')[0] is "System" or "Orleans");
         var compilation = CSharpCompilation.Create(
             name,
             [CSharpSyntaxTree.ParseText(source)],
-            platform.Concat(libraries).Select(path => MetadataReference.CreateFromFile(path)),
+            CompilerReferences.Get(libraries),
             new CSharpCompilationOptions(kind, deterministic: true));
         using var file = File.Create(_folder.File($"{name}.dll"));
 

@@ -222,12 +222,10 @@ public sealed class ClusterCallTests(StreamSilos silos) : IDisposable
     {
         var library = typeof(IQuoteGrain).Assembly.Location;
         File.Copy(library, _folder.File(Path.GetFileName(library)));
-        var platform = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(path => Path.GetFileName(path) is "Cluster.dll" || Path.GetFileName(path).Split('.')[0] is "System" or "Orleans");
         var result = CSharpCompilation.Create(
             "Quotes",
             [CSharpSyntaxTree.ParseText(source)],
-            platform.Append(library).Select(path => MetadataReference.CreateFromFile(path)),
+            CompilerReferences.Get(library),
             new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, optimizationLevel: OptimizationLevel.Release))
             .Emit(_folder.File("Quotes.dll"));
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));
