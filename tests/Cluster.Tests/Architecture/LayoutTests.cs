@@ -45,7 +45,7 @@ public sealed class LayoutTests
         Assert.Empty(borrowed);
     }
 
-    private static IEnumerable<string> Walk(string folder) => Directory.EnumerateDirectories(folder)
+    internal static IEnumerable<string> Walk(string folder) => Directory.EnumerateDirectories(folder)
         .Where(inner => Path.GetFileName(inner) is not ("bin" or "obj"))
         .SelectMany(Walk)
         .Concat(Directory.EnumerateFiles(folder));
