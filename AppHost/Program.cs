@@ -12,9 +12,7 @@ if (builder.ExecutionContext.IsRunMode)
 {
     cluster.WithGrains<Projects.Trips>();
     if (options.GetValue("drills", false))
-    {
         cluster.WithEnvironment("Cluster__Registers__AllowDrills", "true");
-    }
 
     if (!options.GetValue("no-tour", false))
     {

@@ -16,18 +16,14 @@ internal sealed class InternalCalls : BaseProcessor<Activity>
     public override void OnEnd(Activity data)
     {
         if (IsInternal(data))
-        {
             Hide(data);
-        }
     }
 
     /// <summary>Excludes requests for static assets.</summary>
     public static void HideAssets(Activity activity, HttpResponse response)
     {
         if (response.HttpContext.GetEndpoint()?.Metadata.GetMetadata<StaticAssetDescriptor>() is not null)
-        {
             Hide(activity);
-        }
     }
 
     /// <summary>Exporters send only recorded activities.</summary>

@@ -29,8 +29,6 @@ internal sealed class Liveness(TimeProvider time) : BackgroundService, IHealthCh
     {
         using var timer = new PeriodicTimer(Period, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
             Volatile.Write(ref _lastTick, time.GetTimestamp());
-        }
     }
 }

@@ -109,9 +109,7 @@ public static class ServiceDefaultsExtensions
 
         // The exporter reads the standard variables. Without an endpoint, it would retry localhost forever.
         if (!string.IsNullOrEmpty(builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"]))
-        {
             telemetry.UseOtlpExporter();
-        }
     }
 
     private static void AddLiveness(this IServiceCollection services)

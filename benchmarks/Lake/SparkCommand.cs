@@ -92,9 +92,7 @@ internal static partial class SparkCommand
             async (spark, token) =>
             {
                 foreach (var name in Directory.GetFiles(folder, "*.parquet").Select(Path.GetFileNameWithoutExtension))
-                {
                     await spark.QueryAsync($"CREATE TABLE IF NOT EXISTS {name} USING parquet LOCATION '{folder}/{name}.parquet'", token);
-                }
 
                 return await AllAsync("$1", async query => LakeWork.Digest(await spark.QueryAsync(query, token)));
             });
@@ -103,9 +101,7 @@ internal static partial class SparkCommand
         {
             var digests = "";
             foreach (var query in Tpch.Queries)
-            {
                 digests += await run(TableFile().Replace(query.Text, table));
-            }
 
             return digests;
         }

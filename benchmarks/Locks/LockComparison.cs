@@ -19,9 +19,7 @@ internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmU
     {
         var measured = contenders.ToDictionary(c => c, _ => new List<LockRun>());
         foreach (var contender in contenders)
-        {
             await workload.RunAsync(contender, warmUp, cancellationToken);
-        }
 
         for (var run = 0; run < runs; run++)
         {
@@ -41,9 +39,7 @@ internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmU
     private void Print(LockWorkload workload, IReadOnlyList<ILockContender> contenders, Dictionary<ILockContender, List<LockRun>> measured)
     {
         if (Console.IsOutputRedirected)
-        {
             AnsiConsole.Profile.Width = PipeWidth;
-        }
 
         var table = new Table().Title(Markup.Escape(workload.Title))
             .AddColumns("contender", "locks/s", "least", "most", "p50 us", "p99 us", "Jain", "cpu us", "ratio");

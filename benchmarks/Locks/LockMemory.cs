@@ -41,9 +41,7 @@ internal sealed class LockMemory : ILockShardHost
 
         var idle = GC.GetTotalMemory(forceFullCollection: true) - empty;
         for (var i = 0; i < Held; i += OpsInAMessage)
-        {
             memory.Acquire($"held/{i}", OpsInAMessage);
-        }
 
         var held = GC.GetTotalMemory(forceFullCollection: true) - empty - idle;
         GC.KeepAlive(memory);

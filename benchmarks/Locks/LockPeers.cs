@@ -20,9 +20,7 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
     public async Task StartRedisAsync(CancellationToken cancellationToken)
     {
         if (Missing("redis-server") is not { } program)
-        {
             return;
-        }
 
         var port = FreePorts.Take(1)[0];
         var server = ServerProcess.Start(
@@ -38,9 +36,7 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
     public async Task StartPostgresAsync(CancellationToken cancellationToken)
     {
         if (Missing("initdb") is not { } initdb || Missing("postgres") is not { } program)
-        {
             return;
-        }
 
         // The server refuses to be root; its package brings a user along.
         var user = Environment.UserName == "root" ? "postgres" : null;
@@ -67,9 +63,7 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
     public async Task StartEtcdAsync(int callers, CancellationToken cancellationToken)
     {
         if (Missing("etcd") is not { } program)
-        {
             return;
-        }
 
         var ports = FreePorts.Take(6);
         var peers = string.Join(',', Enumerable.Range(0, 3).Select(i => $"n{i}=http://127.0.0.1:{ports[i + 3]}"));
@@ -87,9 +81,7 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
         }
 
         foreach (var (server, port) in _servers.Take(3).Reverse().Zip(ports).ToList())
-        {
             await ((ServerProcess)server).ListensAsync(port, cancellationToken);
-        }
 
         var etcd = await EtcdContender.ConnectAsync(new Uri($"http://127.0.0.1:{ports[0]}"), callers, cancellationToken);
         _clients.Push(etcd);
@@ -99,24 +91,18 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         while (_clients.TryPop(out var client))
-        {
             client.Dispose();
-        }
 
         NpgsqlConnection.ClearAllPools();
         while (_servers.TryPop(out var server))
-        {
             await server.DisposeAsync();
-        }
     }
 
     private static string? Missing(string program)
     {
         var path = ServerProcess.Find(program);
         if (path is null)
-        {
             Console.WriteLine($"{program} is not installed here: its locks are left out.");
-        }
 
         return path;
     }

@@ -28,9 +28,7 @@ internal sealed record LockWorkload(string Title, int Callers, Func<int, Random,
         {
             var asked = Stopwatch.GetTimestamp();
             await using (await contender.AcquireAsync(caller, Pick(caller, random)))
-            {
                 waits.Add(Stopwatch.GetTimestamp() - asked);
-            }
         }
 
         return waits;

@@ -65,9 +65,7 @@ internal static class LocksCommand
         CancellationToken cancellationToken)
     {
         if (only.Contains("memory"))
-        {
             LockMemory.Print();
-        }
 
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
@@ -119,9 +117,7 @@ internal static class LocksCommand
 
             double? sticky = only.Contains("sticky") ? StickyReacquire.Measure(cluster, runs, duration) : null;
             if (json is not null)
-            {
                 await WriteAsync(json, comparison, sticky, cancellationToken);
-            }
         }
         finally
         {

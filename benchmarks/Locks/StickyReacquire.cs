@@ -27,9 +27,7 @@ internal static class StickyReacquire
         while (Stopwatch.GetElapsedTime(started) < duration)
         {
             for (var i = 0; i < Batch; i++)
-            {
                 sticky.AcquireAsync().AsTask().GetAwaiter().GetResult().Dispose();
-            }
 
             count += Batch;
         }

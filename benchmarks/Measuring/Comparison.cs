@@ -27,9 +27,7 @@ internal static class Comparison
                     contender.Processes.Count > 0 ? PeakMemory.Total(contender.Processes) : PeakMemory.Bytes(own: !contender.IsOnSilos)));
                 expected ??= result;
                 if (result != expected)
-                {
                     throw new InvalidOperationException($"{contender.Name} came to {result}, {contenders[0].Name} to {expected}.");
-                }
 
                 measured(contender.Name, run, elapsed);
             }

@@ -32,9 +32,7 @@ internal static class IdleCommand
         {
             var wait = TimeSpan.FromSeconds(arguments.GetValue(settle));
             foreach (var count in arguments.GetRequiredValue(silos))
-            {
                 await (count == 0 ? RunOrleansAsync(wait, cancellationToken) : RunAsync(count, wait, cancellationToken));
-            }
         });
         return command;
     }

@@ -15,9 +15,7 @@ internal static class PeakMemory
     public static void Begin()
     {
         foreach (var process in Family().Where(Directory.Exists))
-        {
             File.WriteAllText(Path.Combine(process, "clear_refs"), Forget);
-        }
     }
 
     /// <summary>The peak of this process, or the highest peak among those that it has started.</summary>

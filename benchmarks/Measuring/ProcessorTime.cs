@@ -38,9 +38,7 @@ internal static class ProcessorTime
     private static (int Id, int Parent, TimeSpan Ended)? Read(string folder)
     {
         if (!int.TryParse(Path.GetFileName(folder), out var id))
-        {
             return null;
-        }
 
         try
         {

@@ -67,9 +67,7 @@ internal static class StartCommand
         finally
         {
             if (File.Exists(Path.Combine(folder, ".cluster", "apphost.json")))
-            {
                 await TimeAsync(folder, program, [.. first, "down"], CancellationToken.None);
-            }
 
             Directory.Delete(folder, recursive: true);
         }
@@ -90,9 +88,7 @@ internal static class StartCommand
             }
 
             if (line.Contains("The tour ends here", StringComparison.Ordinal))
-            {
                 throw new InvalidOperationException(line);
-            }
         }
 
         throw new InvalidOperationException($"The AppHost of {checkout} ended before its tour. Build it and src/Cluster.Cli first.");

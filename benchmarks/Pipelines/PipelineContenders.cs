@@ -46,9 +46,7 @@ internal sealed class TopWordsContender(
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         var words = new List<(string, long)>();
         while (await reader.ReadAsync(cancellationToken))
-        {
             words.Add((reader.GetString(0), reader.GetInt64(1)));
-        }
 
         return words;
     });

@@ -21,9 +21,7 @@ internal static class WordPipelines
                 if (at == line.Length || line[at] is (byte)' ' or (>= (byte)'\t' and <= (byte)'\r'))
                 {
                     if (at > start)
-                    {
                         words.Add(line[start..at]);
-                    }
 
                     start = at + 1;
                 }

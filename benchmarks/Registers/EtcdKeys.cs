@@ -37,8 +37,6 @@ internal sealed class EtcdKeys : IDisposable
     public void Dispose()
     {
         foreach (var channel in _channels)
-        {
             channel.Dispose();
-        }
     }
 }

@@ -38,9 +38,7 @@ internal sealed class RedisReplicas : IAsyncDisposable
         redis._connections.AddRange(
             await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{ports[0]}"))));
         while ((long)await redis._connections[0].GetDatabase().ExecuteAsync("WAIT", 2, 1000) < 2)
-        {
             await Task.Delay(100, cancellationToken);
-        }
 
         return redis;
     }
@@ -54,21 +52,15 @@ internal sealed class RedisReplicas : IAsyncDisposable
         batch.Execute();
         await set;
         if ((long)await wait < 1)
-        {
             throw new TimeoutException("No replica of Redis acknowledged a write within 5 s.");
-        }
     }
 
     public async ValueTask DisposeAsync()
     {
         foreach (var connection in _connections)
-        {
             await connection.DisposeAsync();
-        }
 
         foreach (var server in _servers)
-        {
             await server.DisposeAsync();
-        }
     }
 }

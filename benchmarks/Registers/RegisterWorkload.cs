@@ -14,9 +14,7 @@ internal sealed record RegisterWorkload(string Title, int Callers, IReadOnlyList
     public static async Task TouchAllAsync(RegisterContender contender)
     {
         foreach (var name in AllNames)
-        {
             await contender.Call(0, name);
-        }
     }
 
     public async Task<RegisterRun> RunAsync(RegisterContender contender, TimeSpan duration)

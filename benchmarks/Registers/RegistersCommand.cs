@@ -52,9 +52,7 @@ internal static class RegistersCommand
         beside.Validators.Add(given =>
         {
             if (given.GetValueOrDefault<string>()?.Contains('=') == false)
-            {
                 given.AddError("Write --beside NAME=VALUE.");
-            }
         });
         var json = new Option<FileInfo?>("--json") { Description = "Write the figures to this file." };
         var command = new Command("registers", "Reads and writes of registers, at several levels, beside etcd, Redis and Akka.NET.")
@@ -116,9 +114,7 @@ internal static class RegistersCommand
         }
 
         if (json is not null)
-        {
             await File.WriteAllTextAsync(json, JsonSerializer.Serialize(figures, Indented), cancellationToken);
-        }
     }
 
     private static IEnumerable<RegisterWorkload> FromAClient(
@@ -195,9 +191,7 @@ internal static class RegistersCommand
             }
 
             if (workload.Title.Contains(only, StringComparison.Ordinal))
-            {
                 figures.AddRange(await CompareAsync(workload, runs, duration, figures.Count == 0 && settle > warmUp ? settle : warmUp));
-            }
         }
 
         return figures;
@@ -217,16 +211,12 @@ internal static class RegistersCommand
                 GC.Collect();
                 var result = await workload.RunAsync(contender, run < 0 ? warmUp : duration);
                 if (run >= 0)
-                {
                     measured[contender].Add(result);
-                }
             }
         }
 
         if (Console.IsOutputRedirected)
-        {
             AnsiConsole.Profile.Width = PipeWidth;
-        }
 
         var table = new Table().Title(Markup.Escape(workload.Title))
             .AddColumns("contender", "ops/s", "least", "most", "p50 us", "p99 us", "processor us", "ratio");

@@ -93,9 +93,7 @@ internal sealed class EtcdServers : IAsyncDisposable
     private async Task KillAllAsync()
     {
         foreach (var server in _servers)
-        {
             await server.DisposeAsync();
-        }
 
         _servers.Clear();
     }

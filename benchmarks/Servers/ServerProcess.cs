@@ -47,9 +47,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         await using var run = Start(program, arguments, user);
         await run._process.WaitForExitAsync(cancellationToken);
         if (run._process.ExitCode != 0)
-        {
             throw new InvalidOperationException($"{program} ended with {run._process.ExitCode}.");
-        }
     }
 
     /// <summary>Waits until the server listens on a port.</summary>

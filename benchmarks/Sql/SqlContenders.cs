@@ -34,9 +34,7 @@ internal sealed class DuckDbSqlContender(string query) : IContender, IDisposable
     public async Task<string> RunAsync(CancellationToken cancellationToken)
     {
         if (_connection.State != System.Data.ConnectionState.Open)
-        {
             await _connection.OpenAsync(cancellationToken);
-        }
 
         await using var command = _connection.CreateCommand();
         command.CommandText = query;

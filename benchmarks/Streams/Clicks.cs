@@ -43,9 +43,7 @@ public static class Clicks
         {
             key.State++;
             if (click.Key < ComparedKeys)
-            {
                 key.Emit(new(click.Key, key.State));
-            }
         })
         .GroupBy(count => count.Key).Select(g => KeyValuePair.Create(g.Key, g.Max(count => count.Value))).ToView(View);
 

@@ -16,9 +16,7 @@ internal sealed class MeasuredStream(StreamJob job, CancellationToken cancellati
         {
             var status = await job.GetStatusAsync(cancellationToken);
             if (status.State == StreamState.Running ? condition(status) : throw new InvalidOperationException(status.Problem))
-            {
                 return status;
-            }
         }
     }
 

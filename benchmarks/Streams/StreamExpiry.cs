@@ -15,9 +15,7 @@ internal static class StreamExpiry
         {
             PeakMemory.Begin();
             for (var seconds = 0; seconds < 60 && await second.WaitForNextTickAsync(cancellationToken); seconds++)
-            {
                 await stream.Job.PushAsync([next++], cancellationToken: cancellationToken);
-            }
 
             var status = await stream.WaitAsync(status => status.Stages.Count > 1);
             Console.WriteLine(

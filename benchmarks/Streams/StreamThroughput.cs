@@ -49,9 +49,7 @@ internal static class StreamThroughput
                 var counts = await work();
                 rates.Add(count / 1e6 / (ProcessorTime.OfFamily()!.Value - before).TotalSeconds);
                 if (expected[count].Any(right => counts.GetValueOrDefault(right.Key) != right.Value))
-                {
                     throw new InvalidOperationException($"{name} has other counts than a plain loop.");
-                }
             }
         }
 
@@ -81,9 +79,7 @@ internal static class StreamThroughput
             new ActionBlock<Click>(click => Add(counts, click), options));
         make.LinkTo(count, new DataflowLinkOptions { PropagateCompletion = true });
         for (var number = 0; number < PeerEvents; number++)
-        {
             make.Post(number);
-        }
 
         make.Complete();
         await count.Completion;

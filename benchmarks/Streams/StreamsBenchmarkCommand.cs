@@ -40,9 +40,7 @@ internal static class StreamsBenchmarkCommand
                     return;
                 case "sql-epochs":
                     foreach (var count in arguments.GetValue(keys)!)
-                    {
                         await ContinuousSql.MeasureEpochsAsync(count, 3 * arguments.GetValue(runs), cancellationToken);
-                    }
 
                     return;
             }
@@ -52,14 +50,10 @@ internal static class StreamsBenchmarkCommand
             File.Copy(own, Path.Combine(silos.JobAssemblies, Path.GetFileName(own)));
             var cluster = await silos.ConnectAsync(cancellationToken);
             if (arguments.GetValue(only) is "expiry")
-            {
                 await StreamExpiry.RunAsync(cluster.Streams, cancellationToken);
-            }
 
             if (arguments.GetValue(only) is null or "latency")
-            {
                 await MeasureLatencyAsync(cluster.Streams, arguments.GetValue(runs), cancellationToken);
-            }
 
             foreach (var count in arguments.GetValue(only) is null or "throughput" ? arguments.GetValue(keys)! : [])
             {
@@ -89,9 +83,7 @@ internal static class StreamsBenchmarkCommand
             var began = Stopwatch.GetTimestamp();
             await stream.Job.PushAsync([Clicks.Of(times.Count, Clicks.ComparedKeys)], cancellationToken: cancellationToken);
             for (long seen = 0; seen <= times.Count;)
-            {
                 seen = (await streams.ReadViewAsync<KeyValuePair<long, long>>(Clicks.View, cancellationToken)).Sum(count => count.Value);
-            }
 
             times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }

@@ -89,14 +89,10 @@ internal static class TransactionsCommand
             var contenders = new List<TransferContender>();
             var cluster = await StartAsync(owned, new Dictionary<string, string>(), cancellationToken);
             if (kinds.Contains("calls"))
-            {
                 contenders.Add(ClusterTransfers.Create("Cluster, on the disks of a majority", cluster));
-            }
 
             if (kinds.Contains("declared"))
-            {
                 contenders.Add(ClusterTransfers.CreateDeclared("Cluster, the same declared", cluster, opens: !kinds.Contains("calls")));
-            }
 
             if (variants)
             {
@@ -110,9 +106,7 @@ internal static class TransactionsCommand
             foreach (var peer in peers.Where(peer => peer != "none"))
             {
                 if (await StartPeerAsync(peer, folder, owned, cancellationToken) is { } contender)
-                {
                     contenders.Add(contender);
-                }
             }
 
             foreach (var contender in contenders)
@@ -130,25 +124,19 @@ internal static class TransactionsCommand
             })
             {
                 if (only.Contains(key))
-                {
                     await comparison.RunAsync(workload, contenders);
-                }
             }
         }
         finally
         {
             while (owned.TryPop(out var one))
-            {
                 await one.DisposeAsync();
-            }
 
             folder.Delete(recursive: true);
         }
 
         if (json is not null)
-        {
             await File.WriteAllTextAsync(json, JsonSerializer.Serialize(comparison.Figures, Indented), cancellationToken);
-        }
     }
 
     private static async Task<ClusterClient> StartAsync(

@@ -46,9 +46,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
         {
             var (total, expected) = (await contender.Total(workload.Accounts), workload.Accounts * ClusterTransfers.Opening);
             if (workload.Accounts == TransactionsCommand.Accounts && total != expected)
-            {
                 throw new InvalidOperationException($"{contender.Name}: the accounts add up to {total} in place of {expected}.");
-            }
         }
 
         Print(workload, contenders, measured);
@@ -64,9 +62,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
         TransferWorkload workload, IReadOnlyList<TransferContender> contenders, Dictionary<TransferContender, List<TransferRun>> measured)
     {
         if (Console.IsOutputRedirected)
-        {
             AnsiConsole.Profile.Width = PipeWidth;
-        }
 
         var table = new Table().Title(Markup.Escape(workload.Title))
             .AddColumns("contender", "transfers/s", "least", "most", "p50 ms", "p99 ms", "longest ms", "processor us", "repeated", "ratio");

@@ -37,9 +37,7 @@ internal sealed record TransferWorkload(string Title, int Callers, int Accounts,
         {
             var (from, to) = (Draw(random), Draw(random));
             if (from == to)
-            {
                 continue;
-            }
 
             attempts += await contender.Transfer(from, to);
             var ended = Stopwatch.GetTimestamp();
@@ -53,9 +51,7 @@ internal sealed record TransferWorkload(string Title, int Callers, int Accounts,
     private int Draw(Random random)
     {
         if (Skew == 0)
-        {
             return random.Next(Accounts);
-        }
 
         var found = Array.BinarySearch(_shares, random.NextDouble());
         return Math.Min(found < 0 ? ~found : found + 1, Accounts - 1);

@@ -12,9 +12,7 @@ internal static class Corpus
             var text = File.ReadAllBytes(file);
             all.Write(text);
             if (text[^1] != (byte)'\n')
-            {
                 all.WriteByte((byte)'\n');
-            }
         }
 
         return all.ToArray();
@@ -25,9 +23,7 @@ internal static class Corpus
         var texts = Texts();
         using var stream = File.Create(file);
         while (stream.Length < bytes)
-        {
             stream.Write(texts);
-        }
     }
 
     /// <summary>
@@ -44,9 +40,7 @@ internal static class Corpus
         {
             random.GetItems("abcdefghijklmnopqrstuvwxyz0123456789"u8, line);
             for (var end = WordBytes - 1; end < line.Length; end += WordBytes)
-            {
                 line[end] = (byte)(end == line.Length - 1 ? '\n' : ' ');
-            }
 
             stream.Write(line);
         }
@@ -58,9 +52,7 @@ internal static class Corpus
         {
             var folder = Path.Combine(at.FullName, "samples", "data", "text");
             if (Directory.Exists(folder))
-            {
                 return folder;
-            }
         }
 
         throw new InvalidOperationException(

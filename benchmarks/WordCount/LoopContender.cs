@@ -31,9 +31,7 @@ internal sealed class LoopContender(string input) : IContender
         {
             // By the bytes of UTF-8, as the others do: an ordinal comparison of strings differs from it beyond U+FFFF.
             foreach (var (word, count) in counts.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key, Utf8Order.Instance))
-            {
                 writer.Write($"{word}\t{count}\n");
-            }
         }
 
         return Task.FromResult(WordCountResult.Of(output, total, counts.Count));

@@ -13,9 +13,7 @@ internal sealed class Utf8Order : IComparer<string>
         for (var i = 0; i < length; i++)
         {
             if (x[i] != y[i])
-            {
                 return Rank(x[i]) - Rank(y[i]);
-            }
         }
 
         return x.Length - y.Length;

@@ -40,13 +40,9 @@ internal static class WordCountCommand
         {
             var input = Path.Combine(folder.FullName, "input.txt");
             if (different)
-            {
                 Corpus.WriteDifferent(input, bytes);
-            }
             else
-            {
                 Corpus.Write(input, bytes);
-            }
 
             // As many workers as cores in all, since the silos share this machine.
             var workers = Math.Max(1, Environment.ProcessorCount / siloCount);
@@ -74,9 +70,7 @@ internal static class WordCountCommand
             Report.Print(title, measurements, size);
             Console.WriteLine($"The last run of Cluster, in seconds after its acceptance: {own.Course()}");
             if (json is not null)
-            {
                 await Report.WriteAsync(json, title, measurements, size, cancellationToken);
-            }
         }
         finally
         {

@@ -14,8 +14,6 @@ internal sealed class AccountGrain([TransactionalState("balance")] ITransactiona
     public async Task AddAsync(long amount)
     {
         if (await balance.UpdateAsync(now => now + amount) < 0)
-        {
             throw new InvalidOperationException($"{this.GetPrimaryKeyString()} has too little for that.");
-        }
     }
 }

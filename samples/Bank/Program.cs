@@ -24,9 +24,7 @@ var transactions = cluster.Transactions;
 await transactions.RunAsync(async _ =>
 {
     foreach (var owner in owners)
-    {
         await Account(owner).AddAsync(Opening - await Account(owner).BalanceAsync());
-    }
 });
 
 // A transfer sends its receipt if and only if it commits. An exception aborts the transfer: bob's 5,000 are never visible, and no receipt
@@ -44,9 +42,7 @@ catch (InvalidOperationException refused)
 // The outbox delivers the receipt shortly after the commit, and retries until the handler accepts it.
 var printer = host.Services.GetRequiredService<ReceiptPrinter>();
 while (printer.Printed == 0)
-{
     await Task.Delay(10);
-}
 
 // A declared transaction is sent to the silo, which runs it in a batch with others. Use it for heavily contended accounts.
 var left = await transactions.RunDeclaredAsync(new Transfer(Account("alice"), Account("bob"), 10));
@@ -71,9 +67,7 @@ IAccountGrain Account(string owner) => cluster.Grains.GetGrain<IAccountGrain>(ow
 Task TransferAsync(string from, string to, long amount, bool receipt = false) => transactions.RunAsync(async transaction =>
 {
     if (receipt)
-    {
         transaction.Send(new Receipt(from, to, amount));
-    }
 
     await Account(to).AddAsync(amount);
     await Account(from).AddAsync(-amount);
@@ -111,9 +105,7 @@ async Task<int> AuditAsync()
     {
         var total = (await BalancesAsync()).Sum();
         if (total != owners.Length * Opening)
-        {
             throw new InvalidOperationException($"A snapshot shows {total}: money was made or lost.");
-        }
     }
 
     return 0;

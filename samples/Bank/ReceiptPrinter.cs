@@ -15,9 +15,7 @@ internal sealed class ReceiptPrinter : IOutboxHandler<Receipt>
     public Task HandleAsync(Receipt message, string key, CancellationToken cancellationToken)
     {
         if (_printed.TryAdd(key, message))
-        {
             Console.WriteLine($"receipt: {message.From} paid {message.To} {message.Amount}");
-        }
 
         return Task.CompletedTask;
     }

@@ -11,9 +11,7 @@ var model = await new SVC { Gamma = 0.001 }.FitAsync(train, "target");
 var score = await model.ScoreAsync(test);
 Console.WriteLine($"{score.Score:0.00} of {score.Rows} images are recognised. Down: what they show. Across: what they were taken for.");
 foreach (var row in score.ConfusionMatrix)
-{
     Console.WriteLine(string.Concat(row.Select(count => $"{count,4}")));
-}
 
 var published = await cluster.Models.PublishAsync("digits", model);
 string[] drawn =

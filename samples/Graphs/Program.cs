@@ -26,7 +26,5 @@ static async Task PrintAsync<T>(string title, GraphQuery<T> query)
 {
     Console.WriteLine(title);
     foreach (var (stop, value) in await query.TopAsync(6))
-    {
         Console.WriteLine($"  {stop,-12}{value:0.###}");
-    }
 }

@@ -19,9 +19,7 @@ var folder = Path.GetFullPath(builder.Configuration["folder"] ?? DrawShapes(Path
 var images = await cluster.Learning.ReadImagesAsync(folder, new ImageOptions { Width = 16, Height = 16 });
 Console.WriteLine($"{images.Rows} images of {string.Join(", ", images.Schema.Find("label").Categories)}");
 foreach (var warning in images.Warnings)
-{
     Console.WriteLine($"warning: {warning}");
-}
 
 var (train, test) = images.StratifiedSplit("label", testSize: 0.2, randomState: 42);
 var model = await new RandomForestClassifier { RandomState = 42 }.FitAsync(train, "label");
@@ -41,9 +39,7 @@ static string DrawShapes(string folder)
     {
         Directory.CreateDirectory(Path.Combine(folder, shape));
         for (var number = 0; number < 150; number++)
-        {
             File.WriteAllBytes(Path.Combine(folder, shape, $"{number}.png"), Draw(shape, random));
-        }
     }
 
     return folder;
@@ -58,17 +54,11 @@ static byte[] Draw(string shape, Random random)
     canvas.Translate(random.Next(28, 37), random.Next(28, 37));
     canvas.Scale(1 + random.NextSingle() / 4);
     if (shape == "ring")
-    {
         canvas.DrawCircle(0, 0, 18, pen);
-    }
     else if (shape == "square")
-    {
         canvas.DrawRect(-18, -18, 36, 36, pen);
-    }
     else
-    {
         canvas.DrawPoints(SKPointMode.Lines, [new(-18, 0), new(18, 0), new(0, -18), new(0, 18)], pen);
-    }
 
     using var png = bitmap.Encode(SKEncodedImageFormat.Png, 100);
     return png.ToArray();

@@ -25,9 +25,7 @@ await Task.WhenAll(TransferAsync("accounts/1", "accounts/2"), TransferAsync("acc
 
 // Alternatively, acquire all locks in one call, in an order that cannot deadlock.
 await using (var both = await locks.AcquireAllAsync(["accounts/2", "accounts/1"]))
-{
     Console.WriteLine($"closed the books of {string.Join(" and ", both.Select(held => held.Name))}");
-}
 
 // One process is the leader. The next takes over when the leader resigns, or within one lease (10 s) if it is killed.
 await using var leadership = await locks.LeaderElection("sample/scheduler").CampaignAsync();

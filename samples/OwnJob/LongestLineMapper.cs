@@ -20,9 +20,7 @@ public sealed class LongestLineMapper : Mapper
             var line = end < 0 ? lines : lines[..end];
             lines = end < 0 ? [] : lines[(end + 1)..];
             if (line is [var first, ..] && char.IsAsciiLetter((char)first))
-            {
                 output.Emit([(byte)char.ToLowerInvariant((char)first)], line.Length);
-            }
         }
     }
 }

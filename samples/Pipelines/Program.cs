@@ -9,6 +9,4 @@ var top = await cluster.Data.ReadText(Path.GetFullPath(args[0]))
     .TopAsync(10);
 
 foreach (var (word, count) in top)
-{
     Console.WriteLine($"{count,8:N0} {word}");
-}

@@ -86,24 +86,18 @@ internal static class Shop
         {
             var status = await stream.GetStatusAsync();
             if (status.State != StreamState.Running)
-            {
                 throw new InvalidOperationException($"The stream {stream.Name} has ended. {status.Problem}");
-            }
 
             readIn ??= status.Events >= events ? status.Epoch : null;
             if (status.Epoch > readIn)
-            {
                 return;
-            }
         }
     }
 
     private static async Task ShowBestAsync(ClusterClient cluster)
     {
         for (var rank = 1; rank <= 3; rank++)
-        {
             Console.WriteLine($"{rank}. {(await cluster.Registers.Get<string>($"samples/best/{rank}").ReadAsync()).Value}");
-        }
     }
 
     private static Task DropAsync(ClusterClient cluster) => Task.WhenAll(

@@ -66,9 +66,7 @@ static async Task CountWordsAsync(ClusterClient cluster, CancellationToken cance
     Console.WriteLine();
     Console.WriteLine("The words of Pride and Prejudice:");
     foreach (var (word, count) in result.Top)
-    {
         Console.WriteLine($"{word,8} {count,6:N0} {new string('#', (int)(40 * count / result.Top[0].Value))}");
-    }
 
     var silos = status.Partitions.Select(partition => partition.Silo).Distinct().Order();
     Console.WriteLine(
@@ -96,9 +94,7 @@ static async Task KeepATableAsync(ClusterClient cluster, CancellationToken cance
 {
     // All silos can read a store, even on different machines. A table there is in the Delta Lake format, which other engines read.
     if (!(await cluster.Files.ListStoresAsync(cancellationToken)).Any(store => store is { Name: "main", IsReadOnly: false }))
-    {
         return;
-    }
 
     var file = $"store://main/tour/penguins-{Guid.NewGuid():N}.csv"; // several tours may run at once
     await cluster.Files.PutAsync(Penguins, file, cancellationToken: cancellationToken);
@@ -138,9 +134,7 @@ static async Task<string> ReadAlongAsync(ClusterClient cluster, CancellationToke
     }
 
     while ((await stream.GetStatusAsync(cancellationToken)).Events < lines.Length)
-    {
         await Task.Delay(TimeSpan.FromMilliseconds(200), cancellationToken);
-    }
 
     var words = await cluster.Streams.ReadViewAsync<KeyValuePair<string, long>>(view, cancellationToken);
     await stream.StopAsync(cancellationToken);
@@ -192,9 +186,7 @@ static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancel
     // A saga books a flight, then a hotel and a car, and then pays. If the payment fails, it cancels every booking. The silos must have the
     // saga's class.
     if (!(await cluster.Sagas.ListKindsAsync(cancellationToken)).Any(kind => kind.Name == nameof(TripSaga)))
-    {
         return;
-    }
 
     await Stock.OpenAsync(cluster, "Lisbon", 1000, 1000, 1000, cancellationToken);
     Console.WriteLine();
@@ -246,14 +238,10 @@ static void WhatToTryNext()
 
     var bank = Path.GetFullPath(Path.Combine(AppContext.BaseDirectory, "..", "..", "..", "..", "Bank"));
     if (File.Exists(Path.Combine(bank, "Bank.csproj")))
-    {
         Console.WriteLine($"  own grains    dotnet run --project {Quoted(bank)}");
-    }
 
     if (Environment.GetEnvironmentVariable("services__dashboard__http__0") is { } dashboard)
-    {
         Console.WriteLine($"  dashboard     {dashboard}");
-    }
 }
 
 // Quotes a path for the shell, if necessary.

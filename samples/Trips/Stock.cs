@@ -15,9 +15,7 @@ public static class Stock
             async transaction =>
             {
                 if ((await transaction.ReadAsync(isOpen, cancellationToken)).Value)
-                {
                     return;
-                }
 
                 transaction.Write(isOpen, true);
                 foreach (var (what, count) in new[] { ("flight", flights), ("hotel", hotels), ("car", cars) })

@@ -6,6 +6,4 @@ await using var cluster = await ClusterClient.ConnectAsync();
 
 var result = await cluster.Data.WordCountAsync(new WordCountOptions { Paths = [.. args.Select(Path.GetFullPath)], FoldCase = true });
 foreach (var (word, count) in result.Top)
-{
     Console.WriteLine($"{count,8:N0} {word}");
-}

@@ -41,9 +41,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
         {
             var datasets = Datasets.Select(start.Compilation.GetTypeByMetadataName).OfType<INamedTypeSymbol>().ToList();
             if (datasets.Count > 0)
-            {
                 start.RegisterOperationAction(operation => Check(operation, datasets), OperationKind.Invocation);
-            }
         });
     }
 
@@ -51,9 +49,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
     {
         var call = (IInvocationOperation)context.Operation;
         if (!datasets.Contains(call.TargetMethod.ContainingType.OriginalDefinition, SymbolEqualityComparer.Default))
-        {
             return;
-        }
 
         foreach (var argument in call.Arguments)
         {
@@ -118,9 +114,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
         public void Check(IOperation function)
         {
             if (_functions.Exists(known => known.Syntax == function.Syntax))
-            {
                 return;
-            }
 
             _functions.Add(function);
             foreach (var used in function.Descendants())
@@ -152,9 +146,7 @@ public sealed class PipelineFunctionAnalyzer : DiagnosticAnalyzer
         private void CheckVariable(IOperation at, ISymbol variable, ITypeSymbol type)
         {
             if (!IsOwn(variable) && Sending.Obstacle(type) is { } obstacle && _reported.Add(variable))
-            {
                 Report(context, at, $"The variable '{variable.Name}'", obstacle);
-            }
         }
 
         /// <summary>Whether a variable is declared inside the function, and is therefore not captured.</summary>

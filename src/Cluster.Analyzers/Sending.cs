@@ -30,40 +30,26 @@ internal static class Sending
     private static string? Obstacle(ITypeSymbol type, HashSet<ITypeSymbol> seen)
     {
         if (!seen.Add(type) || type.TypeKind is TypeKind.Enum or TypeKind.TypeParameter or TypeKind.Error)
-        {
             return null;
-        }
 
         if (type is IArrayTypeSymbol array)
-        {
             return array.Rank > 1 ? "arrays of several dimensions cannot be sent" : Obstacle(array.ElementType, seen);
-        }
 
         if (type.SpecialType is SpecialType.System_Object)
-        {
             return "the type object does not describe its contents";
-        }
 
         if (type.SpecialType is (>= SpecialType.System_Boolean and <= SpecialType.System_String) or SpecialType.System_DateTime)
-        {
             return null;
-        }
 
         if (type is not INamedTypeSymbol named)
-        {
             return $"{type.ToDisplayString()} is not a data type";
-        }
 
         var name = $"{named.ContainingNamespace?.ToDisplayString()}.{named.Name}";
         if (named.IsTupleType || (named.IsGenericType && Generics.Contains(name)))
-        {
             return named.TypeArguments.Select(argument => Obstacle(argument, seen)).FirstOrDefault(obstacle => obstacle is not null);
-        }
 
         if (Values.Contains(name))
-        {
             return null;
-        }
 
         if (named.TypeKind is TypeKind.Delegate or TypeKind.Interface or TypeKind.Pointer
             || name.StartsWith("System.", System.StringComparison.Ordinal))
@@ -88,14 +74,10 @@ internal static class Sending
             foreach (var field in at.GetMembers().OfType<IFieldSymbol>().Where(field => !field.IsStatic))
             {
                 if (field.AssociatedSymbol is not IPropertySymbol && field.DeclaredAccessibility != Accessibility.Public)
-                {
                     return $"{type.Name} has a non-public field '{field.Name}', whose value would be lost";
-                }
 
                 if (Obstacle(field.Type, seen) is { } obstacle)
-                {
                     return $"in its {field.AssociatedSymbol?.Name ?? field.Name}, {obstacle}";
-                }
             }
         }
 

@@ -34,18 +34,12 @@ public static class ClusterClientBuilderExtensions
         builder.Configuration["Orleans:Clustering:ServiceKey"] = connectionName;
         builder.Services.AddCluster(builder.Configuration);
         if (!settings.DisableHealthChecks)
-        {
             builder.Services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster");
-        }
 
         if (!settings.DisableTracing)
-        {
             builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing.AddSource("Cluster.*"));
-        }
 
         if (!settings.DisableMetrics)
-        {
             builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("Cluster.*"));
-        }
     }
 }

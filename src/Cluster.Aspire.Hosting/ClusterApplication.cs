@@ -58,9 +58,7 @@ public static class ClusterApplication
     internal static InvalidOperationException Exit(int code, string? reason)
     {
         if (reason is not null)
-        {
             Console.Error.WriteLine(reason);
-        }
 
         Environment.Exit(code);
         return new InvalidOperationException(reason);
@@ -72,9 +70,7 @@ public static class ClusterApplication
         {
             var arguments = AppHostArguments.Parse(args);
             if (!arguments.IsHelp)
-            {
                 return arguments;
-            }
 
             Console.Out.Write(HelpText.Create());
             throw Exit(0, null);
@@ -91,9 +87,7 @@ public static class ClusterApplication
         {
             var run = LocalRun.Open(builder, arguments.Options.DataFolder);
             foreach (var (option, port) in arguments.Configuration.Where(given => given.Key is "port" or "sql-port"))
-            {
                 Cluster.LocalHosting.Processes.PortAllocator.ThrowIfTaken(int.Parse(port!, CultureInfo.InvariantCulture), option);
-            }
 
             return run;
         }

@@ -24,9 +24,7 @@ public static class ClusterBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (builder.Resources.OfType<ClusterResource>().FirstOrDefault() is { } other)
-        {
             throw new DistributedApplicationException($"An AppHost can have one cluster, and this one has '{other.Name}' already.");
-        }
 
         // A new id in each run, so that silos need not wait for the dead ones of the last run. Stored data belongs to the service id.
         var isRun = builder.ExecutionContext.IsRunMode;
@@ -35,13 +33,9 @@ public static class ClusterBuilderExtensions
             .WithInitialState(
                 new CustomResourceSnapshot { ResourceType = "Cluster", State = KnownResourceStates.Running, Properties = [] });
         if (ClusterApplication.OptionsOf(builder) is { } options)
-        {
             cluster.AddStorageAsync(options).GetAwaiter().GetResult();
-        }
         else if (isRun)
-        {
             resource.Membership = resource.Grains = Store.InFolder($"{name}-sqlite", OpenFolder(builder));
-        }
 
         if (isRun)
         {
@@ -153,9 +147,7 @@ public static class ClusterBuilderExtensions
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(cluster);
         if (client.Resource is ProjectResource project && ClusterApplication.OptionsOf(client.ApplicationBuilder) is not null)
-        {
             client.ApplicationBuilder.CreateResourceBuilder(project).RunLocally();
-        }
 
         cluster.Resource.Clients.Add(client.Resource);
         return client
@@ -188,22 +180,16 @@ public static class ClusterBuilderExtensions
 
         // With "--silos 3..6", the dashboard scales the silos with the load.
         if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["scaling"] is { Length: > 0 } range)
-        {
             dashboard.WithEnvironment("Cluster__Dashboard__Scaling", range);
-        }
 
         if (ClusterApplication.OptionsOf(builder) is not null && builder.Configuration["sql-port"] is { Length: > 0 } sqlPort)
-        {
             dashboard.WithEnvironment("Cluster__Dashboard__Postgres__Port", sqlPort);
-        }
 
         // The URL of Aspire's dashboard contains its sign-in token, so no other process gets it.
         dashboard.WithEnvironment(context =>
         {
             if (context.ExecutionContext.Services.GetRequiredService<LocalApplication>().AspireDashboardUrl is { } aspire)
-            {
                 context.EnvironmentVariables["CLUSTER_ASPIRE_DASHBOARD"] = aspire;
-            }
         });
         return cluster;
     }
@@ -216,9 +202,7 @@ public static class ClusterBuilderExtensions
             var isNew = !Directory.Exists(folder);
             LocalRun.Open(builder, folder);
             if (isNew)
-            {
                 File.WriteAllText(Path.Combine(folder, ".gitignore"), "*\n");
-            }
 
             return folder;
         }

@@ -47,9 +47,7 @@ public sealed class ClusterResource : Resource, IResourceWithConnectionString, I
         Checked(Membership).AddVariables(context.EnvironmentVariables, "Reminders");
         Checked(Grains).AddVariables(context.EnvironmentVariables, "GrainStorage__Default");
         foreach (var annotation in Annotations.OfType<EnvironmentCallbackAnnotation>())
-        {
             await annotation.Callback(context);
-        }
     }
 
     private static Store Checked(Store? store) => store ?? throw new DistributedApplicationException(NoStorage);

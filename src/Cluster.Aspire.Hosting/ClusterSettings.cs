@@ -39,15 +39,11 @@ internal sealed record ClusterSettings(object ForClients, IReadOnlyDictionary<st
     {
         var context = new EnvironmentCallbackContext(execution, resource, cancellationToken: token);
         foreach (var annotation in resource.Annotations.OfType<EnvironmentCallbackAnnotation>())
-        {
             await annotation.Callback(context);
-        }
 
         var variables = new Dictionary<string, string?>(StringComparer.Ordinal);
         foreach (var (name, value) in context.EnvironmentVariables.Where(variable => isWanted(variable.Key)))
-        {
             variables[name] = value is IValueProvider provider ? await provider.GetValueAsync(token) : value.ToString();
-        }
 
         return variables;
     }

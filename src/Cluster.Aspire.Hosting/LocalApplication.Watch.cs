@@ -12,13 +12,9 @@ internal sealed partial class LocalApplication
         await foreach (var change in _notifications.WatchAsync(stoppingToken))
         {
             if (change.Resource.Name == AspireDashboard)
-            {
                 AspireDashboardUrl ??= change.Snapshot.Urls.FirstOrDefault(url => url.Name is "http" or "https")?.Url;
-            }
             else if (_resources.FirstOrDefault(resource => resource.Resource == change.Resource) is { } resource)
-            {
                 Observe(resource, change, stoppingToken);
-            }
         }
     }
 
@@ -45,13 +41,9 @@ internal sealed partial class LocalApplication
         }
 
         if (resource.Status != before && IsInUse(resource))
-        {
             _board.Publish(resource.Status);
-        }
         else if (resource.Status != before)
-        {
             _board.NotifyChanged();
-        }
     }
 
     private async Task RestartAsync(ShownResource resource, TimeSpan pause, CancellationToken stoppingToken)
@@ -75,13 +67,9 @@ internal sealed partial class LocalApplication
             {
                 var text = WithoutTime(line.Content);
                 if (text.StartsWith(remark, StringComparison.Ordinal))
-                {
                     hasProcess = true;
-                }
                 else if (line.IsErrorMessage || (hasProcess && (resource.IsWanted || !resource.IsProgram)))
-                {
                     Logs.Append(resource.Name, line.IsErrorMessage, text);
-                }
             }
         }
     }

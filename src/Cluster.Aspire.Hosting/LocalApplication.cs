@@ -104,9 +104,7 @@ internal sealed partial class LocalApplication : IControlledApplication
         }
 
         if (scalable.Refuse(count) is { } reason)
-        {
             throw new RequestRefusedException(400, reason);
-        }
 
         _ = scalable.ScaleAsync(count, this, _lifetime.ApplicationStopping);
     }
@@ -116,9 +114,7 @@ internal sealed partial class LocalApplication : IControlledApplication
     public Func<string, bool> NamesOf(string name)
     {
         if (name == LogStore.AppHost)
-        {
             return logged => logged == name;
-        }
 
         var isGroup = Named(name)[0].Name != name;
         return logged => isGroup ? _resources.Any(resource => resource.Name == logged && resource.Shown.Group == name) : logged == name;
@@ -133,9 +129,7 @@ internal sealed partial class LocalApplication : IControlledApplication
             shown.IsWanted = true;
             var result = await _commands.ExecuteCommandAsync(resource, KnownResourceCommands.StartCommand, cancellationToken);
             if (!result.Success && !result.Canceled)
-            {
                 LogNotStarted(resource.Name, result.Message);
-            }
         }
     }
 
@@ -187,9 +181,7 @@ internal sealed partial class LocalApplication : IControlledApplication
     private void ThrowIfStopping()
     {
         if (_shutdown.Task.IsCompleted || _lifetime.ApplicationStopping.IsCancellationRequested)
-        {
             throw new RequestRefusedException(409, "The AppHost is stopping. Start it again first.");
-        }
     }
 
     [LoggerMessage(LogLevel.Error, "{Resource} could not be started: {Reason}")]

@@ -37,9 +37,7 @@ internal sealed class LocalLifetime(
         _control = new ControlServer(application);
         run.Control = await _control.StartAsync(cancellationToken);
         if (options is not null)
-        {
             OpenConsole(options);
-        }
 
         _ = StopWhenAskedAsync();
         _watch = application.WatchAsync(_stop.Token);
@@ -55,9 +53,7 @@ internal sealed class LocalLifetime(
     public Task StoppingAsync(CancellationToken cancellationToken)
     {
         lock (_lock)
-        {
             return _draining ??= DrainAsync(cancellationToken);
-        }
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -65,9 +61,7 @@ internal sealed class LocalLifetime(
     public Task StoppedAsync(CancellationToken cancellationToken)
     {
         lock (_lock)
-        {
             return _closing ??= CloseAsync();
-        }
     }
 
     public void Dispose()

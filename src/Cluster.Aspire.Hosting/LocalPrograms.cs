@@ -52,9 +52,7 @@ internal static class LocalPrograms
     {
         var (builder, name) = (program.ApplicationBuilder, program.Resource.Name);
         if (LocalRun.Of(builder) is not { } run)
-        {
             return program;
-        }
 
         var project = (program.Resource as ProjectResource)?.GetProjectMetadata();
         if (project is not null && ClusterApplication.OptionsOf(builder) is not null)

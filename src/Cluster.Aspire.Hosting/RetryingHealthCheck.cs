@@ -19,9 +19,7 @@ internal sealed class RetryingHealthCheck(IHealthCheck check) : IHealthCheck
         {
             var result = await check.CheckHealthAsync(context, cancellationToken);
             if (result.Status != HealthStatus.Unhealthy || TimeProvider.System.GetElapsedTime(began) > RetryTimeout)
-            {
                 return result;
-            }
 
             await Task.Delay(Pause, cancellationToken);
         }

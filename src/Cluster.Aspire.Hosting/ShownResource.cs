@@ -66,9 +66,7 @@ internal sealed class ShownResource
         var wasStopping = Status.State == ResourceState.Stopping;
         IsDown = state is null || state == KnownResourceStates.NotStarted || KnownResourceStates.TerminalStates.Contains(state);
         if (IsDown && !wasDown && HasRun(state, snapshot) && IsWanted && !wasStopping && !IsProgram && snapshot.ExitCode is not 0)
-        {
             return Die(snapshot);
-        }
 
         if (IsDown && Status is { State: ResourceState.Waiting or ResourceState.FailedToStart, Reason: not null } && IsWanted)
         {
@@ -102,9 +100,7 @@ internal sealed class ShownResource
     public bool CancelRestart()
     {
         if (!IsDown || Status is not { State: ResourceState.Waiting, Reason: not null })
-        {
             return false;
-        }
 
         Status = Status with { State = ResourceState.Exited, Reason = null };
         return true;
@@ -176,9 +172,7 @@ internal sealed class ShownResource
         var crash = Errors().LastOrDefault(line =>
             line.At >= Status.StartedAt && line.Text.StartsWith("Unhandled exception", StringComparison.Ordinal));
         if (crash is not null)
-        {
             return $"crashed: {crash.Text.Trim()}";
-        }
 
         var end = snapshot.ExitCode is { } code and >= 0 and <= 128
             ? string.Create(CultureInfo.InvariantCulture, $"ended with exit code {code}")

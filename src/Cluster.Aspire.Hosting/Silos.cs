@@ -37,9 +37,7 @@ internal sealed class SiloGroup(List<IResource> silos, int count) : Resource(Gro
     public Task ScaleAsync(int count, LocalApplication application, CancellationToken cancellationToken)
     {
         lock (_lock)
-        {
             return _scaling = ScaleAfterAsync(_scaling, count, application, cancellationToken);
-        }
     }
 
     private async Task ScaleAfterAsync(Task earlier, int count, LocalApplication application, CancellationToken cancellationToken)
@@ -65,9 +63,7 @@ internal static class SiloExtensions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, SiloGroup.MaxSilos);
         var (builder, silos) = (cluster.ApplicationBuilder, cluster.Resource.Silos);
         if (silos.Count > 0)
-        {
             throw new DistributedApplicationException($"The cluster '{cluster.Resource.Name}' already has silos. Call WithSilos once.");
-        }
 
         var run = LocalRun.Of(builder);
         var group = run is null ? null : AddGroup(cluster, count);
@@ -89,9 +85,7 @@ internal static class SiloExtensions
             // Last, so that the user's variables win.
             silo.WithEnvironment(cluster.Resource.AddSiloVariablesAsync);
             if (number > count)
-            {
                 silo.WithExplicitStart();
-            }
         }
 
         return cluster;
@@ -101,14 +95,10 @@ internal static class SiloExtensions
     public static void PassWaitsToSilos(this ClusterResource cluster)
     {
         if (cluster.Silos.Count == 0)
-        {
             throw new DistributedApplicationException($"The cluster '{cluster.Name}' has no silos. Call WithSilos(3) on it.");
-        }
 
         foreach (var wait in cluster.Annotations.OfType<WaitAnnotation>())
-        {
             cluster.Silos.ForEach(silo => silo.Annotations.Add(wait));
-        }
     }
 
     private static void RunLocally<T>(IResourceBuilder<T> silo, LocalRun run, ClusterResource cluster)
@@ -123,9 +113,7 @@ internal static class SiloExtensions
             variables["Orleans__Endpoints__SiloPort"] = siloPort.ToString(CultureInfo.InvariantCulture);
             variables["Orleans__Endpoints__GatewayPort"] = gatewayPort.ToString(CultureInfo.InvariantCulture);
             foreach (var (key, path) in SagaAssemblies.Variables(builder.Configuration, cluster.Assemblies))
-            {
                 variables[key] = path;
-            }
         });
         if (!silo.Resource.HasAnnotationOfType<HealthCheckAnnotation>())
         {
@@ -164,9 +152,7 @@ internal static class SiloExtensions
     {
         var count = context.Arguments.GetInt32("silos");
         if (silos.Refuse(count) is { } reason)
-        {
             return CommandResults.Failure(reason);
-        }
 
         await silos.ScaleAsync(count, context.Services.GetRequiredService<LocalApplication>(), context.CancellationToken);
         return CommandResults.Success();

@@ -88,9 +88,7 @@ internal static class StorageExtensions
         await ThrowUnlessEngineRunsAsync(programs);
         var secret = Path.Combine(folder, "containers.password");
         if (!File.Exists(secret))
-        {
             await OwnerOnlyFile.WriteAsync(secret, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), CancellationToken.None);
-        }
 
         var password = builder.AddParameter("storage-password", await File.ReadAllTextAsync(secret), secret: true);
         var volume = $"cluster-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(folder)))[..12]}";
@@ -115,9 +113,7 @@ internal static class StorageExtensions
             var (exitCode, output) = await programs.CaptureAsync(
                 new ProcessSpec(engine, ["ps", "--quiet"], ProcessEnvironment.Inherited(), "/"), CancellationToken.None);
             if (exitCode == 0)
-            {
                 return;
-            }
 
             reason = $"{Path.GetFileName(engine)} says: {output.Split('\n')[^1].TrimEnd('.')}";
         }

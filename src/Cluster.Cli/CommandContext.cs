@@ -47,9 +47,7 @@ internal sealed class CommandContext(CommandLine commandLine, ParseResult parseR
     public void WriteNote(string? text)
     {
         if (!Json && text is not null)
-        {
             Terminal.Error.WriteLine(text);
-        }
     }
 
     /// <summary>Writes the command's JSON document. Take <paramref name="type"/> from <see cref="CliJson.Documents"/>.</summary>

@@ -61,9 +61,7 @@ internal sealed class CommandLine
         };
         SetActions(Root);
         foreach (var help in Root.Options.OfType<HelpOption>())
-        {
             help.Action = new HelpWithExamples((HelpAction)help.Action!);
-        }
     }
 
     public Terminal Terminal { get; }
@@ -86,9 +84,7 @@ internal sealed class CommandLine
         {
             parsed = Root.Parse(args, Parsing);
             if (UsageError.Find(parsed, args) is { } wrong)
-            {
                 return errors.Report(wrong);
-            }
 
             return await parsed.InvokeAsync(
                 new InvocationConfiguration
@@ -119,9 +115,7 @@ internal sealed class CommandLine
         {
             SetActions(child);
             if (child is CliCommand runnable)
-            {
                 child.SetAction((parsed, cancellationToken) => runnable.RunAsync(new CommandContext(this, parsed), cancellationToken));
-            }
         }
     }
 }

@@ -16,9 +16,7 @@ internal sealed class Cropped(IRenderable inner) : IRenderable
         foreach (var line in Segment.SplitLines(inner.Render(options, Terminal.UnlimitedWidth)))
         {
             foreach (var segment in Segment.Truncate(line, maxWidth))
-            {
                 yield return segment;
-            }
 
             yield return Segment.LineBreak;
         }

@@ -83,13 +83,9 @@ internal sealed class ErrorReporter(TextWriter error, bool json, bool verbose)
 
         error.WriteLine(exitCode == ExitCode.Cancelled ? message : $"error: {message}");
         if (hint is not null)
-        {
             error.WriteLine(hint);
-        }
 
         if (trace is not null)
-        {
             error.WriteLine(trace);
-        }
     }
 }

@@ -25,9 +25,7 @@ internal sealed partial class HelpWithExamples(HelpAction help) : SynchronousCom
         {
             output.WriteLine("Examples:");
             foreach (var example in examples)
-            {
                 output.WriteLine($"  {example}");
-            }
 
             output.WriteLine();
         }

@@ -43,18 +43,14 @@ internal sealed class Interruption : IDisposable
         {
             _child = processId;
             if (_pending is { } signal)
-            {
                 Send(signal);
-            }
         }
     }
 
     public void Dispose()
     {
         foreach (var registration in _registrations)
-        {
             registration.Dispose();
-        }
 
         _cancelled.Dispose();
     }
@@ -77,8 +73,6 @@ internal sealed class Interruption : IDisposable
     {
         // A terminal sends keyboard signals to the child too, and so does the Windows console.
         if (_child is { } child && !OperatingSystem.IsWindows() && !(signal is Signals.Interrupt or Signals.Quit && _terminalAttached))
-        {
             Signals.Send(child, signal);
-        }
     }
 }

@@ -14,9 +14,7 @@ internal static class KeyText
         foreach (var rune in key.EnumerateRunes())
         {
             if (shown.Length >= width)
-            {
                 return shown.Append(CultureInfo.InvariantCulture, $"... ({key.Length:N0} characters)").ToString();
-            }
 
             if (Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format
                 or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator)

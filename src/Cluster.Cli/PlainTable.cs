@@ -9,9 +9,7 @@ internal static class PlainTable
     {
         var table = new Table { Border = TableBorder.None, ShowHeaders = true, Expand = false };
         foreach (var column in columns)
-        {
             table.AddColumn(Column(column));
-        }
 
         return table;
     }

@@ -51,9 +51,7 @@ internal sealed class Terminal
     public static Terminal OfProcess()
     {
         if (Console.OutputEncoding.CodePage != Encoding.UTF8.CodePage)
-        {
             Console.OutputEncoding = Encoding.UTF8;
-        }
 
         var pipe = OutputPipe();
         return new Terminal
@@ -95,9 +93,7 @@ internal sealed class Terminal
     private static AnonymousPipeClientStream? OutputPipe()
     {
         if (!Console.IsOutputRedirected || OperatingSystem.IsWindows())
-        {
             return null;
-        }
 
         try
         {
@@ -120,14 +116,10 @@ internal sealed class Terminal
             Interactive = interactive ? InteractionSupport.Detect : InteractionSupport.No,
         });
         if (!interactive)
-        {
             console.Profile.Capabilities.Unicode = true;
-        }
 
         if (!interactive || !isLive)
-        {
             console.Profile.Width = UnlimitedWidth;
-        }
 
         return console;
     }

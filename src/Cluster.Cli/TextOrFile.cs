@@ -7,9 +7,7 @@ internal static class TextOrFile
     public static async Task<string> ReadAsync(string option, string text, Terminal terminal, CancellationToken cancellationToken)
     {
         if (!text.StartsWith('@'))
-        {
             return text;
-        }
 
         var path = terminal.FullPath(text[1..]);
         try

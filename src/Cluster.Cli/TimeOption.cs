@@ -12,9 +12,7 @@ internal sealed class TimeOption : Option<string?>
         Validators.Add(result =>
         {
             if (result.Tokens is [var text, ..] && PastTime.Parse(text.Value, DateTimeOffset.UnixEpoch) is null)
-            {
                 result.AddError($"{name} {text.Value} is not valid. Use {PastTime.Forms}.");
-            }
         });
     }
 

@@ -30,23 +30,17 @@ internal static partial class TypedWords
     public static string Of(string message, ParseResult? parsed)
     {
         if (parsed is null)
-        {
             return message;
-        }
 
         message = GrainCall().Replace(message, $"'{UsageError.PathOf(parsed.CommandResult)}'");
         if (Parameter().Match(message) is not { Success: true } found)
-        {
             return message;
-        }
 
         // .NET adds the parameter at the end, and sometimes the value in a line of its own.
         var parameter = found.Groups["name"].Value;
         message = message[..found.Index].TrimEnd();
         if (Typed(parameter, parsed) is not { } typed || message.Contains(typed, StringComparison.Ordinal))
-        {
             return message;
-        }
 
         var subject = Regex.Match(message, $@"^{Regex.Escape(parameter)}( \('(?<value>[^']*)'\))? ", RegexOptions.IgnoreCase);
         return subject.Success

@@ -33,9 +33,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
         }
 
         if (parsed.Errors.Count == 0)
-        {
             return null;
-        }
 
         if (command.Command.TreatUnmatchedTokensAsErrors && parsed.UnmatchedTokens is [var word, ..])
         {
@@ -102,9 +100,7 @@ internal sealed record UsageError(string Command, string Message, string Questio
 
         var message = OneLine(error.Message);
         if ((error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult) is not { } option)
-        {
             return message;
-        }
 
         var name = option.Option.Name;
         if (option.Tokens is not [var value, ..])

@@ -14,13 +14,9 @@ internal sealed class VersionCommand() : CliCommand("version", "Prints the versi
     {
         var document = new VersionDocument(Current, RuntimeInformation.FrameworkDescription, RuntimeInformation.RuntimeIdentifier);
         if (context.Json)
-        {
             context.WriteDocument(document, CliJson.Documents.VersionDocument);
-        }
         else
-        {
             context.WriteLine($"cluster {document.Version} on {document.Runtime}, {document.Platform}");
-        }
 
         return Task.FromResult(ExitCode.Ok);
     }

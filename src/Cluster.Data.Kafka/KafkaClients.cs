@@ -80,9 +80,7 @@ internal sealed partial class KafkaClients(IConfiguration configuration, ILogger
     private static void Report(Error error, Action<string> failed)
     {
         if (error.Code != ErrorCode.Local_AllBrokersDown)
-        {
             failed(error.Reason);
-        }
     }
 
     private void Log(IClient client, LogMessage message) =>

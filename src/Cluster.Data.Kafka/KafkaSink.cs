@@ -47,9 +47,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, CancellationToken cancellationToken)
     {
         if (epoch <= _published)
-        {
             return;
-        }
 
         await ConnectAsync(cancellationToken).ConfigureAwait(false);
         var messages = MessagesOf(epoch, items);
@@ -62,9 +60,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         for (var due = messages.FindAll(message => message.Turn == 0); due.Count > 0; due = Overtaken(messages))
         {
             foreach (var some in due.Chunk(BatchSize))
-            {
                 await SendAsync(some, cancellationToken).ConfigureAwait(false);
-            }
         }
 
         ThrowIfRefused(messages, message => message.Refusal);
@@ -87,9 +83,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
             var isOvertaken = message.Turn < newest.GetValueOrDefault(message.Key!);
             newest[message.Key!] = isOvertaken ? long.MaxValue : message.Turn;
             if (isOvertaken)
-            {
                 overtaken.Add(message);
-            }
         }
 
         return overtaken;
@@ -112,9 +106,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         await Task.WhenAll(messages.Select(message => SendAsync(message, cancellationToken))).ConfigureAwait(false);
         var refused = Array.FindAll(messages, message => message.Refusal is not null);
         foreach (var half in messages.Length > 1 && refused.Length > 0 ? refused.Chunk((refused.Length + 1) / 2) : [])
-        {
             await SendAsync(half, cancellationToken).ConfigureAwait(false);
-        }
     }
 
     private async Task SendAsync(Outgoing message, CancellationToken cancellationToken)
@@ -144,9 +136,7 @@ internal sealed class KafkaSink<T>(KafkaOutput<T> topic, StreamOutput output, Ka
         var refused = messages.Select(reasonOf).Index().Where(one => one.Item is not null)
             .ToDictionary(one => one.Index, one => $"The topic {topic.Topic} rejects the message: {one.Item}.");
         if (refused.Count > 0)
-        {
             throw new BadResultsException(refused);
-        }
     }
 
     /// <summary>

@@ -278,9 +278,7 @@ internal sealed class ColumnSurvey
         if (byPoint || text.Count('.') != 3 || !System.Net.IPAddress.TryParse(text, out _))
             Seen |= Traits.NoAddress;
         if (!byPoint && mark >= 0 && (unit != default || isScaled || text.Contains('.') || text[mark..] is [_, '0', _, ..]))
-        {
             Seen |= Traits.ClearComma;
-        }
 
         if (size >= 1L << 53)
             Seen |= Traits.BeyondDouble;

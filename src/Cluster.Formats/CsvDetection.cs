@@ -35,14 +35,18 @@ internal static partial class CsvDetection
         var first = rows.FindIndex(row =>
             row.Fields.Length >= width && row.Fields[1..width].Append(row.Fields[width - 1]).Count(field => field.Length > 0) > width / 2);
         if (first < 0)
+        {
             throw new TableException(
                 $"{path} is not a table: no row has a value in most of its {width} columns. "
                 + $"Give the separator if it is not {Name(dialect.Separator)}.");
+        }
 
         // A header or first row whose last field is empty looks like a title, but no header follows it.
         if (first > 0 && FillsAllButLast(rows[first - 1].Fields, width)
             && !HasHeader(rows[first].Fields, rows[Math.Min(first + 1, rows.Count - 1)..], settings))
+        {
             first--;
+        }
 
         var data = rows[(first + 1)..];
         var hasHeader = settings.HasHeader ?? HasHeader(rows[first].Fields, data, settings);
@@ -124,9 +128,7 @@ internal static partial class CsvDetection
     private static int FirstOfData(List<Row> rows, int first, int width, string path)
     {
         while (first > 0 && rows[first - 1].Fields is var row && row.Length >= width && row.Any(field => NumberText.IsNumber(field)))
-        {
             first--;
-        }
 
         var above = rows[..first].Find(row => row.Fields.Length < width && row.Fields.Count(field => field.Length > 0) > 1);
         return above is null

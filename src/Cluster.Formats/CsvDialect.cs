@@ -60,8 +60,10 @@ internal sealed record CsvSettings(
         if (char.IsAsciiDigit((char)last) && _missing.Length < Usual.Length)
             return false;
         foreach (var missing in _missing)
+        {
             if (missing[^1] == last && field.SequenceEqual(missing))
                 return true;
+        }
         return false;
     }
 }

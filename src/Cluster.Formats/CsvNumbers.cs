@@ -28,16 +28,12 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
     public bool IsAmbiguous(ReadOnlySpan<char> text)
     {
         if (decimalComma is not null)
-        {
             return false;
-        }
 
         // Ignore the signs and units around the digits.
         var mark = text.IndexOfAny('.', ',');
         if (mark < 0 || text.IndexOfAnyInRange('0', '9') is not (>= 0 and var first))
-        {
             return false;
-        }
 
         text = text[first..(text.LastIndexOfAnyInRange('0', '9') + 1)];
         mark -= first;
@@ -69,9 +65,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         (value, unit) = (default, default);
         var (first, last) = (text.IndexOfAnyInRange('0', '9'), text.LastIndexOfAnyInRange('0', '9'));
         if (first < 0 || text.Length > MaxNumberLength)
-        {
             return false;
-        }
 
         Span<char> bare = stackalloc char[MaxNumberLength];
         var length = 0;
@@ -80,13 +74,9 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
             var (letter, isOutside) = (text[i], i < first || i > last);
             var isUnit = letter == '%' ? i > last : isOutside && char.GetUnicodeCategory(letter) == UnicodeCategory.CurrencySymbol;
             if (isUnit && unit == default)
-            {
                 unit = letter;
-            }
             else if (!(isOutside && char.IsWhiteSpace(letter)))
-            {
                 bare[length++] = letter;
-            }
         }
 
         // An exponent rounds once; a division by 100 would round twice.
@@ -115,9 +105,7 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         foreach (var letter in text)
         {
             if (letter != group)
-            {
                 plain[length++] = letter == point ? '.' : letter == Minus ? '-' : letter;
-            }
         }
 
         exponent.CopyTo(plain[length..]);
@@ -136,15 +124,11 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
     private char DecimalMark(ReadOnlySpan<char> text)
     {
         if (decimalComma is { } isComma)
-        {
             return isComma ? ',' : '.';
-        }
 
         var last = text.LastIndexOfAny('.', ',');
         if (last < 0)
-        {
             return '.';
-        }
 
         var other = text[last] == ',' ? '.' : ',';
         return text[..last].Contains(text[last]) ? other : text[last];
@@ -156,16 +140,12 @@ internal readonly struct CsvNumbers(bool? decimalComma, char separator)
         text = text.TrimStart(Signs);
         var first = text.IndexOf(mark);
         if (first is < 1 or > GroupDigits || text[0] == '0' || text[..first].ContainsAnyExceptInRange('0', '9'))
-        {
             return false;
-        }
 
         for (text = text[first..]; !text.IsEmpty; text = text[(GroupDigits + 1)..])
         {
             if (text.Length < GroupDigits + 1 || text[0] != mark || text.Slice(1, GroupDigits).ContainsAnyExceptInRange('0', '9'))
-            {
                 return false;
-            }
         }
 
         return true;

@@ -103,8 +103,10 @@ internal sealed partial class CsvTokenizer(
             if (!ReadRow())
                 return false;
             foreach (var field in _fields)
+            {
                 if (field.Length > 0)
                     return true;
+            }
         }
     }
 
@@ -131,8 +133,10 @@ internal sealed partial class CsvTokenizer(
     {
         var rest = _length - _next;
         if (rest >= MaxRowLength)
+        {
             throw new TableException(
                 $"Line {Line} of {path} is longer than {MaxRowLength >> 20} MiB. Look for a quote that is not closed.");
+        }
         var buffer = rest > _buffer.Length / 2 ? new byte[2 * _buffer.Length] : _buffer;
         _buffer.AsSpan(_next, rest).CopyTo(buffer);
         _buffer = buffer;

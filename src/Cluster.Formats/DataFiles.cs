@@ -24,9 +24,7 @@ internal static class DataFiles
             var name = found[i];
             var isData = i == found.Length - 1 ? IsDataFile(name) : IsDataFolder(name);
             if (!isData && !given.Skip(shared).Any(part => part[0] == name[0]))
-            {
                 return false;
-            }
         }
 
         return true;

@@ -104,9 +104,7 @@ internal readonly record struct DateText(DateTime Clock, TimeSpan? Offset, bool 
 
         // .NET has no digits below 100 ns.
         if (text.IndexOf('.') is var point and >= 0 && text.Length > point + 8 && !text[(point + 1)..].ContainsAnyExceptInRange('0', '9'))
-        {
             text = text[..(point + 8)];
-        }
 
         if (!TimeOnly.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
             return null;

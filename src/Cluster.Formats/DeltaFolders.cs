@@ -55,9 +55,7 @@ internal static class DeltaFolders
             foreach (var action in commits.SelectMany(File.ReadLines).Where(line => line.Length > 0).Select(line => JsonNode.Parse(line)))
             {
                 if ((string?)action?["metaData"]?["configuration"]?["delta.columnMapping.mode"] is not (null or "none"))
-                {
                     return [];
-                }
 
                 if ((string?)(action?["add"] ?? action?["remove"])?["path"] is { } path)
                 {

@@ -15,9 +15,7 @@ internal static class HivePartitions
         foreach (var folder in file.Split('/', Path.DirectorySeparatorChar)[..^1])
         {
             if (TryParse(folder, out var partition) && !partitions.Exists(outer => outer.Name == partition.Name))
-            {
                 partitions.Add(partition);
-            }
         }
 
         return partitions;

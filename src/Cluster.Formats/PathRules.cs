@@ -25,9 +25,7 @@ internal sealed class PathRules
     public string? Refusal(string path)
     {
         if (Array.Exists(_protected, entry => IsIn(path, entry.Folder) && Matches(entry.Name, path.AsSpan(entry.Folder.Length))))
-        {
             return "it belongs to the silo's own data, its certificates or /proc, which no setting opens. Keep your files elsewhere.";
-        }
 
         foreach (var (setting, folders) in _limits)
         {

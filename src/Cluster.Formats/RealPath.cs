@@ -40,9 +40,7 @@ internal static class RealPath
         var root = Path.GetPathRoot(path) ?? "";
         var names = path[root.Length..].Split(Separators, StringSplitOptions.RemoveEmptyEntries);
         foreach (var name in names.Where(name => name != ".").Reverse())
-        {
             left.Push(name);
-        }
 
         return root.Length > 0 ? root : folder;
     }

@@ -33,18 +33,14 @@ internal sealed class WorkbookText : Stream
         _path = path;
         var warnings = new List<string>();
         if (HasStaleFormulas(file))
-        {
             warnings.Add($"{path} has formulas that no spreadsheet has calculated; they are missing or 0. Open and save it in one.");
-        }
 
         _reader = ExcelReaderFactory.CreateOpenXmlReader(file);
         var sheets = new List<(int Number, string Name, bool IsVisible)>();
         for (var number = 0; number < _reader.ResultsCount; number++, _reader.NextResult())
         {
             if (IsTooLarge || FilledColumns(any: true).Last >= 0)
-            {
                 sheets.Add((number, _reader.Name, _reader.VisibleState is null or "visible"));
-            }
         }
 
         if (sheets.Count == 0)
@@ -169,9 +165,7 @@ internal sealed class WorkbookText : Stream
         var parts = zip.Entries.Where(part => part.Name.EndsWith(".xml", StringComparison.OrdinalIgnoreCase))
             .ToLookup(part => part.FullName.StartsWith("xl/worksheets/", StringComparison.OrdinalIgnoreCase));
         if (parts[false].Any(part => part.Length > MaxLoadedBytes))
-        {
             throw new TableException($"{_path} has more than {MaxLoadedBytes >> 20} MiB of text or styles. Save the sheet as CSV.");
-        }
 
         return zip.GetEntry("xl/workbook.xml") is { } workbook
             && HasElement(workbook, xml => xml.GetAttribute("fullCalcOnLoad") is "1" or "true")
@@ -214,9 +208,7 @@ internal sealed class WorkbookText : Stream
 
         _row.Clear();
         for (var column = _columns.First; column <= _columns.Last; column++)
-        {
             _row.Append(Cell(column)).Append(column < _columns.Last ? ',' : '\n');
-        }
         _pending = Encoding.UTF8.GetBytes(_row.ToString());
         return true;
     }

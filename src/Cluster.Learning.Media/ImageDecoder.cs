@@ -18,12 +18,16 @@ internal static class ImageDecoder
         // Without a color space, Skia leaves the stored values as they are, as Pillow does.
         var info = new SKImageInfo(codec.Info.Width, codec.Info.Height, SKColorType.Rgba8888, SKAlphaType.Unpremul);
         if ((long)info.Width * info.Height > MaxPixels || Math.Max(info.Width, info.Height) > MaxSideLength)
+        {
             throw new InvalidDataException(
                 $"has {info.Width:N0} by {info.Height:N0} pixels. The limit is {MaxPixels:N0} in all, and {MaxSideLength:N0} on a side.");
+        }
         using var bitmap = new SKBitmap(info, SKBitmapAllocFlags.ZeroPixels);
         if (codec.GetPixels(info, bitmap.GetPixels()) != SKCodecResult.Success
             || (codec.EncodedFormat == SKEncodedImageFormat.Jpeg && !ImageHeaders.JpegEnds(file)))
+        {
             throw new InvalidDataException("is damaged or incomplete.");
+        }
 
         var pixels = bitmap.GetPixelSpan();
         if (codec.FrameCount > 1 || !ImageHeaders.PngChunk(file, "acTL"u8).IsEmpty)

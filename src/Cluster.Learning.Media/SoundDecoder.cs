@@ -16,7 +16,9 @@ internal static class SoundDecoder
         var stored = reader.WaveFormat.AsStandardWaveFormat();
         if ((stored.Encoding, stored.BitsPerSample)
             is not ((WaveFormatEncoding.Pcm, 8 or 16 or 24 or 32) or (WaveFormatEncoding.IeeeFloat, 32 or 64)))
+        {
             throw new InvalidDataException($"is encoded as {stored.Encoding} with {stored.BitsPerSample} bits, not as PCM or float.");
+        }
         if (stored.Channels < 1 || reader.BlockAlign != stored.Channels * stored.BitsPerSample / 8)
             throw new InvalidDataException("has a damaged header.");
         if (stored.SampleRate is < SoundFormat.LowestRate or > SoundFormat.HighestRate)

@@ -29,11 +29,15 @@ internal sealed class ServedOnnxModel : ServedModel
             throw new LearningFailedException($"The model's input '{other}' is not a tensor, and cannot be given as a row.");
         _takesManyRows = inputs.All(input => input.Value.Dimensions is [< 0, ..]);
         if (options.Columns.Count > 0 && inputs.Count > 1)
+        {
             throw new LearningFailedException(
                 $"The model has {inputs.Count} inputs with names of their own: {Names}. Give no names of columns.");
+        }
         if (options.Columns.Count > 0 && CountOf(inputs.First().Value) is { } count && count != options.Columns.Count)
+        {
             throw new LearningFailedException(
                 $"The model takes {count} numbers in each row, and there are {options.Columns.Count} names of columns.");
+        }
         Description = new ModelDescription
         {
             Kind = session.ModelMetadata.ProducerName is { Length: > 0 } program ? program : "ONNX",
@@ -181,11 +185,15 @@ internal sealed class ServedOnnxModel : ServedModel
         string[] wanted = _options.Columns.Count > 0 ? [.. _options.Columns] : [.. _session.InputMetadata.Keys];
         if (row.EnumerateObject()
             .FirstOrDefault(field => !wanted.Contains(field.Name)) is { Value.ValueKind: not JsonValueKind.Undefined } unknown)
+        {
             throw new LearningFailedException($"The model has no column '{unknown.Name}'. Its columns are {string.Join(", ", wanted)}.");
+        }
         foreach (var name in _options.Columns.Count > 0 ? wanted : [input])
+        {
             Flatten(
                 row.TryGetProperty(name, out var value) ? value : throw new LearningFailedException($"Row {number + 1} has no '{name}'."),
                 values);
+        }
         return values;
     }
 

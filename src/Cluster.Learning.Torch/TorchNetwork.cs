@@ -119,9 +119,11 @@ internal sealed class TorchNetwork(NetworkShape shape, Func<int, int, nn.Module<
     private void Write(FlatModule module, NetworkState state)
     {
         if (state.Layout != module.Layout)
+        {
             throw new TableException(
                 $"Network '{shape.Name}' of a silo has the tensors {module.Layout}. The model has {state.Layout}. "
                 + $"Give a changed network a new name.");
+        }
         module.Write(state);
     }
 

@@ -45,9 +45,7 @@ internal sealed class DashboardCounters : IIncomingGrainCallFilter, ILifecyclePa
     private ILifecycleParticipant<ISiloLifecycle> Replace(ILifecycleParticipant<ISiloLifecycle> participant)
     {
         if (participant.GetType().FullName != Collector)
-        {
             return participant;
-        }
 
         var lifecycle = new SiloLifecycleSubject(NullLogger<SiloLifecycleSubject>.Instance);
         participant.Participate(lifecycle);

@@ -13,9 +13,7 @@ internal static class NodeConfiguration
             .AddCommandLine(args)
             .Build();
         if (!string.IsNullOrEmpty(configuration["Orleans:Clustering:ProviderType"]))
-        {
             return null;
-        }
 
         return """
             This is a silo of Cluster. No cluster is configured for it to join.

@@ -22,8 +22,6 @@ internal sealed class MemoryBudget(long limit)
     public void Adjust(long bytes)
     {
         lock (_gate)
-        {
             _used += bytes;
-        }
     }
 }

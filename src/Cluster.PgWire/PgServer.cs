@@ -26,9 +26,7 @@ internal sealed class PgServer(
         try
         {
             if (await LogInAsync(connection, cancellationToken) is { } login)
-            {
                 await RunSessionAsync(connection, login, cancellationToken);
-            }
         }
         catch (Exception e) when (e is IOException or AuthenticationException or OperationCanceledException)
         {
@@ -100,9 +98,7 @@ internal sealed class PgServer(
         finally
         {
             lock (_sessions)
-            {
                 _sessions.Remove(login.Key);
-            }
 
             await end.CancelAsync();
             await receiving;
@@ -134,8 +130,6 @@ internal sealed class PgServer(
     private void Cancel(long key)
     {
         lock (_sessions)
-        {
             _sessions.GetValueOrDefault(key)?.Cancel();
-        }
     }
 }

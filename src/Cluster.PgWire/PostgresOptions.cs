@@ -37,22 +37,14 @@ internal sealed class PostgresOptions
             (nameof(LoginTimeout), LoginTimeout.TotalSeconds, 1, 600, " seconds"),
         ];
         foreach (var (key, value, min, max, unit) in ranges.Where(range => range.Value < range.Min || range.Value > range.Max))
-        {
             yield return $"{Section}:{key} is {value}{unit}. It must be between {min} and {max}{unit}.";
-        }
 
         if (!IPAddress.TryParse(Address, out var address))
-        {
             yield return $"{Section}:Address is '{Address}'. It must be an IP address, such as 127.0.0.1 or 0.0.0.0.";
-        }
         else if (!IPAddress.IsLoopback(address) && CertificateFile is null)
-        {
             yield return $"{Section}:Address is {Address}, so tokens would cross the network. Set {Section}:CertificateFile for TLS.";
-        }
 
         if (KeyFile is not null && CertificateFile is null)
-        {
             yield return $"{Section}:KeyFile is set. Set {Section}:CertificateFile too.";
-        }
     }
 }

@@ -48,8 +48,6 @@ internal static class AllowedFunctions
     public static void CheckScalar(string name)
     {
         if (Changing.Contains(name))
-        {
             throw new QueryException($"{name} can change something, and only queries are answered.");
-        }
     }
 }

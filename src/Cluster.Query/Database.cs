@@ -26,9 +26,7 @@ internal sealed class Database : IDisposable
     public static void Prepare()
     {
         if (Kept.Count == 0)
-        {
             _next ??= Task.Run(OpenEmpty);
-        }
     }
 
     /// <summary>
@@ -80,9 +78,7 @@ internal sealed class Database : IDisposable
         using var reader = command.ExecuteReader();
         var rows = new List<T>();
         while (reader.Read())
-        {
             rows.Add(read(reader));
-        }
 
         return rows;
     }
@@ -119,9 +115,7 @@ internal sealed class Database : IDisposable
     public void Dispose()
     {
         if (!_isKept)
-        {
             _instance.Dispose();
-        }
     }
 
     private static DuckDBConnection OpenEmpty()

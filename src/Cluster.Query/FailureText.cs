@@ -44,9 +44,7 @@ internal static partial class FailureText
         }
 
         if (request.Inputs is null && message.Contains("match the pattern \"store://", StringComparison.Ordinal))
-        {
             return $"{message}\n{StoreFiles.NotComputed}";
-        }
 
         return message.Contains("No files found that match", StringComparison.Ordinal) && !Directory.Exists(request.Folder)
             ? $"{message}\nRelative paths start at {request.Folder}, which the silo's machine does not have. Give absolute paths."
@@ -57,18 +55,14 @@ internal static partial class FailureText
     private static string JsonPlace(string file, int record)
     {
         if (file.EndsWith(".gz", StringComparison.OrdinalIgnoreCase) || file.EndsWith(".zst", StringComparison.OrdinalIgnoreCase))
-        {
             return $"record {record}";
-        }
 
         var line = 0;
         foreach (var text in File.ReadLines(file))
         {
             line++;
             if (!string.IsNullOrWhiteSpace(text) && --record == 0)
-            {
                 break;
-            }
         }
 
         return $"line {line}";

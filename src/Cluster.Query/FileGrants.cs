@@ -34,9 +34,7 @@ internal static partial class FileGrants
         // Most queries name their files in quotes, and need no second run.
         var rules = RulesOf(request);
         foreach (var file in request.Text.Split('\'', '"').Where(text => text.Contains('.', StringComparison.Ordinal) && File.Exists(text)))
-        {
             Grant(rules, Resolve(file), withNeighbours: false);
-        }
 
         while (true)
         {
@@ -94,15 +92,11 @@ internal static partial class FileGrants
     private static void Grant(PathRules rules, string path, bool withNeighbours)
     {
         if (rules.Refusal(path) is not null)
-        {
             return;
-        }
 
         var top = path;
         while (Path.GetDirectoryName(top) is { } parent && rules.AllowsAllOf(parent))
-        {
             top = parent;
-        }
 
         var isFolder = Directory.Exists(top) && rules.AllowsAllOf(top);
         Add(isFolder ? top : path, isFolder);
@@ -112,9 +106,7 @@ internal static partial class FileGrants
         {
             var entries = new DirectoryInfo(mixed).EnumerateFileSystemInfos("*", NoLinks);
             foreach (var entry in entries.Where(entry => rules.AllowsAllOf(entry.FullName)))
-            {
                 Add(entry.FullName, entry is DirectoryInfo);
-            }
         }
     }
 

@@ -32,18 +32,14 @@ internal static class LargeQuery
         IReadOnlyDictionary<string, IReadOnlyList<FileGroup>> groups, WorkerRequest request)
     {
         if (query.Tree is null || !QueryTree.IsAnalysable(query.Tree))
-        {
             return null;
-        }
 
         var root = QueryTree.Root(query.Tree);
         try
         {
             var files = new InputFiles(database, root, uses, parameters, groups);
             if (!files.Tables.Any(table => table.Bytes >= request.AnalyseFrom))
-            {
                 return null;
-            }
 
             var key = Key(request, text, files);
             if (key is not null && Known.TryGetValue(key, out var known))
@@ -87,9 +83,7 @@ internal static class LargeQuery
     private static string[] Inputs(DuckDBConnection database, JsonObject root, IReadOnlyCollection<DuckDBParameter> parameters)
     {
         if ((string?)root["type"] != "SELECT_NODE" || (string?)root["from_table"]!["type"] == "EMPTY")
-        {
             return [];
-        }
 
         if (root["from_table"]![QueryAnalysis.Files].Deserialize<TableFiles>()?.Columns is { } known
             && root["from_table"]!["column_name_alias"] is JsonArray { Count: 0 })

@@ -23,9 +23,7 @@ internal static partial class MemoryShortage
     public static void EndThisProcessFirst()
     {
         if (!File.Exists(Score))
-        {
             return;
-        }
 
         try
         {
@@ -44,9 +42,7 @@ internal static partial class MemoryShortage
     public static void WatchContainer()
     {
         if (ContainerMemory.Find() is { } container)
-        {
             new Thread(() => Watch(container)) { IsBackground = true, Name = "memory" }.Start();
-        }
     }
 
     /// <summary>Runs a query while the container's memory is monitored.</summary>
@@ -67,9 +63,7 @@ internal static partial class MemoryShortage
 
             // A large worker exits first, which spares concurrent small queries.
             if (free < container.Limit / 16 || (free < container.Limit / 8 && Environment.WorkingSet > container.Limit / 4))
-            {
                 Exit(WorkerExit.ContainerFull);
-            }
 
 #pragma warning disable RS0030 // A dedicated thread: a timer needs the thread pool, which a busy query can starve.
             Thread.Sleep(PollInterval);

@@ -11,14 +11,10 @@ internal static class ParameterList
     {
         var type = list.Find(item => item is not null)?.GetType() ?? typeof(string);
         if (list.Exists(item => item is not null && item.GetType() != type))
-        {
             throw new QueryException("A list that is a parameter must have elements of one type.");
-        }
 
         if (type == typeof(List<object?>) || type == typeof(Dictionary<string, object?>))
-        {
             throw new QueryException("A list that is a parameter takes plain values, and no lists or maps.");
-        }
 
         var element = type.IsValueType && list.Contains(null) ? typeof(Nullable<>).MakeGenericType(type) : type;
         var typed = (IList)Activator.CreateInstance(typeof(List<>).MakeGenericType(element))!;

@@ -25,9 +25,7 @@ try
 {
     // Keep reading during a query, because the end of input signals that the silo has exited or crashed.
     while (true)
-    {
         requests.Add(WorkerFrame.Read(input));
-    }
 }
 catch (EndOfStreamException)
 {

@@ -97,14 +97,10 @@ internal static class QueryRun
         }
 
         if (request.AnalyseFrom < long.MaxValue)
-        {
             CatalogTables.Create(database, query.Tables, columns: null);
-        }
 
         if (request.Slice.Length > 0)
-        {
             SliceTable.Create(database, FileSlice.Read(request.Slice), uses.Columns, stored.Folder, request.SpillBytes);
-        }
 
         if (request.AnalyseFrom < long.MaxValue && query.Tree is { } tree && LargeQuery.Analyse(
             database, text, query with { Tree = uses.WithAliases(tree) }, uses, parameters, tables.Groups, request) is { } analysis)
@@ -116,31 +112,23 @@ internal static class QueryRun
         }
 
         if (request.IsTree && request.AnalyseFrom < long.MaxValue)
-        {
             return Failure("It cannot be analysed.");
-        }
 
         CatalogTables.Create(database, query.Tables, uses.Columns);
         StoreFiles.FetchNoted();
 
         // A statement that writes converts its input anyway.
         if (request.Output.Length == 0)
-        {
             tables.UseCopies(database);
-        }
 
         ResultColumns.Check(database, text, parameters, request.Types);
         using var command = database.CreateCommand();
         parameters.ForEach(parameter => command.Parameters.Add(parameter));
         if (request.StoreAs.Count > 0)
-        {
             return new WorkerFrame(WorkerFrameKind.Stored, JsonSerializer.SerializeToUtf8Bytes(stored.Store(database, command, text)));
-        }
 
         if (request.Output.Length > 0)
-        {
             return new WorkerFrame(WorkerFrameKind.Table, OutputWriter.Write(database, command, text, request, stored));
-        }
 
         command.CommandText = text;
         if (request.AsArrow)

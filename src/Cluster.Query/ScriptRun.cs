@@ -46,13 +46,9 @@ internal static class ScriptRun
     {
         var (name, query) = (Database.Identifier(step.Name), step.Text);
         if (step.Kind == ScriptStepKind.Files)
-        {
             query = files.Read(database, step.Text.Split(' '));
-        }
         else
-        {
             Statement.Check(database, query);
-        }
 
         var columns = step.Kind == ScriptStepKind.Rows ? ResultColumns.Of(database, query, []) : [];
 
@@ -72,9 +68,7 @@ internal static class ScriptRun
             _ => query,
         };
         if (step.Kind == ScriptStepKind.Number)
-        {
             return command.ExecuteScalar() as long?;
-        }
 
         command.ExecuteNonQuery();
         return null;

@@ -26,14 +26,10 @@ internal static partial class Statement
     public static CheckedQuery Check(DuckDBConnection database, string text)
     {
         if (text.Length > MaxCachedLength)
-        {
             return Parse(database, text);
-        }
 
         if (Known.Count == MaxKnown)
-        {
             Known.Clear();
-        }
 
         return Known.TryGetValue(text, out var known) ? known : Known[text] = Parse(database, text);
     }
@@ -59,9 +55,7 @@ internal static partial class Statement
         }
 
         if (root.GetProperty("statements").GetArrayLength() != 1)
-        {
             throw new QueryException("Give one query at a time: the text has several, or none.");
-        }
 
         var tables = new HashSet<string>(StringComparer.Ordinal);
         var used = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
@@ -90,16 +84,12 @@ internal static partial class Statement
         if (node.ValueKind == JsonValueKind.Array)
         {
             foreach (var item in node.EnumerateArray())
-            {
                 Visit(database, item, tables, parameters, defined);
-            }
         }
         else if (node.ValueKind == JsonValueKind.Object)
         {
             if (node.TryGetProperty("function_name", out var function))
-            {
                 AllowedFunctions.CheckScalar(function.GetString()!);
-            }
 
             if (node.TryGetProperty("function", out var call) && CheckTableFunction(database, call) is { } inner)
             {
@@ -108,24 +98,16 @@ internal static partial class Statement
             }
 
             if (node.TryGetProperty("table_name", out var table) && table.GetString() is { Length: > 0 } name)
-            {
                 tables.Add(name);
-            }
 
             if (node.TryGetProperty("class", out var kind) && kind.ValueKind == JsonValueKind.String && kind.ValueEquals("PARAMETER"))
-            {
                 parameters.Add(node.GetProperty("identifier").GetString()!);
-            }
 
             if (node.TryGetProperty("cte_map", out var with))
-            {
                 defined.AddRange(with.GetProperty("map").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()!));
-            }
 
             foreach (var property in node.EnumerateObject())
-            {
                 Visit(database, property.Value, tables, parameters, defined);
-            }
         }
     }
 
@@ -135,9 +117,7 @@ internal static partial class Statement
         var name = call.GetProperty("function_name").GetString()!;
         AllowedFunctions.CheckTable(name);
         if (!name.Equals(AllowedFunctions.Query, StringComparison.OrdinalIgnoreCase))
-        {
             return null;
-        }
 
         return call.GetProperty("children").EnumerateArray().ToList() is [var argument]
             && argument.GetProperty("class").ValueEquals("CONSTANT")
@@ -166,9 +146,7 @@ internal sealed record CheckedQuery(
     public void CheckParameters(IReadOnlyCollection<string> given)
     {
         if (Parameters.Except(given, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } missing)
-        {
             throw new QueryException($"The query has a parameter ${missing}, for which there is no value.");
-        }
 
         if (given.FirstOrDefault(name => !Parameters.Contains(name)) is { } unused)
         {

@@ -58,9 +58,7 @@ public static class ClusterSiloBuilderExtensions
         var services = builder.Services;
         var options = services.AddSection<ClusterSiloOptions>(own => own.Read(builder.Configuration));
         if (configure is not null)
-        {
             options.Configure(configure);
-        }
 
         // Orleans logs hundreds of lines at startup, and Polly throws anyway when its retries run out. These rules go first, so that the
         // application's rules for the same categories take precedence.
@@ -156,17 +154,13 @@ public static class ClusterSiloBuilderExtensions
             // came through another silo. That must end well within the deadline of a call.
             messaging.ClientDropTimeout = TimeSpan.FromSeconds(2);
             if (own.Value.HasCallTimeout)
-            {
                 messaging.ResponseTimeout = own.Value.CallTimeout;
-            }
         });
         builder.Services.AddSingleton<IOutgoingGrainCallFilter>(provider => new OwnCalls(
             provider.GetRequiredService<IOptions<ClusterSiloOptions>>().Value.CallTimeout,
             provider.GetRequiredService<IOptions<SiloMessagingOptions>>().Value.ResponseTimeout));
         if (LocalIdentity.IsNeeded(builder.Configuration))
-        {
             builder.AddLocalIdentity();
-        }
 
         builder.Services.AddOptions<SiloOptions>().Configure<IServiceProvider>(
             (silo, services) => silo.SiloName ??= ServiceInstance.Name(builder.Configuration) ?? services.GetService<LocalIdentity>()?.Name
@@ -184,9 +178,7 @@ public static class ClusterSiloBuilderExtensions
     private static void BoundProbes(ClusterMembershipOptions membership, TimeSpan own)
     {
         if (membership.ProbeTimeout != own)
-        {
             return;
-        }
 
         // An unset bound follows the timeout, so changing the timeout reveals which bounds are set.
         var (min, max) = (membership.MinProbeTimeout, membership.MaxProbeTimeout);

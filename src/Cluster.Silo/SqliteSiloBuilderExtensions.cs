@@ -53,9 +53,7 @@ public static class SqliteSiloBuilderExtensions
     internal static void AddLocalIdentity(this ISiloBuilder builder)
     {
         if (builder.Services.Any(service => service.ServiceType == typeof(LocalIdentity)))
-        {
             return;
-        }
 
         builder.Services.AddSingleton(provider => new LocalIdentity(
             provider.GetRequiredService<IHostEnvironment>().ApplicationName,

@@ -101,9 +101,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
     public async Task DeleteEmptyFoldersAsync(string folder, CancellationToken cancellationToken)
     {
         if (!IsFolder((await HeadAsync(folder[..^1], cancellationToken).ConfigureAwait(false))?.Metadata))
-        {
             return;
-        }
 
         var names = await _container.GetBlobsAsync(BlobTraits.Metadata, BlobStates.None, settings.Prefix + folder, cancellationToken)
             .ToLookupAsync(blob => IsFolder(blob.Metadata), blob => blob.Name, cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -213,9 +211,7 @@ internal sealed class AzureDriver(StoreSettings settings) : IStoreDriver
     private void CheckNewName(string key)
     {
         if ($"{settings.Prefix}{key}/".Contains("./", StringComparison.Ordinal))
-        {
             throw TrailingDot();
-        }
     }
 
     private BlockBlobClient Blob(string key) =>

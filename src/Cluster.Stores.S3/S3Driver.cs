@@ -41,14 +41,10 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
             .ConfigureAwait(false))
         {
             foreach (var folder in page.CommonPrefixes ?? [])
-            {
                 yield return StoredFile.Folder(folder[settings.Prefix.Length..]);
-            }
 
             foreach (var file in (page.S3Objects ?? []).Where(file => file.Key != settings.Prefix))
-            {
                 yield return Describe(file.Key[settings.Prefix.Length..], file.Size ?? 0, file.LastModified, file.ETag);
-            }
         }
     }
 
@@ -71,9 +67,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
             var response = await _client.GetObjectAsync(request, cancellationToken).ConfigureAwait(false);
             var isCurrent = response.ETag?.Trim('"') == file.Version;
             if (isCurrent && response.ContentLength == length)
-            {
                 return response.ResponseStream;
-            }
 
             response.Dispose();
             return isCurrent ? throw Unsupported("the server returned a different range than was requested") : null;
@@ -86,9 +80,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         catch (AmazonS3Exception e) when (MayBeMissing(e))
         {
             if (await IsListedAsync(file.Key, cancellationToken).ConfigureAwait(false))
-            {
                 throw;
-            }
 
             return null;
         }
@@ -221,9 +213,7 @@ internal sealed class S3Driver(StoreSettings settings) : IStoreDriver, IDisposab
         {
             // The request has no property for the header.
             if (e is WebServiceRequestEventArgs { Request: UploadPartRequest } part)
-            {
                 part.Headers["Content-Type"] = ContentType;
-            }
         };
         return client;
     }

@@ -46,8 +46,10 @@ public static class PostgresTransactionExtensions
         ArgumentNullException.ThrowIfNull(transaction);
         ArgumentNullException.ThrowIfNull(dataSource);
         if (transaction.IsReadOnly)
+        {
             throw new InvalidOperationException(
                 $"Transaction {transaction.Name} was begun by ReadAsync and can't lock in a database: use RunAsync.");
+        }
         if (new NpgsqlConnectionStringBuilder(dataSource.ConnectionString).Multiplexing)
         {
             throw new ArgumentException(

@@ -35,9 +35,11 @@ internal sealed class PostgresTransactionRecovery(
             {
                 // The database or the cluster is unreachable. Keep polling, and log once per outage.
                 if (isWell)
+                {
                     logger.RecoveryInterrupted(failure, source.ConnectionString is { Length: > 0 }
                         ? new NpgsqlConnectionStringBuilder(source.ConnectionString).Database ?? ""
                         : "");
+                }
                 isWell = false;
             }
         }

@@ -45,19 +45,13 @@ public static class ClusterServiceCollectionExtensions
         var options = services.AddOptions<ClusterClientOptions>();
         var isAdded = Has<ClusterClient>(services) && Has<TransactionRunner>(services);
         if (!isAdded)
-        {
             services.AddSection<ClusterClientOptions>(own => own.Read(configuration));
-        }
 
         if (configure is not null)
-        {
             options.Configure(configure);
-        }
 
         if (isAdded)
-        {
             return services;
-        }
 
         var cluster = new ClientClustering(services, configuration, Environment.CurrentDirectory);
 
@@ -118,9 +112,7 @@ public static class ClusterServiceCollectionExtensions
         services.AddDefaults<ClientMessagingOptions, IOptions<ClusterClientOptions>>((messaging, own) =>
         {
             if (own.Value.HasCallTimeout)
-            {
                 messaging.ResponseTimeout = own.Value.CallTimeout;
-            }
         });
         services.AddDefaults<GatewayOptions, IOptions<ClusterClientOptions>>(
             (gateways, own) => gateways.GatewayListRefreshPeriod = own.Value.GatewayRefreshPeriod);
@@ -139,8 +131,6 @@ public static class ClusterServiceCollectionExtensions
         // Replace only Orleans' default filter, not one that the program registered.
         var retries = services.Last(service => service.ServiceType == typeof(IClientConnectionRetryFilter));
         if (retries.ImplementationType?.Assembly == typeof(IClientConnectionRetryFilter).Assembly)
-        {
             services.Replace(ServiceDescriptor.Singleton<IClientConnectionRetryFilter, ConnectWithinTimeout>());
-        }
     }
 }

@@ -39,9 +39,11 @@ internal sealed partial class LeaseClock : TimeProvider
     public override long GetTimestamp()
     {
         if (GetTime(Clock, out var time) != 0)
+        {
             throw new PlatformNotSupportedException(
                 "Locks with leases need a clock that counts the time for which the machine was suspended; "
                 + "this system refuses clock_gettime with CLOCK_BOOTTIME.");
+        }
         return (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds;
     }
 

@@ -9,8 +9,6 @@ internal static class DefaultFolder
     public static IEnumerable<string> Candidates(string start)
     {
         for (var folder = new DirectoryInfo(start); folder is not null; folder = folder.Parent)
-        {
             yield return Path.Combine(folder.FullName, Name);
-        }
     }
 }

@@ -64,24 +64,16 @@ internal static class ModelPreset
 
         // Boosting takes missing values and categories as they are, unless a column has more categories than bins.
         if (estimator is HistGradientBoosting boosting && features.TrueForAll(column => column.Categories.Count <= boosting.MaxBins))
-        {
             features.Clear();
-        }
 
         if (features.Exists(column => column.Missing > 0 && column.Kind is ColumnKind.Number or ColumnKind.Category))
-        {
             yield return new SimpleImputer();
-        }
 
         if (isScaled)
-        {
             yield return new StandardScaler();
-        }
 
         if (features.Exists(column => column.Kind == ColumnKind.Category))
-        {
             yield return new OneHotEncoder { IgnoreUnknown = true };
-        }
     }
 
     /// <summary>A model name with its classifier and regressor.</summary>

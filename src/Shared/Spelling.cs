@@ -20,9 +20,7 @@ internal static class Spelling
     {
         var candidates = known.Distinct(StringComparer.Ordinal).ToList();
         if (candidates.Contains(word))
-        {
             return [];
-        }
 
         var near = candidates
             .Where(one => WithoutNumber(one) != WithoutNumber(word) || one.Length != word.Length)
@@ -52,9 +50,7 @@ internal static class Spelling
                     _ => Math.Min(Math.Min(steps[i - 1, j], steps[i, j - 1]) + 1, steps[i - 1, j - 1] + (from[i - 1] == to[j - 1] ? 0 : 1)),
                 };
                 if (i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1])
-                {
                     steps[i, j] = Math.Min(steps[i, j], steps[i - 2, j - 2] + 1);
-                }
             }
         }
 

@@ -30,9 +30,7 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
             var (kind, end) = Next(text, at);
             (kind, end) = end < 0 ? (SqlTokenKind.Unclosed, text.Length) : (kind, end);
             if (kind is { } known)
-            {
                 yield return new SqlToken(known, text[at..end], at);
-            }
 
             at = end;
         }
@@ -80,9 +78,7 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
     {
         var end = EndOfWord(text, at + 1, withDollars: false);
         if (end == text.Length || text[end] != '$' || char.IsAsciiDigit(text[at + 1]))
-        {
             return (SqlTokenKind.Parameter, end);
-        }
 
         var tag = text[at..(end + 1)];
         return (SqlTokenKind.Literal, text.IndexOf(tag, end + 1, StringComparison.Ordinal) is >= 0 and var last ? last + tag.Length : -1);
@@ -94,9 +90,7 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
     private static int EndOfWord(string text, int at, bool withDollars)
     {
         while (at < text.Length && (IsOfWord(text[at]) || (withDollars && text[at] == '$')))
-        {
             at++;
-        }
 
         return at;
     }
@@ -107,13 +101,9 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
         for (var at = start + 1; at < text.Length; at++)
         {
             if ((hasEscapes && text[at] == '\\') || text.AsSpan(at).StartsWith([quote, quote]))
-            {
                 at++;
-            }
             else if (text[at] == quote)
-            {
                 return at + 1;
-            }
         }
 
         return -1;
@@ -128,9 +118,7 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text, int Sta
             {
                 depth += text[at++] == '/' ? 1 : -1;
                 if (depth == 0)
-                {
                     return at + 1;
-                }
             }
         }
 

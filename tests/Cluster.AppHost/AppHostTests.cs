@@ -18,9 +18,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
         Assert.Equal((ResourceState.Exited, 0), (tour.State, tour.ExitCode));
         var text = new List<string>();
         await foreach (var line in running.Control.GetLogsAsync("tour", cancellationToken: Cancelled))
-        {
             text.Add(line.Text);
-        }
 
         Assert.Equal("A cluster of 3 silos: silo-1, silo-2, silo-3.", text[0]);
         Assert.Contains("Try next:", text);
@@ -40,9 +38,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
     {
         var before = (await running.UntilAsync(AllSilosRun(3))).Single(r => r.Name == "silo-2");
         using (var process = Process.GetProcessById(before.ProcessId!.Value))
-        {
             process.Kill();
-        }
 
         var after = (await running.UntilAsync(
             all => all.Any(r => r is { Name: "silo-2", State: ResourceState.Running } && r.Restarts > before.Restarts)))
@@ -60,9 +56,7 @@ public sealed class AppHostTests(RunningApplication running) : IClassFixture<Run
         await UntilAsync(silo => silo.State == ResourceState.Exited);
         var folder = Path.Combine(running.Folder, "registers", "silo-3");
         using (var log = File.OpenHandle(Directory.GetFiles(folder, "*.log").Min()!, access: FileAccess.Write))
-        {
             RandomAccess.Write(log, "damage"u8, fileOffset: 1000);
-        }
 
         await running.Control.StartAsync("silo-3", Cancelled);
         await UntilAsync(silo => silo is { ExitCode: 1, Reason: { } reason } && reason.Contains("is damaged at offset"));

@@ -43,9 +43,7 @@ public sealed class RunningApplication : IAsyncLifetime
             {
                 last = resources;
                 if (condition(resources))
-                {
                     return resources;
-                }
             }
         }
         catch (OperationCanceledException) when (!TestContext.Current.CancellationToken.IsCancellationRequested)

@@ -38,9 +38,7 @@ internal static class ApiNames
         foreach (var schema in call.TryGetProperty("requestBody", out var body) ? Schemas(body) : [])
         {
             foreach (var name in JsonNames.Of(document, schema, input: true))
-            {
                 yield return $"body {name}";
-            }
         }
 
         // Errors are problem details everywhere.
@@ -48,9 +46,7 @@ internal static class ApiNames
         {
             yield return answer.Name;
             foreach (var name in Schemas(answer.Value).SelectMany(schema => JsonNames.Of(document, schema, input: false)))
-            {
                 yield return $"{answer.Name} {name}";
-            }
         }
     }
 

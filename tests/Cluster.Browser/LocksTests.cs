@@ -23,9 +23,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
     public async ValueTask DisposeAsync()
     {
         foreach (var user in _users)
-        {
             await user.DisposeAsync();
-        }
     }
 
     [LongFact]

@@ -34,9 +34,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         using (var job = await cluster.Http.PostAsJsonAsync(
             "api/jobs/wordcount", new { paths = new[] { Repository.Text("austen-emma.txt") } }, Cancel))
         using (var register = await cluster.Http.PutAsJsonAsync("api/registers/linked", new { value = "x" }, Cancel))
-        {
             Assert.True(job.IsSuccessStatusCode && register.IsSuccessStatusCode);
-        }
 
         await using var tab = await chromium.OpenAsync(cluster.Url, prefers: ColorScheme.Dark);
         List<string> links = [];
@@ -94,9 +92,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync("/");
         var bar = tab.Page.GetByRole(AriaRole.Navigation, new() { Name = "Pages" });
         foreach (var name in new[] { "Overview", "Jobs", "Sagas", "Locks", "More" })
-        {
             await Expect(bar.GetByText(name, new() { Exact = true })).ToBeVisibleAsync();
-        }
 
         await bar.GetByRole(AriaRole.Button, new() { Name = "More" }).ClickAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Menuitem))
@@ -157,9 +153,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.GetByText("Skip to content")).ToBeFocusedAsync();
         var resources = tab.Page.GetByRole(AriaRole.Link, new() { Name = "Resources" }).First;
         for (var presses = 0; presses < 10 && !await resources.EvaluateAsync<bool>("link => link === document.activeElement"); presses++)
-        {
             await tab.Page.Keyboard.PressAsync("Tab");
-        }
 
         await Expect(resources).ToBeFocusedAsync();
         await tab.Page.Keyboard.PressAsync("Enter");

@@ -20,9 +20,7 @@ public sealed class RegisterGetTests(RunningCluster cluster)
         using var host = await cluster.ConnectAsync();
         var register = host.Services.GetRequiredService<ClusterClient>().Registers.Get<string>(name);
         if (value is not null)
-        {
             await register.WriteAsync(value, cancellationToken: Cancel);
-        }
 
         var expected = await register.ReadAsync(cancellationToken: Cancel);
         var data = cluster.Control.Info.DataFolder;

@@ -289,13 +289,9 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         while (await lines.ReadLineAsync(Cancel) is { Length: > 0 } line)
         {
             if (line.StartsWith("id: ", StringComparison.Ordinal))
-            {
                 id = line["id: ".Length..];
-            }
             else if (line.StartsWith("data: ", StringComparison.Ordinal))
-            {
                 value = JsonDocument.Parse(line["data: ".Length..]).RootElement.GetProperty("value").GetString();
-            }
         }
 
         return (id, value);

@@ -80,9 +80,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
 
         var silo = await cluster.ResourceAsync("silo-2");
         using (var process = Process.GetProcessById(silo.ProcessId!.Value))
-        {
             process.Kill();
-        }
 
         await Expect(tab.Page.Locator(".banner")).ToContainTextAsync("silo-2", new() { Timeout = Polling.Milliseconds });
         await tab.ShootAsync("silo-killed");

@@ -145,9 +145,7 @@ public sealed class SqlApiTests(RunningCluster cluster)
     {
         using var message = new HttpRequestMessage(HttpMethod.Post, $"api/sql{parameters}") { Content = JsonContent.Create(request) };
         if (accept is not null)
-        {
             message.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue(accept));
-        }
 
         var answer = await cluster.Http.SendAsync(message, Cancel);
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync(Cancel));

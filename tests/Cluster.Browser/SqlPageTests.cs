@@ -94,9 +94,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
         foreach (var name in new[] { "main/", "zoo/", "noah's.csv" })
-        {
             await tab.Page.GetByLabel($"Contents of {name}").ClickAsync();
-        }
 
         await tab.Page.GetByTitle("legs").WaitForAsync();
         await tab.Page.GetByTitle("noah's.csv").ClickAsync();

@@ -65,9 +65,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
             {
                 transaction.Write(to, (await transaction.ReadAsync(from)).Value);
                 if (transaction.Attempt > 1)
-                {
                     return;
-                }
 
                 overtaken = transaction.Name;
                 await from.WriteAsync(7, cancellationToken: Cancel);

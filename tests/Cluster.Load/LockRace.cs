@@ -39,9 +39,7 @@ internal static class LockRace
         for (var spins = 1L; Volatile.Read(ref arrived) < arrivals; spins++)
         {
             if (spins % 1_000_000 == 0)
-            {
                 Thread.Yield();
-            }
         }
     }
 }

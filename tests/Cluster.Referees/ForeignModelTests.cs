@@ -38,9 +38,7 @@ public sealed class ForeignModelTests(RefereedCluster cluster, ForeignModels mod
 
         Assert.Equal(["9007199254740993", "-9223372036854775807", "3"], answers.Select(answer => answer.Label));
         foreach (var value in new object?[] { null, 1.5, ulong.MaxValue })
-        {
             Assert.Contains("'id' takes integers", await FailureAsync(Models.PredictAsync("echo", new { id = value }, Token)));
-        }
     }
 
     [Theory]

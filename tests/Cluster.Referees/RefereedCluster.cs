@@ -31,9 +31,7 @@ public sealed class RefereedCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         if (!Python.IsInstalled)
-        {
             return;
-        }
 
         var tests = typeof(RefereedCluster).Assembly;
         File.Copy(tests.Location, Path.Combine(_jobs, Path.GetFileName(tests.Location)));
@@ -56,9 +54,7 @@ public sealed class RefereedCluster : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_silos is not null)
-        {
             await _silos.DisposeAsync();
-        }
 
         Directory.Delete(_jobs, recursive: true);
         Directory.Delete(StoreFolder, recursive: true);

@@ -23,9 +23,7 @@ public sealed class SqlReadingTests(RefereedCluster cluster) : IDisposable
             """);
 
         foreach (var table in new[] { "'t'", "'t/**/*.parquet'", "read_parquet('t/year=*/*.parquet')" })
-        {
             Assert.Equal([1.25, 1.623456789m, 2024L], (await AskAsync($"SELECT sum(n), sum(amount), max(year) FROM {table}")).Rows[0]);
-        }
     }
 
     [Fact]

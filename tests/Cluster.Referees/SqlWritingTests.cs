@@ -194,8 +194,6 @@ public sealed class SqlWritingTests(RefereedCluster cluster)
     private async Task ExecuteAsync(params string[] statements)
     {
         foreach (var statement in statements)
-        {
             await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), TestContext.Current.CancellationToken);
-        }
     }
 }

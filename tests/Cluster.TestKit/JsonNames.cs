@@ -37,9 +37,7 @@ internal static partial class JsonNames
             else if (schema.ValueKind == JsonValueKind.Object && schema.TryGetProperty("$ref", out var reference))
             {
                 if (references.Contains(reference.GetString()!))
-                {
                     yield break;
-                }
 
                 references = [.. references, reference.GetString()!];
                 schema = Resolve(document, reference.GetString()!);
@@ -54,14 +52,10 @@ internal static partial class JsonNames
         nullable |= types.Contains("null") || Values(schema).Any(value => value.ValueKind == JsonValueKind.Null);
         var type = TypeOf(schema, types);
         if (path.Length > 0 && !(path.EndsWith(']') && type is "object" or "array"))
-        {
             yield return $"{path} {type}{(input ? mark : nullable ? "?" : "")}";
-        }
 
         foreach (var value in input ? Values(schema).Where(value => value.ValueKind == JsonValueKind.String) : [])
-        {
             yield return $"{path} = {value.GetString()}";
-        }
 
         foreach (var line in Children(schema, type)
             .SelectMany(child => Walk(document, child.Schema, path + child.Name, input, child.IsRequired ? "!" : "", references)))
@@ -73,19 +67,13 @@ internal static partial class JsonNames
     private static IEnumerable<(string Name, JsonElement Schema, bool IsRequired)> Children(JsonElement schema, string type)
     {
         if (type == "array" && schema.TryGetProperty("items", out var items))
-        {
             yield return ("[]", items, false);
-        }
 
         if (type != "object")
-        {
             yield break;
-        }
 
         if (schema.TryGetProperty("additionalProperties", out var others) && others.ValueKind == JsonValueKind.Object)
-        {
             yield return (".*", others, false);
-        }
 
         if (schema.TryGetProperty("properties", out var properties))
         {
@@ -93,9 +81,7 @@ internal static partial class JsonNames
                 ? names.EnumerateArray().Select(name => name.GetString()).ToList()
                 : [];
             foreach (var property in properties.EnumerateObject())
-            {
                 yield return ($".{property.Name}", property.Value, required.Contains(property.Name));
-            }
         }
     }
 
@@ -137,9 +123,7 @@ internal static partial class JsonNames
     private static IEnumerable<JsonElement> Select(JsonElement value, ReadOnlySpan<string> path)
     {
         if (path.Length == 0)
-        {
             return [value];
-        }
 
         IEnumerable<JsonElement> next = (path[0], value.ValueKind) switch
         {
@@ -151,9 +135,7 @@ internal static partial class JsonNames
         };
         var found = new List<JsonElement>();
         foreach (var one in next)
-        {
             found.AddRange(Select(one, path[1..]));
-        }
 
         return found;
     }

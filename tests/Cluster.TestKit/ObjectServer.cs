@@ -76,9 +76,7 @@ internal sealed class ObjectServer : IAsyncDisposable
     public static async Task<ObjectServer?> TryStartAsync(string program = SeaweedFs)
     {
         if (!IsInstalled(program))
-        {
             return null;
-        }
 
         var server = new ObjectServer(program);
         try
@@ -147,9 +145,7 @@ internal sealed class ObjectServer : IAsyncDisposable
         {
             using var response = await Http.GetAsync(_program == MinIO ? $"{Endpoint}/minio/health/cluster" : Endpoint);
             if (_program != SeaweedFs)
-            {
                 return (int)response.StatusCode < 500;
-            }
 
             // Writing through the filer creates the bucket, and shows that the volume server has joined.
             var file = $"http://127.0.0.1:{_ports[1]}/buckets/{Bucket}/ready";

@@ -37,18 +37,14 @@ internal sealed class PostgresServer : IAsyncDisposable
     public static async Task<PostgresServer?> TryStartInAsync(string? networkNamespace, string address, params string[] settings)
     {
         if (FindBinaries() is not { } binaries)
-        {
             return null;
-        }
 
         var folder = new TemporaryFolder();
         var data = folder.File("data");
         var port = FreePorts.Take(1)[0];
         await RunAsync("cp", "-a", await Template.Value, data);
         if (networkNamespace is not null)
-        {
             await File.AppendAllTextAsync(Path.Combine(data, "pg_hba.conf"), "host all all samenet trust\n");
-        }
 
         await OwnAsync(folder);
         string[] arguments =

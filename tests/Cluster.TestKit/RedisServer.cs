@@ -29,9 +29,7 @@ internal sealed class RedisServer : IAsyncDisposable
             .SelectMany(folder => new[] { "redis-server", "valkey-server" }.Select(name => Path.Combine(folder, name)))
             .FirstOrDefault(File.Exists);
         if (file is null)
-        {
             return null;
-        }
 
         var redis = new RedisServer(file, networkNamespace, address);
         await redis.StartAsync();
@@ -75,9 +73,7 @@ internal sealed class RedisServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (_server is not null)
-        {
             await KillAsync();
-        }
 
         _folder.Dispose();
     }

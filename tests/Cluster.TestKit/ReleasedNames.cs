@@ -34,9 +34,7 @@ internal sealed class ReleasedNames
         var now = today.ToHashSet(StringComparer.Ordinal);
         Assert.Empty(Broken(now));
         if (Environment.GetEnvironmentVariable("CLUSTER_ADD_RELEASED_NAMES") == "1")
-        {
             File.WriteAllText(_path, string.Concat(_lines.Union(now).Order(StringComparer.Ordinal).Select(line => line + "\n")));
-        }
     }
 
     /// <summary>What users of the released names would miss, in words.</summary>

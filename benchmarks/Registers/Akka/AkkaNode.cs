@@ -38,9 +38,7 @@ internal sealed class AkkaNode : IAsyncDisposable
     {
         var cluster = AkkaCluster.Get(_system);
         while (cluster.State.Members.Count(member => member.Status == global::Akka.Cluster.MemberStatus.Up) < nodes)
-        {
             await Task.Delay(100, cancellationToken);
-        }
     }
 
     public async Task WriteAsync(string name, string value, bool ofMajority)
@@ -58,9 +56,7 @@ internal sealed class AkkaNode : IAsyncDisposable
         var key = new LWWRegisterKey<string>(name);
         var answer = await _replicator.Ask<IGetResponse>(Dsl.Get(key, ofMajority ? MajorityRead : ReadLocal.Instance));
         if (!answer.IsSuccessful || answer.Get(key).Value.Length == 0)
-        {
             throw new InvalidOperationException($"Akka did not answer a read of {name}: {answer}.");
-        }
     }
 
     public Task WhenTerminated => _system.WhenTerminated;

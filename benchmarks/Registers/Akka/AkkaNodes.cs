@@ -29,8 +29,6 @@ internal sealed class AkkaNodes : IAsyncDisposable
     {
         await Here.DisposeAsync();
         foreach (var other in _others)
-        {
             await other.DisposeAsync();
-        }
     }
 }

@@ -78,9 +78,7 @@ internal sealed class OrleansSilos : IAsyncDisposable
     {
         _client?.Dispose();
         foreach (var silo in _silos)
-        {
             await silo.DisposeAsync();
-        }
     }
 
     private static async Task<int> UntilCommittedAsync(Func<Task> transaction)

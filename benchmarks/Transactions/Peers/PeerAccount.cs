@@ -13,9 +13,7 @@ public sealed class PeerAccount([TransactionalState("balance", OrleansSiloComman
     {
         state.Amount += amount;
         if (state.Amount < 0)
-        {
             throw new InvalidOperationException("Insufficient funds.");
-        }
     });
 
     /// <inheritdoc/>

@@ -13,9 +13,7 @@ internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyn
     {
         var there = ServerProcess.Find("initdb") is not null && ServerProcess.Find("postgres") is not null;
         if (!there)
-        {
             Console.WriteLine("PostgreSQL is not installed here: it is left out.");
-        }
 
         return there;
     }
@@ -72,8 +70,6 @@ internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyn
     {
         NpgsqlConnection.ClearAllPools();
         foreach (var server in _servers)
-        {
             await server.DisposeAsync();
-        }
     }
 }

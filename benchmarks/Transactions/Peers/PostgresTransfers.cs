@@ -21,9 +21,7 @@ internal sealed class PostgresTransfers : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var server in _servers)
-        {
             await server.DisposeAsync();
-        }
     }
 
     private async Task OpenAsync(int accounts)

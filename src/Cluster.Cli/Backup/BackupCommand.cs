@@ -34,9 +34,7 @@ internal sealed class BackupCommand : CliCommand
         context.WriteLine($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
         WriteOmitted(context, summary);
         if (summary.AbsentSilos.Count > 0)
-        {
             context.WriteNote($"The backup lacks any weaker writes that had reached only {string.Join(", ", summary.AbsentSilos)}.");
-        }
 
         return ExitCode.Ok;
     }

@@ -36,9 +36,7 @@ internal sealed class RecoverCommand : CliCommand
         {
             plan = await connection.Client.Backups.PlanRecoveryAsync(context.Arguments.GetValue(_from), cancellationToken);
             foreach (var line in context.Json ? [] : Describe(plan))
-            {
                 context.WriteLine(line);
-            }
 
             if (!context.Arguments.GetValue(_dryRun))
             {
@@ -49,13 +47,9 @@ internal sealed class RecoverCommand : CliCommand
 
         var isDone = recovery is { } ordered && await _restart.WaitAsync(context, ordered, cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument(RecoverDocument.From(plan, recovery is not null, isDone), CliJson.Documents.RecoverDocument);
-        }
         else if (recovery is not null)
-        {
             context.WriteLine(isDone ? "Recovered. Versions and fencing tokens are above all earlier ones." : "Recovery requested.");
-        }
 
         return ExitCode.Ok;
     }
@@ -65,9 +59,7 @@ internal sealed class RecoverCommand : CliCommand
         var all = plan.WholeShards + plan.MinorityShards + plan.LostShards;
         yield return $"The cluster continues from the disks of: {string.Join(", ", plan.Survivors)}.";
         if (plan.GivenUp.Count > 0)
-        {
             yield return $"These disks are permanently abandoned, even if they return later: {string.Join(", ", plan.GivenUp)}.";
-        }
 
         if (plan.WholeShards > 0)
         {
@@ -82,14 +74,10 @@ internal sealed class RecoverCommand : CliCommand
         }
 
         if (plan.LostShards > 0)
-        {
             yield return $"{plan.LostShards} of {all} register shards have no replica left. All their registers are lost.";
-        }
 
         if (plan.WholeShards < all)
-        {
             yield return "A transaction may be left half applied, and a saga may repeat steps or be gone. A backup has neither fault.";
-        }
 
         yield return "All silos restart. Registers in memory are lost; versions and fencing tokens rise.";
     }
@@ -97,9 +85,7 @@ internal sealed class RecoverCommand : CliCommand
     private void Confirm(CommandContext context)
     {
         if (context.Arguments.GetValue(_yes))
-        {
             return;
-        }
 
         if (context.Json || !context.Terminal.IsInputInteractive)
         {
@@ -109,8 +95,6 @@ internal sealed class RecoverCommand : CliCommand
 
         context.Terminal.Error.Write("Recover? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-        {
             throw new CommandFailedException(ExitCode.Cancelled, "Recovery canceled; nothing was changed.");
-        }
     }
 }

@@ -26,9 +26,7 @@ internal sealed class RestartOptions
         CustomParser = result =>
         {
             if (!long.TryParse(result.Tokens[0].Value, NumberStyles.None, CultureInfo.InvariantCulture, out var token))
-            {
                 result.AddError($"--tokens-above {result.Tokens[0].Value} is not a fencing token. Use a number such as 1099511627777.");
-            }
 
             return token;
         },
@@ -49,9 +47,7 @@ internal sealed class RestartOptions
     {
         context.WriteNote("All silos are stopping. Start them again unless a supervisor restarts them.");
         if (context.Arguments.GetValue(_noWait))
-        {
             return false;
-        }
 
         var seconds = context.Arguments.GetValue(_timeout);
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds), context.Terminal.Time);

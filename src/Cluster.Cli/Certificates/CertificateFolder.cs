@@ -129,9 +129,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
         }
 
         using (var writer = new StreamWriter(written, options))
-        {
             writer.Write(text);
-        }
 
         File.Move(written, file, overwrite: true);
     }

@@ -46,9 +46,7 @@ internal sealed class CertificatesCommand : CliCommand
         var path = context.Terminal.FullPath(context.Arguments.GetRequiredValue(_folder));
         var names = context.Arguments.GetRequiredValue(_names).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
         if (names.Find(name => Uri.CheckHostName(name) != UriHostNameType.Dns) is { } wrong)
-        {
             throw new CommandFailedException(ExitCode.Usage, $"--name {wrong} is not a DNS name. Use letters, digits, '-' and '.'.");
-        }
 
         if (names.Contains(CertificateFolder.IssuerName, StringComparer.OrdinalIgnoreCase))
         {
@@ -57,22 +55,16 @@ internal sealed class CertificatesCommand : CliCommand
         }
 
         if (File.Exists(path))
-        {
             throw new CommandFailedException(ExitCode.Usage, $"FOLDER {path} is a file. Specify a folder.");
-        }
 
         var folder = new CertificateFolder(path, context.Terminal.Time);
         var validUntil = folder.Issue(names, TimeSpan.FromDays(context.Arguments.GetValue(_days)));
         var document = new CertificatesDocument(
             folder.IssuerFile, validUntil, [.. names.Select(name => new CertificateDocument(name, folder.FileOf(name)))]);
         if (context.Json)
-        {
             context.WriteDocument(document, CliJson.Documents.CertificatesDocument);
-        }
         else
-        {
             Explain(context, document);
-        }
 
         return Task.FromResult(ExitCode.Ok);
     }

@@ -34,9 +34,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         services.AddLogging(logging =>
         {
             if (log is not null)
-            {
                 logging.AddProvider(new WriterLoggerProvider(log));
-            }
         });
         // This timeout reports unreachable silos. The outer deadline covers a membership store that hangs.
         services.AddCluster(configuration, options => options.ConnectTimeout = ConnectTimeout - TimeSpan.FromSeconds(5));
@@ -86,9 +84,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         {
             using var deadline = new CancellationTokenSource(StopTimeout);
             for (var i = services.Count - 1; i >= 0; i--)
-            {
                 await services[i].StopAsync(deadline.Token).WaitAsync(StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
 
             await provider.DisposeAsync();
         }

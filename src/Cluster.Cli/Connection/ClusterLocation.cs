@@ -32,9 +32,7 @@ internal sealed class ClusterLocation
     public static ClusterLocation Find(string? data, string workingDirectory)
     {
         if (data is not null)
-        {
             return InDataFolder(data);
-        }
 
         var client = EnvironmentNamesCluster();
         if (Environment.GetEnvironmentVariable("CLUSTER_CONTROL_URL") is { Length: > 0 } && ControlClient.Find() is { } parent)
@@ -70,9 +68,7 @@ internal sealed class ClusterLocation
     public IConfiguration ClientConfiguration()
     {
         if (ClientFilePath is null)
-        {
             return new ConfigurationBuilder().AddEnvironmentVariables().Build();
-        }
 
         // The AppHost's processes inherit these settings from its environment, so they are in no file.
         var tls = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection("Cluster:Tls").AsEnumerable();

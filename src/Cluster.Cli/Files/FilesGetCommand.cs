@@ -27,9 +27,7 @@ internal sealed class FilesGetCommand : CliCommand
         var hasTarget = paths.Length > 1 && !StorePaths.IsStorePath(paths[^1]);
         var sources = Array.ConvertAll(hasTarget ? paths[..^1] : paths, FilesCommand.RequireStorePath);
         if (paths[^1] == "-")
-        {
             throw new CommandFailedException(ExitCode.Usage, "Downloading to standard output is not supported. Name a file or a folder.");
-        }
 
         var target = context.Terminal.FullPath(hasTarget ? paths[^1] : ".");
         var isFolder = sources.Length > 1 || Directory.Exists(target) || Path.EndsInDirectorySeparator(target);

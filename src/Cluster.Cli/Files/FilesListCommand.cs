@@ -38,9 +38,7 @@ internal sealed class FilesListCommand : CliCommand
 
         var entries = await files.ListAsync(path, context.Arguments.GetValue(_recursive), cancellationToken);
         if (entries.Count == 0 && await files.FindAsync(path, cancellationToken) is null)
-        {
             throw FilesCommand.NothingAt(path);
-        }
 
         if (context.Json)
         {
@@ -69,9 +67,7 @@ internal sealed class FilesListCommand : CliCommand
         }
 
         foreach (var store in stores)
-        {
             context.WriteLine(store.IsReadOnly ? $"{store.Path} (read-only)" : store.Path);
-        }
 
         context.WriteNote(stores.Count == 0 ? "The silos have no stores. Set Cluster:Stores:main:Url on all of them." : null);
     }

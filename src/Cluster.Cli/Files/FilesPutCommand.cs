@@ -37,13 +37,9 @@ internal sealed class FilesPutCommand : CliCommand
         {
             var existing = await files.FindAsync(target, cancellationToken);
             if (sources is [var only] && File.Exists(context.Terminal.FullPath(only)) && existing is not { IsFolder: true })
-            {
                 transfers[0] = transfers[0] with { To = target };
-            }
             else if (existing is { IsFolder: false })
-            {
                 throw new CommandFailedException(ExitCode.Usage, $"'{target}' is a file. Name a folder as the target of several files.");
-            }
         }
 
         return await Transfer.RunAsync(context, transfers, files.PutAsync, cancellationToken);

@@ -33,9 +33,7 @@ internal sealed class FilesRemoveCommand : CliCommand
         {
             var (named, files) = await FilesCommand.ExpandAsync(connection.Client.Files, path, cancellationToken);
             if (named is { IsFolder: true } && !context.Arguments.GetValue(_recursive))
-            {
                 throw new CommandFailedException(ExitCode.Usage, $"'{path}' is a folder. Add --recursive to delete everything in it.");
-            }
 
             found.AddRange(files);
         }
@@ -45,15 +43,11 @@ internal sealed class FilesRemoveCommand : CliCommand
         {
             await connection.Client.Files.DeleteAsync(file.Path, cancellationToken);
             if (!context.Json)
-            {
                 context.WriteLine($"Deleted {FilesCommand.Printable(file.Path)}");
-            }
         }
 
         if (context.Json)
-        {
             context.WriteDocument(distinct, CliJson.Documents.IReadOnlyListFileEntry);
-        }
 
         return ExitCode.Ok;
     }

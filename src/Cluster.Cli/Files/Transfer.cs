@@ -29,15 +29,11 @@ internal sealed record Transfer(string From, string To, long Length)
             var file = await copy(transfer.From, transfer.To, progress, cancellationToken);
             done.Add(transfer with { Length = file.Length });
             if (!context.Json)
-            {
                 context.WriteLine($"{from} -> {FilesCommand.Printable(transfer.To)} ({ByteSize.Format(file.Length)})");
-            }
         }
 
         if (context.Json)
-        {
             context.WriteDocument(done, CliJson.Documents.IReadOnlyListTransfer);
-        }
 
         return ExitCode.Ok;
     }

@@ -29,7 +29,9 @@ internal sealed class PageRankCommand : AlgorithmCommand<double>
             var text = result.Tokens[0].Value;
             if (!double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var damping)
                 || damping is not (>= 0 and <= 0.999))
+            {
                 result.AddError($"--damping {text} is not a number from 0 to 0.999, such as 0.85.");
+            }
             return damping;
         },
     };

@@ -15,15 +15,11 @@ internal static class InputPaths
     public static string? ResolveOutput(string? path, Terminal terminal)
     {
         if (path is null || StorePaths.IsStorePath(path))
-        {
             return path;
-        }
 
         var full = terminal.FullPath(path);
         if (Directory.Exists(full))
-        {
             throw Refused($"--out {path} is a folder. Specify a file name.");
-        }
 
         return Directory.Exists(Path.GetDirectoryName(full))
             ? full
@@ -33,21 +29,15 @@ internal static class InputPaths
     private static string Resolve(string path, Terminal terminal)
     {
         if (path.Length == 0)
-        {
             throw Refused("A path is empty. Specify files, folders or globs.");
-        }
 
         var full = terminal.FullPath(path);
         if (File.Exists(full) || Directory.Exists(full))
-        {
             return full;
-        }
 
         var glob = path.IndexOfAny(GlobCharacters);
         if (glob < 0)
-        {
             throw Refused($"{path} does not exist (looked for {full}). Specify files, folders or globs.");
-        }
 
         // The job expands the glob. Only check here that its folder exists.
         var folder = terminal.FullPath(path[..(path.LastIndexOf(Path.DirectorySeparatorChar, glob) + 1)]);

@@ -47,16 +47,12 @@ internal static class JobAssembly
         var folder = Path.Combine(jobsFolder, $"{Path.GetFileNameWithoutExtension(assembly)}-{Hash(files)}");
         var copy = Path.Combine(folder, Path.GetFileName(assembly));
         if (Directory.Exists(folder))
-        {
             return copy;
-        }
 
         // Fill a temporary folder and rename it, so that silos never see a partial copy.
         var draft = Directory.CreateDirectory(Path.Combine(jobsFolder, $".draft-{Guid.NewGuid():N}")).FullName;
         foreach (var file in files)
-        {
             File.Copy(file, Path.Combine(draft, Path.GetFileName(file)));
-        }
 
         try
         {
@@ -86,9 +82,7 @@ internal static class JobAssembly
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var file in files)
-        {
             hash.AppendData(SHA256.HashData(File.ReadAllBytes(file)));
-        }
 
         return Convert.ToHexStringLower(hash.GetHashAndReset())[..16];
     }

@@ -12,9 +12,7 @@ internal static class JobProgress
     public static async Task<JobStatus> ShowAsync(CommandContext context, Func<Action<JobStatus>, Task<JobStatus>> follow)
     {
         if (context.Json)
-        {
             return await follow(_ => { });
-        }
 
         var terminal = context.Terminal;
         if (!terminal.IsErrorInteractive)
@@ -23,9 +21,7 @@ internal static class JobProgress
             return await follow(status =>
             {
                 foreach (var line in lines.Next(status))
-                {
                     terminal.Error.WriteLine(line);
-                }
             });
         }
 

@@ -29,9 +29,7 @@ internal sealed class JobProgressLines(TimeProvider time)
         }
 
         if (lines.Count > 0)
-        {
             _lastLine = time.GetTimestamp();
-        }
 
         return lines;
     }

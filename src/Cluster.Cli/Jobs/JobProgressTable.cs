@@ -12,9 +12,7 @@ internal static class JobProgressTable
     {
         var table = new Table { Border = TableBorder.None, ShowHeaders = false };
         foreach (var right in new[] { false, false, true, true, true, true })
-        {
             table.AddColumn(PlainTable.Column("", right));
-        }
 
         foreach (var stage in status.Stages)
         {

@@ -21,14 +21,10 @@ internal static class JobReport
         }
 
         foreach (var line in Summary(status, result))
-        {
             terminal.Output.WriteLine(line);
-        }
 
         foreach (var warning in result.Warnings)
-        {
             terminal.Error.WriteLine($"warning: {warning}");
-        }
     }
 
     private static Table TopTable(string kind, JobResult result)
@@ -77,9 +73,7 @@ internal static class JobReport
             ? $"committed as version {version} of the table"
             : $"sha256 {result.Sha256} over the {(isPipeline ? "items" : "sorted counts")}";
         if (status.Output is { } output)
-        {
             yield return $"written to {output}";
-        }
     }
 
     private static bool IsWordCount(string kind) => kind == "WordCount";

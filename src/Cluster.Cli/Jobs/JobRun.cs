@@ -29,9 +29,7 @@ internal sealed class JobRun
     public async Task<int> RunAsync(CommandContext context, ClusterData data, JobOptions options, CancellationToken cancellationToken)
     {
         if (await data.CheckAsync(options, CancellationToken.None) is { } problem)
-        {
             throw new CommandFailedException(ExitCode.Failed, problem.Message);
-        }
 
         // Canceling the start could leave an orphaned job. The call is short, and a Ctrl+C during it cancels the job as soon as it has an
         // ID.
@@ -51,14 +49,10 @@ internal sealed class JobRun
         }
 
         if (last.State == JobState.Failed)
-        {
             throw new CommandFailedException(ExitCode.Failed, $"Job {last.Id} failed: {last.Error}");
-        }
 
         if (cancellationToken.IsCancellationRequested)
-        {
             context.WriteNote("The job finished before it could be canceled.");
-        }
 
         Show(context, last, started: false);
         return ExitCode.Ok;
@@ -98,9 +92,7 @@ internal sealed class JobRun
         {
             show(status);
             if (status.IsFinal)
-            {
                 return status;
-            }
         }
 
         return await job.GetStatusAsync(cancellationToken);
@@ -109,16 +101,10 @@ internal sealed class JobRun
     private static void Show(CommandContext context, JobStatus status, bool started)
     {
         if (context.Json)
-        {
             context.WriteDocument(JobDocument.From(status), CliJson.Documents.JobDocument);
-        }
         else if (started)
-        {
             context.WriteLine(status.Id);
-        }
         else
-        {
             JobReport.Write(context.Terminal, status);
-        }
     }
 }

@@ -43,9 +43,7 @@ internal sealed class JobRunCommand : CliCommand
             foreach (var setting in result.GetValueOrDefault<string[]>() ?? [])
             {
                 if (setting.IndexOf('=') <= 0)
-                {
                     result.AddError($"--set {setting} is not a key and a value. Use KEY=VALUE.");
-                }
             }
         });
         Add(_assembly);

@@ -33,17 +33,11 @@ internal sealed class JobsCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var jobs = await connection.Client.Data.ListAsync(context.Arguments.GetValue(_limit), cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument([.. jobs.Select(job => JobDocument.From(job))], CliJson.Documents.IReadOnlyListJobDocument);
-        }
         else if (jobs.Count == 0)
-        {
             context.WriteLine("No job yet. Start one with 'cluster wordcount PATH'.");
-        }
         else
-        {
             Write(context, jobs);
-        }
 
         return ExitCode.Ok;
     }

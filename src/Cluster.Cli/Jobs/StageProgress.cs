@@ -9,9 +9,7 @@ internal static class StageProgress
     public static double Fraction(StageStatus stage)
     {
         if (stage.FinishedAt is not null)
-        {
             return 1;
-        }
 
         var fraction = stage.TotalBytes is > 0 and var total
             ? (double)stage.Bytes / total
@@ -25,9 +23,7 @@ internal static class StageProgress
     public static string? Rate(StageStatus stage, DateTimeOffset now)
     {
         if (stage.StartedAt is not { } started || stage.Bytes == 0)
-        {
             return null;
-        }
 
         // Clock skew between the silo and this process matters when the stage has just started.
         var elapsed = (stage.FinishedAt ?? now) - started;

@@ -14,9 +14,7 @@ internal static class StopWords
     public static IReadOnlyList<string> Read(IReadOnlyCollection<string> names, Terminal terminal)
     {
         if (names.Count == 0)
-        {
             return [];
-        }
 
         using var languages = Languages();
         return [.. names.SelectMany(name => Read(name, languages.RootElement, terminal)).Distinct(StringComparer.Ordinal)];
@@ -32,9 +30,7 @@ internal static class StopWords
     {
         // Languages take precedence. A file with the same name can be specified as ./en.
         if (languages.TryGetProperty(name, out var words))
-        {
             return [.. words.EnumerateArray().Select(word => word.GetString()!)];
-        }
 
         var path = terminal.FullPath(name);
         if (!File.Exists(path))

@@ -98,9 +98,7 @@ internal sealed class FitCommand : CliCommand
         var encoded = all.Schema.Columns.Where(column => column.IsDate && column.Name != target)
             .Where(_ => choice.HasDates || name == ModelChoice.Auto);
         foreach (var warning in all.Drop([.. encoded.Select(column => column.Name)]).Warnings)
-        {
             context.WriteNote($"warning: {warning}");
-        }
 
         var table = all.DropMissing(target);
         var (train, test) = Split(context, table, target);
@@ -113,9 +111,7 @@ internal sealed class FitCommand : CliCommand
             return (ranked, await ranked[0].Pipeline.FitAsync(train, target, progress, cancellationToken));
         });
         foreach (var warning in model.Report.Warnings.Except(all.Warnings))
-        {
             context.WriteNote($"warning: {warning}");
-        }
 
         var score = await model.ScoreAsync(test, cancellationToken);
         var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
@@ -129,9 +125,7 @@ internal sealed class FitCommand : CliCommand
             RankedModel.Write(context.Terminal, RankedModel.From(trials), model.Report.Classes.Count > 0);
             FitReport.Write(context.Terminal, new Fitted(all, table, model.Report, score));
             if (published is not null)
-            {
                 context.WriteNote($"published as version {published.Version} of {published.Name}");
-            }
         }
 
         return ExitCode.Ok;
@@ -147,9 +141,7 @@ internal sealed class FitCommand : CliCommand
     {
         var name = ModelPreset.Default(schema, target, isClass);
         if (schema.Columns.FirstOrDefault(column => column.IsFreeText && column.Name != target) is { } text)
-        {
             context.WriteNote($"column '{FitReport.Short(text.Name)}' holds free text, so the model is {name}; --model chooses another");
-        }
 
         return name;
     }

@@ -14,9 +14,7 @@ internal static class FitProgress
         CommandContext context, Func<IProgress<TrainingProgress>?, Task<T>> fit, string title = "Training")
     {
         if (context.Json)
-        {
             return await fit(null);
-        }
 
         var terminal = context.Terminal;
         if (terminal.IsErrorInteractive)

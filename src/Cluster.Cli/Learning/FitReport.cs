@@ -49,9 +49,7 @@ internal static class FitReport
             terminal.Output.WriteLine();
             terminal.OutputConsole().Write(features);
             if (report.Features.Count > MaxFeatures)
-            {
                 terminal.Output.WriteLine($"and {report.Features.Count - MaxFeatures} more; --json has all");
-            }
         }
     }
 
@@ -59,20 +57,14 @@ internal static class FitReport
     public static void WriteTraining(Terminal terminal, LearningTable all, LearningTable table, ModelReport report)
     {
         if (report.PCA is { ExplainedVarianceRatio: var shares })
-        {
             terminal.Output.WriteLine($"{Count(shares.Count, "principal component")}; share of variance {Number(shares.Sum())}");
-        }
 
         terminal.Output.WriteLine($"trained on {Count(report.Rows, "row")} in {Count(report.Rounds, "round")}");
         if (report.Iterations is { } iterations)
-        {
             terminal.Output.WriteLine(Count(iterations, "iteration") + (report.ValidationScores.Count > 0 ? " with early stopping" : ""));
-        }
 
         if (Preparation(all, table, report) is { Length: > 0 } preparation)
-        {
             terminal.Output.WriteLine(preparation);
-        }
     }
 
     /// <summary>Summarizes the preprocessing in one line.</summary>
@@ -109,15 +101,11 @@ internal static class FitReport
     {
         var table = PlainTable.Create("CLASS");
         foreach (var name in new[] { "ROWS", "PRECISION", "RECALL", "F1" })
-        {
             table.AddColumn(PlainTable.Column(name, right: true));
-        }
 
         var hasMatrix = score.Classes.Count <= MaxColumns;
         foreach (var predicted in hasMatrix ? score.Classes : [])
-        {
             table.AddColumn(PlainTable.Column($"→ {Short(predicted.Name)}", right: true));
-        }
 
         foreach (var (one, predicted) in score.Classes.Zip(score.ConfusionMatrix))
         {
@@ -136,15 +124,11 @@ internal static class FitReport
     {
         var functions = report.FeatureImportances.Count > 0 ? [report.FeatureImportances] : report.Coefficients;
         if (functions.Count is 0 or > MaxColumns)
-        {
             return null;
-        }
 
         var table = PlainTable.Create("FEATURE");
         foreach (var name in report.FeatureImportances.Count > 0 ? ["IMPORTANCE"] : functions.Count == 1 ? ["COEFFICIENT"] : report.Classes)
-        {
             table.AddColumn(PlainTable.Column(Short(name), right: true));
-        }
 
         foreach (var feature in Enumerable.Range(0, report.Features.Count)
             .OrderByDescending(feature => functions.Max(function => Math.Abs(function[feature]))).Take(MaxFeatures))
@@ -153,9 +137,7 @@ internal static class FitReport
         }
 
         if (report.Intercepts.Count > 0)
-        {
             table.AddTexts(["(intercept)", .. report.Intercepts.Select(Number)]);
-        }
 
         return table;
     }

@@ -56,9 +56,7 @@ internal sealed class PipelineArguments(string exampleSettings)
         CommandContext context, ClusterClient client, TrainedModel model, CancellationToken cancellationToken)
     {
         if (context.Arguments.GetValue(_save) is { } file)
-        {
             await model.SaveOnnxAsync(file, cancellationToken);
-        }
 
         return context.Arguments.GetValue(_publish) is { } publishAs
             ? await client.Models.PublishAsync(publishAs, model, cancellationToken)

@@ -49,9 +49,7 @@ internal sealed class PredictCommand : CliCommand
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         if (context.Arguments.GetValue(_output) is { } output)
-        {
             return await PredictTableAsync(context, output, cancellationToken);
-        }
 
         var values = context.Arguments.GetValue(_table.Paths) ?? [];
         if (values.Length == 0 || context.Arguments.GetValue(_keep) is [_, ..] || context.Arguments.GetValue(_spreadsheet)
@@ -69,18 +67,12 @@ internal sealed class PredictCommand : CliCommand
             : [];
         var prediction = await models.PredictAsync(name, Row(values, [.. inputs.Select(input => input.Name)]), cancellationToken);
         foreach (var warning in prediction.Warnings)
-        {
             context.WriteNote($"warning: {warning}");
-        }
 
         if (context.Json)
-        {
             context.WriteDocument(prediction, CliJson.Documents.ModelPrediction);
-        }
         else
-        {
             context.WriteLine(prediction.ToString());
-        }
 
         return ExitCode.Ok;
     }
@@ -106,9 +98,7 @@ internal sealed class PredictCommand : CliCommand
         var file = await FitProgress.ShowAsync(
             context, progress => models.PredictToFileAsync(name, table, output, options, progress, cancellationToken), "Predicting");
         foreach (var warning in file.Warnings)
-        {
             context.WriteNote($"warning: {warning}");
-        }
 
         if (context.Json)
         {
@@ -126,9 +116,7 @@ internal sealed class PredictCommand : CliCommand
     private static object Row(string[] values, string[] columns)
     {
         if (!Array.Exists(values, value => value.Contains('=', StringComparison.Ordinal)))
-        {
             return values;
-        }
 
         var row = new Dictionary<string, string>();
         foreach (var value in values)
@@ -142,9 +130,7 @@ internal sealed class PredictCommand : CliCommand
             }
 
             if (!row.TryAdd(value[..end], value[(end + 1)..]))
-            {
                 throw new CommandFailedException(ExitCode.Usage, $"There are two values for '{value[..end]}'. Specify each column once.");
-            }
         }
 
         return row;

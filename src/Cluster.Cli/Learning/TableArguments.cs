@@ -112,9 +112,7 @@ internal sealed class TableArguments
             if (OnlyWith is { } needed && !IsGiven(needed))
             {
                 if (Array.Find([_table, _query, _drop, _categories, _texts, _missing, .. ofFiles], IsGiven) is { } ofTable)
-                {
                     result.AddError($"{ofTable.Name} needs {needed.Name}.");
-                }
             }
             else if (new[] { hasPaths, IsGiven(_table), IsGiven(_query) }.Count(given => given) != 1)
             {

@@ -25,9 +25,7 @@ internal abstract class UnsupervisedCommand : CliCommand
         var model = await FitProgress.ShowAsync(context, progress => pipeline.FitAsync(table, progress, cancellationToken));
         var report = model.Report;
         foreach (var warning in report.Warnings)
-        {
             context.WriteNote($"warning: {warning}");
-        }
 
         var published = await _pipeline.KeepAsync(context, connection.Client, model, cancellationToken);
         if (context.Json)
@@ -39,9 +37,7 @@ internal abstract class UnsupervisedCommand : CliCommand
 
         UnsupervisedReport.Write(context.Terminal, table, report);
         if (published is not null)
-        {
             context.WriteNote($"published as version {published.Version} of {published.Name}");
-        }
 
         return ExitCode.Ok;
     }

@@ -21,13 +21,9 @@ internal static class UnsupervisedReport
         WriteTraining(terminal, table, table, report);
         terminal.Output.WriteLine();
         if (report.KMeans is { } clusters)
-        {
             Write(terminal, "CLUSTER", ["(rows)", .. clusters.Sizes.Select(Whole)], clusters.Features, clusters.ClusterCenters);
-        }
         else if (report.PCA is { } pca)
-        {
             Write(terminal, "COMPONENT", ["(variance share)", .. pca.ExplainedVarianceRatio.Select(Number)], pca.Features, pca.Components);
-        }
     }
 
     private static void Write(
@@ -37,21 +33,15 @@ internal static class UnsupervisedReport
         var shown = vectors.Take(MaxColumns).ToList();
         var table = PlainTable.Create(title);
         foreach (var (number, _) in shown.Index())
-        {
             table.AddColumn(PlainTable.Column(Whole(number), right: true));
-        }
 
         table.AddTexts(firstRow[..(shown.Count + 1)]);
         foreach (var feature in Enumerable.Range(0, features.Count).OrderByDescending(Spread).Take(MaxFeatures).Order())
-        {
             table.AddTexts([Short(features[feature]), .. shown.Select(vector => Number(vector[feature]))]);
-        }
 
         console.Write(table);
         if (vectors.Count > shown.Count || features.Count > MaxFeatures)
-        {
             terminal.Output.WriteLine($"--json has all {Whole(vectors.Count)}, with all {Count(features.Count, "feature")}");
-        }
 
         double Spread(int feature) =>
             shown is [var only] ? Math.Abs(only[feature]) : shown.Max(vector => vector[feature]) - shown.Min(vector => vector[feature]);

@@ -31,9 +31,7 @@ internal sealed class GuardedProcess : IDisposable
     {
         var info = new ProcessStartInfo(Find(command[0]), command.Skip(1)) { WorkingDirectory = folder, UseShellExecute = false };
         foreach (var (name, value) in variables)
-        {
             info.Environment[name] = value;
-        }
 
         var mark = Guid.NewGuid().ToString("N");
         info.Environment[Mark] = mark;
@@ -61,9 +59,7 @@ internal sealed class GuardedProcess : IDisposable
     {
         await _process.WaitForExitAsync(lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (lost.IsCancellationRequested)
-        {
             await EndAsync(killAfter);
-        }
 
         return _process.ExitCode;
     }
@@ -74,17 +70,13 @@ internal sealed class GuardedProcess : IDisposable
     private static string Find(string program)
     {
         if (OperatingSystem.IsWindows() || program.Contains('/'))
-        {
             return program;
-        }
 
         foreach (var folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
         {
             var file = new FileInfo(Path.Combine(folder, program));
             if (file.Exists && (file.UnixFileMode & UnixFileMode.UserExecute) != 0)
-            {
                 return file.FullName;
-            }
         }
 
         return program;
@@ -96,21 +88,15 @@ internal sealed class GuardedProcess : IDisposable
         if (!OperatingSystem.IsWindows() && killAfter > TimeSpan.Zero)
         {
             foreach (var id in Running())
-            {
                 Signals.Send(id, Signals.Terminate);
-            }
 
             var asked = Stopwatch.GetTimestamp();
             while (Running().Any() && Stopwatch.GetElapsedTime(asked) < killAfter)
-            {
                 await Task.Delay(PollInterval);
-            }
         }
 
         if (!_process.HasExited)
-        {
             _process.Kill(entireProcessTree: true);
-        }
 
         ProcessTree.Kill([.. Running()]);
         await _process.WaitForExitAsync(CancellationToken.None);

@@ -24,9 +24,7 @@ internal sealed class LockBreakCommand : CliCommand
         _reason.Validators.Add(result =>
         {
             if (string.IsNullOrWhiteSpace(result.GetValueOrDefault<string?>()))
-            {
                 result.AddError("--reason must not be empty.");
-            }
         });
         Add(_name);
         Add(_reason);
@@ -80,8 +78,6 @@ internal sealed class LockBreakCommand : CliCommand
         context.Terminal.Error.Write(
             "Work these holders do without checking their fencing tokens may conflict with the next holder. Break it? [y/N] ");
         if (context.Terminal.Input.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-        {
             throw new CommandFailedException(ExitCode.Cancelled, "Canceled; the lock was not broken.");
-        }
     }
 }

@@ -40,22 +40,14 @@ internal sealed class LockListCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         var locks = await connection.Client.Locks.ListAsync(context.Arguments.GetValue(_prefix) ?? "", limit, cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument([.. locks.Select(LockInUse.From)], CliJson.Documents.IReadOnlyListLockInUse);
-        }
         else if (locks.Count == 0)
-        {
             context.WriteLine("No such lock is in use.");
-        }
         else
-        {
             context.Terminal.OutputConsole().Write(Table(locks));
-        }
 
         if (locks.Count == limit)
-        {
             context.WriteNote($"Showing the first {limit}; there may be more. Raise --limit or filter with --prefix.");
-        }
 
         return ExitCode.Ok;
     }
@@ -69,9 +61,7 @@ internal sealed class LockListCommand : CliCommand
             var name = LockNameArgument.Display(status.Name);
             var waiters = status.Waiters.Count.ToString(CultureInfo.InvariantCulture);
             if (status.Holders.Count == 0)
-            {
                 table.AddRow(new Text(name), new Text("-"), new Text("-"), new Text("-"), new Text("-"), new Text("-"), new Text(waiters));
-            }
 
             for (var i = 0; i < status.Holders.Count; i++)
             {

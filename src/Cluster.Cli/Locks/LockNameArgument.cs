@@ -13,9 +13,7 @@ internal sealed class LockNameArgument : Argument<string>
         Validators.Add(result =>
         {
             if (result.Tokens is [var name] && name.Value.Length is 0 or > MaxNameLength)
-            {
                 result.AddError($"NAME must be 1 to {MaxNameLength} characters long, but has {name.Value.Length}.");
-            }
         });
     }
 

@@ -57,17 +57,11 @@ internal sealed class LockRunCommand : CliCommand
             var limit = result.GetValue(_limit);
             var permits = result.GetValue(_permits);
             if (permits is not null && limit is null)
-            {
                 result.AddError("--permits needs --limit, the semaphore's total number of permits.");
-            }
             else if (permits > limit)
-            {
                 result.AddError($"--permits {permits} exceeds --limit {limit}. Request at most {limit}.");
-            }
             else if (limit is not null && result.GetValue(_shared))
-            {
                 result.AddError("--shared is for locks and --limit is for semaphores. Use only one of them.");
-            }
         });
         Add(_name);
         Add(_command);

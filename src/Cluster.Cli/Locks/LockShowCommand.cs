@@ -29,13 +29,9 @@ internal sealed class LockShowCommand : CliCommand
         var status = await connection.Client.Locks.DescribeAsync(name, isSemaphore, cancellationToken)
             ?? new LockStatus(name, isSemaphore, [], []);
         if (context.Json)
-        {
             context.WriteDocument(LockInUse.From(status), CliJson.Documents.LockInUse);
-        }
         else
-        {
             Write(context, status);
-        }
 
         return ExitCode.Ok;
     }

@@ -17,9 +17,7 @@ internal static class DashboardRead
     {
         // Without the AppHost's file, the environment names the cluster, and it may be another one.
         if (location is not { AppHost: { } appHost, ClientFilePath: not null })
-        {
             return null;
-        }
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(ReadTimeout);
@@ -59,16 +57,12 @@ internal static class DashboardRead
     {
         // An earlier release leaves out the first field, and a URL cannot carry every name.
         if (!read.TryGetProperty("versionsBehind", out var behind) || Text("name") != name)
-        {
             return null;
-        }
 
         // The API does not distinguish null from a value without a text form.
         var exists = read.GetProperty("exists").GetBoolean();
         if (exists && Text("value") is null)
-        {
             return null;
-        }
 
         var stale = read.GetProperty("staleSeconds");
         return new RegisterValue<AnyValue>

@@ -19,9 +19,7 @@ internal sealed class LevelOption : Option<LevelChoice>
         {
             var text = result.Tokens[0].Value;
             if (TryParse(text) is { } level)
-            {
                 return level;
-            }
 
             result.AddError(
                 $"--level {text} is not one of strong, bounded:SECONDS (such as bounded:0.5), versions:NUMBER (such as versions:3), "

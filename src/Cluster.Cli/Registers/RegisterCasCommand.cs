@@ -37,18 +37,12 @@ internal sealed class RegisterCasCommand : CliCommand
             .CompareAndSetAsync(
                 context.Arguments.GetValue(_version), context.Arguments.GetRequiredValue(_value), cancellationToken: cancellationToken);
         if (!result.Succeeded)
-        {
             throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterText.Found(name, result.Current)}.");
-        }
 
         if (context.Json)
-        {
             context.WriteDocument(RegisterDocument.From(name, result.Current), CliJson.Documents.RegisterDocument);
-        }
         else
-        {
             context.WriteLine($"Wrote {RegisterNameArgument.Display(name)}: version {result.Current.Version}.");
-        }
 
         return ExitCode.Ok;
     }

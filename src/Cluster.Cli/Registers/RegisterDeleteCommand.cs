@@ -35,9 +35,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
         var level = context.Arguments.GetRequiredValue(_level);
         var version = context.Arguments.GetValue(_version);
         if (version is not null && level.Level.Kind != ConsistencyKind.Strong)
-        {
             throw new CommandFailedException(ExitCode.Usage, "--if-version always uses strong consistency. Omit --level.");
-        }
 
         await using var connection = await context.ConnectAsync(cancellationToken);
         var register = connection.Client.Registers.Get<AnyValue>(name, context.Arguments.GetValue(_durability));
@@ -52,9 +50,7 @@ internal sealed class RegisterDeleteCommand : CliCommand
         {
             context.WriteLine($"Deleted {RegisterNameArgument.Display(name)}: absent at version {deleted.Version}.");
             if (level.Session is { } session)
-            {
                 context.WriteNote($"session {session}");
-            }
         }
 
         return ExitCode.Ok;

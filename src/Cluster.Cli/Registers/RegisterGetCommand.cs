@@ -45,16 +45,12 @@ internal sealed class RegisterGetCommand : CliCommand
         }
 
         if (!read.Exists)
-        {
             throw new CommandFailedException(ExitCode.Failed, $"Register {RegisterNameArgument.Display(name)} is absent.");
-        }
 
         context.WriteLine(RegisterText.Value(read.Value));
         context.WriteNote($"version {read.Version}, from {read.Replica}{(read.Lease is null ? "" : $", under lease {read.Lease}")}");
         if (level.Session is { } session)
-        {
             context.WriteNote($"session {session}");
-        }
 
         return ExitCode.Ok;
     }

@@ -38,13 +38,9 @@ internal sealed class RegisterHoldCommand : CliCommand
         await using var connection = await context.ConnectAsync(cancellationToken);
         await using var lease = connection.Client.Registers.CreateLease(duration);
         if (!context.Arguments.GetValue(_ifAbsent))
-        {
             await lease.WriteAsync(name, value, cancellationToken);
-        }
         else if (!await lease.TryWriteAsync(name, value, cancellationToken))
-        {
             throw new CommandFailedException(ExitCode.Failed, $"Nothing was written: {RegisterNameArgument.Display(name)} exists.");
-        }
 
         if (context.Json)
         {

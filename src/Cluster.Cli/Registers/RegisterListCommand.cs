@@ -54,9 +54,7 @@ internal sealed class RegisterListCommand : CliCommand
         }
 
         if (registers.Count == limit)
-        {
             context.WriteNote($"Showing the first {limit}; there may be more. Raise --limit or filter with --prefix.");
-        }
 
         return ExitCode.Ok;
     }

@@ -12,9 +12,7 @@ internal sealed class RegisterNameArgument : Argument<string>
         Validators.Add(result =>
         {
             if (result.Tokens is [var name] && name.Value.Length is 0 or > ClusterRegisters.MaxNameLength)
-            {
                 result.AddError($"NAME must be 1 to {ClusterRegisters.MaxNameLength} characters long, but has {name.Value.Length}.");
-            }
         });
     }
 

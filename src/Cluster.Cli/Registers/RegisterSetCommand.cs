@@ -46,9 +46,7 @@ internal sealed class RegisterSetCommand : CliCommand
         {
             context.WriteLine($"Wrote {RegisterNameArgument.Display(name)}: version {written.Version}.");
             if (level.Session is { } session)
-            {
                 context.WriteNote($"session {session}");
-            }
         }
 
         return ExitCode.Ok;

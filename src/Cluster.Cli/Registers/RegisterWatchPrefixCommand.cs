@@ -39,9 +39,7 @@ internal sealed class RegisterWatchPrefixCommand : CliCommand
             }
 
             if (change.Kind == PrefixEventKind.Listed && context.Arguments.GetValue(_once))
-            {
                 break;
-            }
         }
 
         return ExitCode.Ok;

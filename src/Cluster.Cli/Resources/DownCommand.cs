@@ -26,17 +26,11 @@ internal sealed class DownCommand : CliCommand
 
         var document = new DownDocument(control.Info.ProcessId, control.Info.DataFolder, time.GetElapsedTime(started).TotalSeconds);
         if (context.Json)
-        {
             context.WriteDocument(document, CliJson.Documents.DownDocument);
-        }
         else if (_wait.Waits(context.Arguments))
-        {
             context.WriteLine($"Stopped in {document.ElapsedSeconds:0.0} s. The data stays in {document.DataFolder}.");
-        }
         else
-        {
             context.WriteLine("The AppHost is stopping.");
-        }
 
         return ExitCode.Ok;
     }
@@ -49,9 +43,7 @@ internal sealed class DownCommand : CliCommand
         try
         {
             while (await IsRunningAsync(control, either.Token))
-            {
                 await Task.Delay(PollInterval, time, either.Token);
-            }
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -66,9 +58,7 @@ internal sealed class DownCommand : CliCommand
     private static async Task<bool> IsRunningAsync(ControlClient control, CancellationToken cancellationToken)
     {
         if (control.Info.ProcessId > 0)
-        {
             return control.Info.IsRunning();
-        }
 
         try
         {

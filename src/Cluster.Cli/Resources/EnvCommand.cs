@@ -35,9 +35,7 @@ internal sealed class EnvCommand : CliCommand
         }
 
         foreach (var (name, value) in variables)
-        {
             context.WriteLine(Export(context.Arguments.GetRequiredValue(_shell), name, value));
-        }
 
         return Task.FromResult(ExitCode.Ok);
     }

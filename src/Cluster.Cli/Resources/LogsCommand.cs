@@ -50,9 +50,7 @@ internal sealed class LogsCommand : CliCommand
         try
         {
             await foreach (var line in lines)
-            {
                 Write(context, name, line);
-            }
         }
         catch (OperationCanceledException) when (follow && cancellationToken.IsCancellationRequested)
         {
@@ -66,12 +64,8 @@ internal sealed class LogsCommand : CliCommand
     private static void Write(CommandContext context, string name, LogLine line)
     {
         if (context.Json)
-        {
             context.WriteJsonLine(line, CliJson.Lines.LogLine);
-        }
         else
-        {
             context.WriteLine(line.Resource == name ? line.Text : $"{line.Resource} | {line.Text}");
-        }
     }
 }

@@ -28,9 +28,7 @@ internal static class ResourceArgument
             var question = Spelling.Question(
                 name, (await control.GetResourcesAsync(cancellationToken)).SelectMany(resource => new[] { resource.Name, resource.Group }));
             if (question.Length == 0)
-            {
                 throw;
-            }
 
             throw new CommandFailedException(ExitCode.Failed, $"{e.Message} {question}", e);
         }
@@ -41,9 +39,7 @@ internal static class ResourceArgument
         try
         {
             if (ControlClient.Find() is not { } info)
-            {
                 return [];
-            }
 
             using var control = new ControlClient(info);
             using var deadline = new CancellationTokenSource(CompletionTimeout);

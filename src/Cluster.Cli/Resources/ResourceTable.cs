@@ -11,9 +11,7 @@ internal static class ResourceTable
         var reasons = resources.Any(r => r.Reason is not null);
         var table = PlainTable.Create("RESOURCE", "STATE", "ADDRESS", "PROCESS", "UP", "RESTARTS", "SOURCE");
         if (reasons)
-        {
             table.AddColumn(PlainTable.Column("REASON"));
-        }
 
         foreach (var resource in resources)
         {
@@ -28,9 +26,7 @@ internal static class ResourceTable
                 new(resource.Source),
             };
             if (reasons)
-            {
                 cells.Add(new Text(resource.Reason ?? "-"));
-            }
 
             table.AddRow(cells);
         }

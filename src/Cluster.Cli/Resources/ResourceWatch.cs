@@ -34,17 +34,13 @@ internal static class ResourceWatch
                 {
                     // Do not report resources that were already running.
                     if (seen.GetValueOrDefault(resource.Name, ResourceState.Running) != resource.State)
-                    {
                         changed(resource);
-                    }
 
                     seen[resource.Name] = resource.State;
                 }
 
                 if (isDone(resources))
-                {
                     return resources;
-                }
             }
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)

@@ -53,9 +53,7 @@ internal sealed class StatusCommand : CliCommand
         if (context.Json || !context.Terminal.IsOutputInteractive)
         {
             do
-            {
                 Show(context, await ReadAsync(control, silos, cancellationToken), following: true);
-            }
             while (await timer.WaitForNextTickAsync(cancellationToken));
             return;
         }
@@ -78,9 +76,7 @@ internal sealed class StatusCommand : CliCommand
         var resources = control is null ? null : await control.GetResourcesAsync(cancellationToken);
         var (list, error) = await siloList;
         if (control is null && list is null)
-        {
             throw new CommandFailedException(ExitCode.NoCluster, $"Cannot reach the cluster specified by the environment: {error}.");
-        }
 
         return new StatusDocument(control is null ? null : AppHostDocument.From(control.Info), resources, list, error);
     }
@@ -88,17 +84,11 @@ internal sealed class StatusCommand : CliCommand
     private static void Show(CommandContext context, StatusDocument status, bool following = false)
     {
         if (context.Json && following)
-        {
             context.WriteJsonLine(status, CliJson.Lines.StatusDocument);
-        }
         else if (context.Json)
-        {
             context.WriteDocument(status, CliJson.Documents.StatusDocument);
-        }
         else
-        {
             context.Terminal.OutputConsole().Write(Render(status, context.Terminal.Time.GetUtcNow()));
-        }
     }
 
     private static Rows Render(StatusDocument status, DateTimeOffset now)

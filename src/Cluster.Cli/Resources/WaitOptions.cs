@@ -18,9 +18,7 @@ internal sealed class WaitOptions
     public void AddTo(Command command, bool noWait = true)
     {
         if (noWait)
-        {
             command.Add(_noWait);
-        }
 
         command.Add(_timeout);
     }

@@ -35,8 +35,10 @@ internal sealed class SagaWatchCommand : CliCommand
             }
 
             if (saga.IsFinal)
+            {
                 context.WriteLine(
                     $"{saga.Id} is {saga.State.ToString().ToLowerInvariant()}{(saga.Failure is { } failure ? $": {failure}" : "")}.");
+            }
             context.Terminal.Output.Flush();
         }
 

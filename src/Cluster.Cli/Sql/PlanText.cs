@@ -11,9 +11,7 @@ internal static class PlanText
     {
         yield return CellText.OneLine(plan.Reason);
         if (!plan.IsSplit)
-        {
             yield break;
-        }
 
         var durations = plan.Parts.Select(part => Duration.Format(part.Duration)).ToList();
         var (silo, duration) = (plan.Parts.Max(part => part.Silo.Length), durations.Max(text => text.Length));

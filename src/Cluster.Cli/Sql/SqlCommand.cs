@@ -83,9 +83,7 @@ internal sealed class SqlCommand : CliCommand
             ? await TextOrFile.ReadAsync("QUERY", given, context.Terminal, cancellationToken)
             : null;
         if (text is not null && string.IsNullOrWhiteSpace(text))
-        {
             throw new CommandFailedException(ExitCode.Usage, "The query is empty. Specify one such as \"SELECT * FROM 'data.csv'\".");
-        }
 
         await using var connection = await context.ConnectAsync(cancellationToken);
         var session = new SqlSession(context.Terminal, async (query, token) =>
@@ -156,9 +154,7 @@ internal sealed class SqlCommand : CliCommand
     private async Task ExecuteAsync(CommandContext context, ClusterClient client, SqlQuery statement, CancellationToken cancellationToken)
     {
         if (context.Arguments.GetValue(_readOnly))
-        {
             throw new SqlFailedException($"Only queries are answered with {_readOnly.Name}. Omit it to run a statement that writes.");
-        }
 
         var result = await client.Sql.ExecuteAsync(statement, cancellationToken);
         if (context.Json)
@@ -173,17 +169,13 @@ internal sealed class SqlCommand : CliCommand
 
         WriteWarnings(context, result.Warnings);
         foreach (var line in context.Arguments.GetValue(_plan) && result.Plan is { } plan ? PlanText.Lines(plan) : [])
-        {
             context.Terminal.Error.WriteLine(line);
-        }
     }
 
     private static void WriteWarnings(CommandContext context, IEnumerable<string> warnings)
     {
         foreach (var warning in warnings)
-        {
             context.Terminal.Error.WriteLine($"Warning: {CellText.OneLine(warning)}");
-        }
     }
 
     private bool IsCsv(CommandContext context) => context.Arguments.GetValue(_csv) || context.Arguments.GetValue(_spreadsheet);
@@ -192,9 +184,7 @@ internal sealed class SqlCommand : CliCommand
     {
         var csv = new SqlCsv(context.Arguments.GetValue(_spreadsheet));
         foreach (var line in csv.Lines(table))
-        {
             context.Terminal.Output.Write(line + "\n");
-        }
 
         if (csv.Formulas > 0)
         {

@@ -9,9 +9,7 @@ internal static class SqlHistory
     public static string? Prepare(Terminal terminal)
     {
         if (terminal.UserFolder.Length == 0)
-        {
             return null;
-        }
 
         var path = Path.Combine(terminal.UserFolder, "cluster", "sql-history");
         try
@@ -20,16 +18,12 @@ internal static class SqlHistory
             var options =
                 new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.ReadWrite, Share = FileShare.ReadWrite };
             if (!OperatingSystem.IsWindows())
-            {
                 options.UnixCreateMode = OwnerOnly;
-            }
 
             using (new FileStream(path, options))
             {
                 if (!OperatingSystem.IsWindows())
-                {
                     File.SetUnixFileMode(path, OwnerOnly);
-                }
             }
 
             return path;

@@ -21,15 +21,11 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         {
             text += line + "\n";
             if (line.Contains(';', StringComparison.Ordinal))
-            {
                 text = await RunCompleteAsync(text, cancellationToken);
-            }
         }
 
         if (!SqlScript.IsBlank(text))
-        {
             await run(text, cancellationToken);
-        }
     }
 
     /// <summary>Prompts for queries until the user exits. Ctrl+C cancels the current query or input, but not the session.</summary>
@@ -42,14 +38,10 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
         {
             var entered = await prompt.ReadLineAsync();
             if (!entered.IsSuccess)
-            {
                 continue;
-            }
 
             if (IsLeave(entered.Text))
-            {
                 return;
-            }
 
             try
             {
@@ -76,9 +68,7 @@ internal sealed class SqlSession(Terminal terminal, Func<string, CancellationTok
             var query = text[..(end - 1)].Trim();
             text = text[end..];
             if (!SqlScript.IsBlank(query))
-            {
                 await run(query, cancellationToken);
-            }
         }
 
         return text;

@@ -99,19 +99,13 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
         context.WriteLine(
             $"{status.Name}: {status.State.ToString().ToLowerInvariant()}, started {status.StartedAt.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
         foreach (var line in status.Query?.Replace('\t', ' ').Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries) ?? [])
-        {
             context.WriteLine($"  {KeyText.Display(line, 2000)}");
-        }
 
         if (status.Problem is { } problem)
-        {
             context.WriteLine($"Problem: {KeyText.Display(problem, 2000)}");
-        }
 
         foreach (var warning in status.Warnings)
-        {
             context.WriteLine($"Warning: {KeyText.Display(warning, 2000)}");
-        }
 
         context.WriteLine($"{status.Events:N0} events from {status.Inputs:N0} inputs, {status.Late:N0} of them too late for their windows");
         context.WriteLine($"{status.Filtered:N0} filtered, {status.SetAside:N0} set aside");
@@ -119,9 +113,7 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
             $"epoch {status.Epoch}, on {status.Silos} "
             + $"silos{(status.Watermark is { } watermark ? $"; windows have closed up to {watermark:yyyy-MM-dd HH:mm:ss}" : "")}");
         if (status.Views.Count > 0)
-        {
             context.WriteLine($"views for 'cluster sql': {string.Join(", ", status.Views)}");
-        }
 
         // While an epoch is overdue, the figures of the last one would make the stream look busy.
         if (status.Stages.Count > 0 && status.Operators is not [{ PerSecond: null }, ..])
@@ -131,9 +123,7 @@ internal sealed class StreamShowCommand() : StreamCommand("show", "Shows a strea
                 + $"{status.EpochTime.TotalMilliseconds:N0} ms");
             var table = PlainTable.Create("STAGE", "PER SECOND", "STATE", "EPOCH DONE AFTER");
             foreach (var stage in status.Stages)
-            {
                 table.AddTexts(stage.Name, $"{stage.PerSecond:N0}", $"{stage.Entries:N0}", $"{stage.Delay.TotalMilliseconds:N0} ms");
-            }
 
             context.Terminal.OutputConsole().Write(table);
         }
@@ -165,13 +155,9 @@ internal sealed class StreamStopCommand()
         await stream.StopAsync(cancellationToken);
         var status = await stream.GetStatusAsync(cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument(status, CliJson.Documents.StreamStatus);
-        }
         else
-        {
             context.WriteLine($"Stream {status.Name}: {status.State.ToString().ToLowerInvariant()} after {status.Events:N0} events");
-        }
     }
 }
 
@@ -184,13 +170,9 @@ internal sealed class StreamSkipCommand() : StreamCommand("skip", "Sets aside th
     {
         var letter = await stream.SkipAsync(cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument(letter, CliJson.Documents.DeadLetter);
-        }
         else
-        {
             context.WriteLine($"Stream {stream.Name} skips {KeyText.Display($"{letter.Place}: {letter.Event}", 2000)}");
-        }
     }
 }
 
@@ -206,9 +188,7 @@ internal sealed class StreamRewindCommand : StreamCommand
             string[] forms = ["yyyy-MM-dd", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
             var text = result.Tokens[0].Value.Replace(' ', 'T');
             if (!DateTimeOffset.TryParseExact(text, forms, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
-            {
                 result.AddError($"--to '{result.Tokens[0].Value}' is not a valid time. Use one such as 2026-03-01T12:00:00Z.");
-            }
 
             return time;
         },
@@ -225,13 +205,9 @@ internal sealed class StreamRewindCommand : StreamCommand
         var time = context.Arguments.GetValue(_to) ?? TimeProvider.System.GetUtcNow();
         await stream.RewindAsync(time, cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument(await stream.GetStatusAsync(cancellationToken), CliJson.Documents.StreamStatus);
-        }
         else
-        {
             context.WriteLine($"Stream {stream.Name}: its time is at most {time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC now.");
-        }
     }
 }
 
@@ -246,12 +222,8 @@ internal sealed class StreamForgetCommand()
         var status = await stream.GetStatusAsync(cancellationToken);
         await stream.ForgetAsync(cancellationToken);
         if (context.Json)
-        {
             context.WriteDocument(status, CliJson.Documents.StreamStatus);
-        }
         else
-        {
             context.WriteLine($"Stream {stream.Name} is forgotten. Its name is free.");
-        }
     }
 }

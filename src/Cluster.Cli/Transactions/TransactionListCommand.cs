@@ -107,9 +107,7 @@ internal sealed class TransactionListCommand : CliCommand
         }
 
         if (found.SilentSilos.Count > 0)
-        {
             context.WriteNote($"No response from {string.Join(", ", found.SilentSilos)}. Transactions recorded only there are missing.");
-        }
 
         return ExitCode.Ok;
     }

@@ -12,9 +12,7 @@ internal static class AppHostBuild
         AppHostProgram program, bool build, string? configuration, CancellationToken cancellationToken)
     {
         if (!program.IsProject)
-        {
             return program.Path;
-        }
 
         string[] arguments =
         [

@@ -49,9 +49,7 @@ internal static class AppHostProcess
             WindowStyle = ProcessWindowStyle.Hidden,
         };
         foreach (var argument in arguments.Prepend(assembly))
-        {
             info.ArgumentList.Add(argument);
-        }
 
         return Start(info);
     }

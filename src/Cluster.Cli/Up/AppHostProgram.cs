@@ -18,16 +18,12 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     public static AppHostProgram Find(string? project, string workingDirectory, string toolFolder)
     {
         if (project is not null)
-        {
             return new AppHostProgram(Named(System.IO.Path.GetFullPath(project, workingDirectory)), workingDirectory);
-        }
 
         for (var at = new DirectoryInfo(workingDirectory); at is not null; at = at.Parent)
         {
             if (InFolder(at.FullName) is { } found)
-            {
                 return new AppHostProgram(found, at.FullName);
-            }
         }
 
         // Every build of the CLI contains the engine, but only the packed tool contains the programs that it starts.
@@ -39,14 +35,10 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     private static string Named(string path)
     {
         if (File.Exists(path))
-        {
             return path;
-        }
 
         if (!Directory.Exists(path))
-        {
             throw Refused($"--project {path} does not exist. Specify an AppHost's project file or its folder.");
-        }
 
         return Directory.GetFiles(path, "*.csproj") switch
         {
@@ -60,9 +52,7 @@ internal sealed record AppHostProgram(string Path, string WorkingDirectory)
     {
         var usual = System.IO.Path.Combine(folder, "AppHost", "AppHost.csproj");
         if (File.Exists(usual) && TakesOurOptions(usual))
-        {
             return usual;
-        }
 
         var named = Directory.EnumerateFiles(folder, "*.AppHost.csproj")
             .Concat(Directory.EnumerateDirectories(folder, "*.AppHost")

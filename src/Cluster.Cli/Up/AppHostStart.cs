@@ -22,9 +22,7 @@ internal sealed class AppHostStart(
         using var process = AppHostProcess.StartAttached(assembly, workingDirectory, arguments, _command, redirect: context.Json);
         interruption.ForwardTo(process.Id);
         if (context.Json)
-        {
             await Task.WhenAll(PumpToErrorAsync(process), ReportAsync(process, interruption.Token));
-        }
 
         // The AppHost handles signals itself, so always wait for it to exit.
         await process.WaitForExitAsync(CancellationToken.None);
@@ -87,9 +85,7 @@ internal sealed class AppHostStart(
             }
 
             if (ControlClient.FindIn(dataFolder) is { } info && (info.ProcessId == process.Id || OperatingSystem.IsWindows()))
-            {
                 return info;
-            }
 
             if (context.Terminal.Time.GetElapsedTime(started) > timeout)
             {
@@ -123,9 +119,7 @@ internal sealed class AppHostStart(
     private async Task PumpToErrorAsync(Process process)
     {
         while (await process.StandardOutput.ReadLineAsync() is { } line)
-        {
             context.Terminal.Error.WriteLine(line);
-        }
     }
 
     /// <summary>With <c>--json</c>, a line for each change of a resource.</summary>
@@ -134,14 +128,10 @@ internal sealed class AppHostStart(
         try
         {
             while (!process.HasExited && ControlClient.FindIn(dataFolder)?.ProcessId != process.Id)
-            {
                 await Task.Delay(PollInterval, context.Terminal.Time, cancellationToken);
-            }
 
             if (process.HasExited || ControlClient.FindIn(dataFolder) is not { } info)
-            {
                 return;
-            }
 
             using var control = new ControlClient(info);
             var seen = new Dictionary<string, ResourceStatus>();

@@ -71,9 +71,7 @@ internal sealed class UpCommand : CliCommand
 
         using var interruption = new Interruption(terminalAttached: !Console.IsInputRedirected, cancellationToken);
         if (program.IsProject && !context.Arguments.GetValue(_noBuild))
-        {
             context.WriteNote($"Building {program.Path}");
-        }
 
         var assembly = await AppHostBuild.GetAssemblyAsync(
             program, !context.Arguments.GetValue(_noBuild), context.Arguments.GetValue(_configuration), interruption.Token);

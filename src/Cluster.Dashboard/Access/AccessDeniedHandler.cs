@@ -8,9 +8,7 @@ internal sealed class AccessDeniedHandler(IProblemDetailsService problems) : IEx
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
         if (exception is not AccessDeniedException)
-        {
             return false;
-        }
 
         httpContext.Response.StatusCode = StatusCodes.Status403Forbidden;
         return await problems.TryWriteAsync(new ProblemDetailsContext

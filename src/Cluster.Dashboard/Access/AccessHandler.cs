@@ -34,14 +34,10 @@ internal sealed class AccessHandler(
         if (Request.Headers.Authorization.ToString() is var header && header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
         {
             if (users.Find(header[Bearer.Length..].Trim(), Scheme.Name) is { } user)
-            {
                 return Granted(user);
-            }
 
             if (!users.TakesProviderTokens)
-            {
                 return AuthenticateResult.Fail("The bearer token matches neither Cluster:Dashboard:Token nor a user's token.");
-            }
 
             var jwt = await Context.AuthenticateAsync(Oidc.Bearer);
             return jwt.Succeeded

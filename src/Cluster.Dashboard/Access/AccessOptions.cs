@@ -79,9 +79,7 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
         }
 
         if (options.MaxUploadBytes is < 1 or > int.MaxValue)
-        {
             problems.Add($"{AccessOptions.Section}:MaxUploadBytes is {options.MaxUploadBytes}. It must be between 1 and {int.MaxValue}.");
-        }
 
         foreach (var (user, settings) in options.Users)
         {
@@ -97,9 +95,7 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
             }
 
             if (AccessRoles.Split(settings.Roles).Except(AccessRoles.All, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
-            {
                 problems.Add($"{key}:Roles has '{unknown}'. The roles are {string.Join(", ", AccessRoles.All)}.");
-            }
         }
 
         return problems.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(problems);

@@ -29,17 +29,13 @@ internal static class AccessServiceCollectionExtensions
                 {
                     // A browser that comes from the provider's site would not send a strict cookie with the page that it returns to.
                     if (AccessUsers.IsOfProvider(signIn.Principal!))
-                    {
                         signIn.CookieOptions.SameSite = SameSiteMode.Lax;
-                    }
 
                     return Task.CompletedTask;
                 };
             });
         if (configuration.GetSection(OidcOptions.Section).Get<OidcOptions>() is { } oidc)
-        {
             authentication.AddOidc(oidc);
-        }
 
         var mayOperate = new AuthorizationPolicyBuilder(AccessScheme.Name).RequireRole(AccessRoles.Viewer).Build();
         services.AddAuthorizationBuilder().AddPolicy(AccessScheme.Policy, mayOperate).SetFallbackPolicy(mayOperate);

@@ -44,9 +44,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         var name = claims.FindFirstValue(oidc.NameClaim) ?? claims.FindFirstValue("sub") ?? "unnamed";
         var user = Principal(name, roles.Count == 0 ? [] : [AccessRoles.Viewer, .. roles], new Claim(ProviderClaim, Digest(oidc)), scheme);
         if (roles.Count == 0)
-        {
             user.Identities.Single().AddClaim(new Claim(NoRoleClaim, Oidc.ExplainNoRole(claims, oidc.RoleClaim)));
-        }
 
         return user;
     }
@@ -64,9 +62,7 @@ internal sealed class AccessUsers(IOptions<AccessOptions> options)
         foreach (var (name, user) in options.Value.Users)
         {
             if (AccessScheme.Matches(token, user.Token!))
-            {
                 found = Of(name, user, scheme);
-            }
         }
 
         return options.Value.Token is { } anybodys && AccessScheme.Matches(token, anybodys) ? OfSharedToken(anybodys, scheme) : found;

@@ -87,9 +87,7 @@ internal static partial class Oidc
     public static string ExplainNoRole(ClaimsPrincipal claims, string roleClaim)
     {
         if (claims.FindAll(roleClaim).Select(claim => claim.Value).Distinct().ToList() is [_, ..] values)
-        {
             return $"The claim '{roleClaim}' has the values {string.Join(", ", values)}. None of them is in {OidcOptions.Section}:Roles.";
-        }
 
         return claims.FindFirstValue("_claim_names")?.Contains($"\"{roleClaim}\"", StringComparison.Ordinal) == true
             || (roleClaim == "groups" && claims.FindFirst("hasgroups") is not null)
@@ -106,9 +104,7 @@ internal static partial class Oidc
     private static Task RefuseIdToken(ResultContext<JwtBearerOptions> token)
     {
         if (token.Principal!.FindFirst("nonce") is not null && !token.Principal.HasClaim(claim => claim.Type is "scope" or "scp"))
-        {
             token.Fail(new SecurityTokenInvalidTypeException("The token has a nonce and no scope."));
-        }
 
         return Task.CompletedTask;
     }
@@ -127,16 +123,12 @@ internal static partial class Oidc
         oidc.ClaimActions.MapJsonKey(settings.RoleClaim, settings.RoleClaim);
         oidc.Scope.Clear();
         foreach (var scope in $"openid {settings.Scopes}".Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        {
             oidc.Scope.Add(scope);
-        }
 
         // The browser comes back with a GET: SameOriginMiddleware refuses a POST from another site.
         (oidc.ResponseType, oidc.ResponseMode) = (OpenIdConnectResponseType.Code, OpenIdConnectResponseMode.Query);
         foreach (var cookie in new[] { oidc.CorrelationCookie, oidc.NonceCookie })
-        {
             (cookie.SameSite, cookie.SecurePolicy) = (SameSiteMode.Lax, CookieSecurePolicy.SameAsRequest);
-        }
 
         // The dashboard does not sign users out at the provider, and other sites cannot sign them out here.
         oidc.RemoteSignOutPath = oidc.SignedOutCallbackPath = PathString.Empty;

@@ -45,14 +45,10 @@ internal sealed class OidcOptions
         }
 
         if (string.IsNullOrEmpty(ClientId) && string.IsNullOrEmpty(Audience))
-        {
             yield return $"{Section} needs ClientId for the sign-in, Audience for bearer tokens, or both.";
-        }
 
         foreach (var unknown in Roles.Keys.Except(AccessRoles.All, StringComparer.OrdinalIgnoreCase))
-        {
             yield return $"{Section}:Roles has '{unknown}'. The roles are {string.Join(", ", AccessRoles.All)}.";
-        }
     }
 
     /// <summary>Returns the values of <see cref="RoleClaim"/> that grant a role.</summary>

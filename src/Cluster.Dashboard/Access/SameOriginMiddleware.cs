@@ -11,9 +11,7 @@ internal sealed class SameOriginMiddleware(RequestDelegate next)
         var request = context.Request;
         var isSafe = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method) || HttpMethods.IsOptions(request.Method);
         if ((isSafe && !request.Path.StartsWithSegments("/_blazor")) || IsSameOrigin(request))
-        {
             return next(context);
-        }
 
         return Results.Problem(
             "This request was sent by a page of another origin. Send it from the dashboard's own pages, or from a program.",
@@ -23,9 +21,7 @@ internal sealed class SameOriginMiddleware(RequestDelegate next)
     private static bool IsSameOrigin(HttpRequest request)
     {
         if (request.Headers["Sec-Fetch-Site"].ToString() is { Length: > 0 } site)
-        {
             return site is "same-origin" or "none";
-        }
 
         return request.Headers.Origin.ToString() is not { Length: > 0 } origin
             || (Uri.TryCreate(origin, UriKind.Absolute, out var from)

@@ -14,14 +14,10 @@ internal static class Upload
     public static async Task<ReadOnlyMemory<byte>> ReadAsync(HttpRequest request, long limit, CancellationToken cancellationToken)
     {
         if (request.ContentLength > limit)
-        {
             throw TooLarge(limit, null);
-        }
 
         if (request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
-        {
             size.MaxRequestBodySize = limit;
-        }
 
         using var file = new MemoryStream((int)(request.ContentLength ?? 0));
         try

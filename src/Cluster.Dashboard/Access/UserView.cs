@@ -41,9 +41,7 @@ internal sealed partial class UserView(ClaimsPrincipal user)
     public async Task<JobList> FindJobsAsync(ClusterData data, JobFilter filter, int limit, CancellationToken cancellationToken)
     {
         if (!SeesDetails && !string.IsNullOrEmpty(filter.Text))
-        {
             return Redaction.Of(await data.FindAsync(filter, Redaction.MaxJobs, cancellationToken), filter.Text, limit);
-        }
 
         var found = await data.FindAsync(filter, limit, cancellationToken);
         return found with { Jobs = [.. found.Jobs.Select(Of)] };

@@ -63,9 +63,7 @@ internal static class FileEndpoints
         }
 
         if (request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
-        {
             size.MaxRequestBodySize = ClusterFiles.MaxFileBytes;
-        }
 
         return cluster.Client.Files.PutAsync(request.Body, path, null, cancellationToken);
     }

@@ -12,9 +12,7 @@ internal static class ListParameters
     public static void CheckLimit(int limit, int max)
     {
         if (limit < 1 || limit > max)
-        {
             throw new ArgumentException($"limit is {limit}; it must be from 1 to {max}.");
-        }
     }
 
     public static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -43,9 +43,7 @@ internal static class ModelEndpoints
     public static void RefuseUnknownOptions(JsonTypeInfo type)
     {
         if (type.Type == typeof(TableOptions))
-        {
             type.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
-        }
     }
 
     private static async Task<Ok<IReadOnlyList<PublishedModel>>> ListAsync(

@@ -21,9 +21,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         // The middleware has already replaced the request's path with the error page's.
         var failed = httpContext.Features.Get<IExceptionHandlerPathFeature>()!;
         if (!failed.Path.StartsWith(Urls.Api + "/", StringComparison.OrdinalIgnoreCase))
-        {
             return false;
-        }
 
         var (status, detail) = Describe(failed.Endpoint, exception);
         httpContext.Response.StatusCode = status;
@@ -99,14 +97,10 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
     {
         var body = endpoint?.Metadata.GetMetadata<IAcceptsMetadata>()?.RequestType;
         if (Missing().Match(json.Message) is { Success: true } missing && body is not null)
-        {
             return $"The body lacks {missing.Groups[1].Value}. This call takes the fields {FieldsOf(body)}.";
-        }
 
         if (json.Message.Contains("could not be mapped to any .NET member", StringComparison.Ordinal) && body is not null)
-        {
             return $"The body has the unknown field '{json.Path?.TrimStart('$', '.')}'. This call takes the fields {FieldsOf(body)}.";
-        }
 
         var name = json.Path?.TrimStart('$', '.') ?? "";
         var property = body?.GetProperties().FirstOrDefault(p => p.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.PropertyType;

@@ -21,9 +21,7 @@ internal sealed class UnknownFieldsMiddleware(RequestDelegate next)
     public async Task InvokeAsync(HttpContext context)
     {
         if (context.Request.Path.StartsWithSegments(Urls.Api) && context.GetEndpoint() is RouteEndpoint endpoint)
-        {
             await CheckAsync(context, _routes.GetOrAdd(endpoint, route => new RouteFields(route)));
-        }
 
         await next(context);
     }
@@ -60,9 +58,7 @@ internal sealed class UnknownFieldsMiddleware(RequestDelegate next)
     private static async Task<List<SentField>> ReadBodyAsync(HttpContext context)
     {
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
-        {
             return [];
-        }
 
         // The server limits the body's size, and a container may have no folder for a buffer file.
         context.Request.EnableBuffering(bufferThreshold: int.MaxValue);

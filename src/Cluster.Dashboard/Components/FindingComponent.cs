@@ -32,18 +32,14 @@ public abstract class FindingComponent<T> : FilteredComponent
     {
         _changed.TrySetResult();
         if (Criteria is null)
-        {
             Found = new(null, null, null);
-        }
     }
 
     protected override void OnAfterRender(bool firstRender)
     {
         // Start here, so that prerendering does not search.
         if (firstRender)
-        {
             _ = PollAsync();
-        }
     }
 
     protected override void OnDispose()
@@ -62,9 +58,7 @@ public abstract class FindingComponent<T> : FilteredComponent
             {
                 var found = await ReadAsync(sought, ended);
                 if (ended.IsCancellationRequested || !sought.Equals(Criteria))
-                {
                     continue;
-                }
 
                 (Found, _foundFor) = (found, sought);
                 StateHasChanged();

@@ -67,9 +67,7 @@ internal sealed class JobForm
         get
         {
             if (SettingLines.FirstOrDefault(line => line.IndexOf('=', StringComparison.Ordinal) <= 0) is { } line)
-            {
                 return $"'{line}' has no key and value: write KEY=VALUE, one per line.";
-            }
 
             return SettingLines.Select(KeyOf).GroupBy(key => key, StringComparer.Ordinal)
                 .FirstOrDefault(keys => keys.Count() > 1) is { } twice

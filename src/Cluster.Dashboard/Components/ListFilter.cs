@@ -40,9 +40,7 @@ public sealed record ListFilter(string? Search, string? State, string? Kind, str
     private static TimeSpan? Span(string since)
     {
         if (!int.TryParse(since.AsSpan(0, since.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
-        {
             return null;
-        }
 
         double? days = since[^1] switch
         {

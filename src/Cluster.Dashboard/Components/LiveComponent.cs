@@ -55,9 +55,7 @@ public abstract class LiveComponent : ComponentBase, IDisposable
             {
                 Volatile.Write(ref _isQueued, 0);
                 if (!_isDisposed)
-                {
                     StateHasChanged();
-                }
             });
         }
     }

@@ -45,9 +45,7 @@ public sealed class QueryChart
         while (keys.Count <= MaxKeys && !AreUnique(rows, keys))
         {
             if (measures is not [var next, _, ..] || !All(next, value => double.IsInteger(Number(value))))
-            {
                 return null;
-            }
 
             keys = [.. keys.Append(next).Order()];
             measures.RemoveAt(0);

@@ -15,16 +15,12 @@ internal static class SchemaFields
     private static IEnumerable<(string Name, string Type)> Fields(JsonElement schema, string place)
     {
         if (schema.ValueKind != JsonValueKind.Object)
-        {
             yield break;
-        }
 
         foreach (var variant in Items(schema, "anyOf"))
         {
             foreach (var field in Fields(variant, place))
-            {
                 yield return field;
-            }
         }
 
         foreach (var property in schema.TryGetProperty("properties", out var properties) ? properties.EnumerateObject() : default)
@@ -32,36 +28,26 @@ internal static class SchemaFields
             var name = place.Length == 0 ? property.Name : $"{place}.{property.Name}";
             yield return (name, Words(property.Value));
             foreach (var field in Fields(property.Value, name))
-            {
                 yield return field;
-            }
         }
 
         foreach (var (part, sign) in new[] { ("items", "[]"), ("additionalProperties", ".*") })
         {
             foreach (var field in schema.TryGetProperty(part, out var inner) ? Fields(inner, place + sign) : [])
-            {
                 yield return field;
-            }
         }
     }
 
     private static string Words(JsonElement schema)
     {
         if (schema.ValueKind != JsonValueKind.Object)
-        {
             return "anything";
-        }
 
         if (schema.TryGetProperty("$ref", out _))
-        {
             return "as above";
-        }
 
         if (schema.TryGetProperty("const", out var only))
-        {
             return $"\"{only}\"";
-        }
 
         var values = Items(schema, "enum").Where(value => value.ValueKind != JsonValueKind.Null).Select(value => value.ToString()).ToList();
         var types = schema.TryGetProperty("type", out var type)

@@ -9,9 +9,7 @@ internal static class SiloColour
     public static int Of(string? silo)
     {
         if (silo is null)
-        {
             return 0;
-        }
 
         var digits = silo.AsSpan(silo.AsSpan().LastIndexOfAnyExceptInRange('0', '9') + 1);
         var number = int.TryParse(digits, out var parsed) ? parsed : silo.Sum(static letter => letter) + 1;

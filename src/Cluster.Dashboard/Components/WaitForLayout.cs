@@ -102,18 +102,14 @@ internal sealed class WaitForLayout
         var depths = new Dictionary<WaitForGraph.Party, int>();
         var path = new HashSet<WaitForGraph.Party>();
         foreach (var party in graph.Parties)
-        {
             Visit(party);
-        }
 
         return depths;
 
         int Visit(WaitForGraph.Party party)
         {
             if (depths.TryGetValue(party, out var known))
-            {
                 return known;
-            }
 
             path.Add(party);
             var depth = next[party].Where(holder => !path.Contains(holder)).Select(holder => Visit(holder) + 1).DefaultIfEmpty(0).Max();

@@ -20,9 +20,7 @@ internal sealed class BrowserConnection : CircuitHandler
     public async Task WaitAsync(CancellationToken cancellationToken)
     {
         if (_back is { } back)
-        {
             await back.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 
     public override Task OnConnectionDownAsync(Circuit circuit, CancellationToken cancellationToken)

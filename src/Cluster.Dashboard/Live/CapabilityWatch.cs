@@ -15,9 +15,7 @@ internal sealed class CapabilityWatch(ClusterConnection cluster, LiveState live,
             foreach (var capability in Capability.All)
             {
                 if (cluster.IsOpen && _readings.GetValueOrDefault(capability) is null or { IsCompleted: true })
-                {
                     _readings[capability] = Task.Run(() => ReadAndRestAsync(capability));
-                }
             }
         }
     }

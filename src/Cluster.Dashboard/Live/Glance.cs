@@ -52,17 +52,11 @@ internal sealed record Glance(
         {
             var because = resource.Reason is { Length: > 0 } reason ? $": {reason}" : ".";
             if (resource.State is ResourceState.Unhealthy or ResourceState.FailedToStart)
-            {
                 yield return $"{resource.Name} {resource.State.Words()}{because}";
-            }
             else if (resource.State == ResourceState.Waiting && because.Contains("; starts again after", StringComparison.Ordinal))
-            {
                 yield return $"{resource.Name} died and is waiting for its restart{because}";
-            }
             else if (restarts.IsRestarting(resource))
-            {
                 yield return $"{resource.Name} died and is starting again.";
-            }
         }
     }
 
@@ -72,9 +66,7 @@ internal sealed record Glance(
     {
         var present = silos.Where(silo => !silo.IsGone()).ToList();
         foreach (var silo in present.Where(silo => silo.IsActive() && silo.Activations is null))
-        {
             yield return $"{silo.Name} is a member of the cluster but is not responding.";
-        }
 
         var lost = silos.Where(silo => silo.IsGone()).Select(silo => silo.Name).Distinct(StringComparer.Ordinal)
             .Except(present.Select(silo => silo.Name), StringComparer.Ordinal)
@@ -87,9 +79,7 @@ internal sealed record Glance(
                 && resource is null
                     or { State: ResourceState.Stopping or ResourceState.Exited or ResourceState.Waiting or ResourceState.Starting };
             if (!isExplained)
-            {
                 yield return $"{name} has left the cluster; {present.Count(silo => silo.IsActive())} active silos remain.";
-            }
         }
     }
 }

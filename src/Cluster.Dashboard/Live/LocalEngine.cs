@@ -13,9 +13,7 @@ internal sealed class LocalEngine : IDisposable
     public LocalEngine(IConfiguration configuration)
     {
         if (configuration["CLUSTER_CONTROL_URL"] is { Length: > 0 } url && configuration["CLUSTER_CONTROL_TOKEN"] is { Length: > 0 } token)
-        {
             Control = new ControlClient(new ControlInfo(url, token, 0, configuration["CLUSTER_DATA"] ?? "", default));
-        }
 
         if (configuration[AspireVariable] is { Length: > 0 } aspire)
         {

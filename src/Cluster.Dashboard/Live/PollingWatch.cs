@@ -37,9 +37,7 @@ internal abstract partial class PollingWatch<T>(
         lock (_refresh)
         {
             if (_refresh.CurrentCount == 0)
-            {
                 _refresh.Release();
-            }
         }
     }
 
@@ -94,17 +92,13 @@ internal abstract partial class PollingWatch<T>(
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             if (value.Current.Problem is null)
-            {
                 LogFailed(logger, e);
-            }
 
             value.Fail(e is TimeoutException ? $"No silo has answered within {ReadTimeout.TotalSeconds:0} s." : e.Message);
 
             // A reading can be hundreds of calls, which the client retries. More would keep an overloaded cluster from recovering.
             if (!AllowsOverlap)
-            {
                 await Task.WhenAny(read);
-            }
         }
     }
 
@@ -133,9 +127,7 @@ internal sealed class Subscribers
         public void Dispose()
         {
             if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
-            {
                 Interlocked.Decrement(ref subscribers._count);
-            }
         }
     }
 }

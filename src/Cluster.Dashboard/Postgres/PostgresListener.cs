@@ -18,14 +18,10 @@ internal sealed partial class PostgresListener(
     public void Start(CancellationToken stopping)
     {
         if (configuration.GetSection(PostgresOptions.Section).Get<PostgresOptions>() is not { Port: { } port } options)
-        {
             return;
-        }
 
         if (string.Join(' ', options.Problems()) is { Length: > 0 } problems)
-        {
             throw new ClusterException(problems);
-        }
 
         var certificate = options.CertificateFile is { } file ? new ServerCertificate(file, options.KeyFile ?? file, logger) : null;
         certificate?.Get();

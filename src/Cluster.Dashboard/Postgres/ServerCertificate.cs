@@ -21,9 +21,7 @@ internal sealed partial class ServerCertificate(string file, string keyFile, ILo
             {
                 var now = (Certificate: File.ReadAllText(file), Key: File.ReadAllText(keyFile));
                 if (now != _read)
-                {
                     (_context, _read) = (Load(now.Certificate, now.Key), now);
-                }
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException or ArgumentException)
             {

@@ -14,9 +14,7 @@ internal static partial class CsvDetection
         dialect = dialect with { Graph = GraphHeader.Read(text, words.FirstOrDefault()?.Fields ?? [], path) };
         var hasIntegers = Width(words) > 1 && words.TrueForAll(row => row.Fields.Take(2).All(IsInteger));
         if (dialect.Graph is { } graph && (hasIntegers || graph.Size is not null))
-        {
             return (dialect, graph.Size is null ? words : words[1..]);
-        }
 
         var syntax = hasIntegers ? RowSyntax.AllComments : RowSyntax.Comments;
         var (separator, rows) = separators.Select(candidate => (candidate, Rows: read(candidate, syntax)))

@@ -25,25 +25,19 @@ internal sealed partial class CsvTokenizer
             var end = SkipLine(place);
             var line = _buffer.AsSpan(place..(end ?? place));
             if (IsTag(line) || (line.Contains(separator) && (separator != ' ' || !SkipsAllComments)))
-            {
                 DoubtfulComment ??= Line;
-            }
 
             return end;
         }
 
         if (!SplitsAtBlanks)
-        {
             return Parse();
-        }
 
         while (place < _length && _buffer[place] is not ((byte)'\n' or (byte)'\r')
             && !(Count >= 2 && SkipsAllComments && _buffer[place] == '#' && IsMarkerWord(place)))
         {
             if ((_buffer[place] == Quote ? ParseQuoted(place) : AddPlain(place)) is not { } after)
-            {
                 return null;
-            }
 
             place = SkipBlanks(after);
         }
@@ -59,9 +53,7 @@ internal sealed partial class CsvTokenizer
     private int SkipBlanks(int place)
     {
         while (place < _length && (_buffer[place] == ' ' || (_buffer[place] == '\t' && SplitsAtBlanks)))
-        {
             place++;
-        }
 
         return place;
     }
@@ -69,9 +61,7 @@ internal sealed partial class CsvTokenizer
     private int? SkipLine(int place)
     {
         while (place < _length && _buffer[place] is not ((byte)'\n' or (byte)'\r'))
-        {
             place++;
-        }
 
         return _buffer.AsSpan(place.._length) switch
         {

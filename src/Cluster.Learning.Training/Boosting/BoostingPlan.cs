@@ -75,8 +75,10 @@ internal sealed record BoostingPlan(BoostingLoss Loss, FeatureBins[] Features, i
         // Rows far below a leaf's minimum hessian have no effect at any precision.
         var least = weights.Max() / MaxWeightRatio;
         if (least > BinSearch.MinHessian && weights.Count(weight => weight > 0 && weight < least) > weights.Count(w => w >= least))
+        {
             throw new InvalidOperationException(
                 "The largest weight is more than 10 million times the median, which gradient boosting cannot resolve. Cap the weights.");
+        }
     }
 
     // NumPy's choice(), with replacement.

@@ -42,7 +42,9 @@ internal readonly record struct ColumnRange(
         var range = Empty with { LowestBit = int.MinValue };
         // Fast path for columns without missing or infinite values.
         if (FindExtremes(values) is { } extremes)
+        {
             range = range with { Smallest = extremes.Smallest, Largest = extremes.Largest };
+        }
         else
         {
             for (var row = 0; row < values.Length; row++)

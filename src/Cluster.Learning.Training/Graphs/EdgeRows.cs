@@ -79,16 +79,22 @@ internal sealed class EdgeCollector(int rows, bool hasStrings, CsvSettings setti
     public bool TryAdd(ReadOnlySpan<byte> field)
     {
         if (hasStrings)
+        {
             _ends[_count++] = NumberOf(ColumnCounter.Decode(field, _text));
+        }
         else if (settings.IsMissing(field) || MissingValues.Contains(field))
+        {
             _ends[_count++] = -1;
+        }
         else if (IsInteger(field, out var id) && (SecondSide is null || id > 0))
         {
             _ends[_count] = NumberOf((_count & 1) == SecondSide ? -id : id);
             _count++;
         }
         else
+        {
             return false;
+        }
         return true;
     }
 

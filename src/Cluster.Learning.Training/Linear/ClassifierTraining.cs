@@ -70,8 +70,10 @@ internal sealed record ClassifierTraining(ClassifierLoss Loss, double C, bool Fi
         {
             merged.Check();
             if (merged.All.Target is not { IsInteger: true, Smallest: >= 0, Largest: <= HighestClass })
+            {
                 throw new InvalidOperationException(
                     $"The target of a classifier must hold class numbers: integers from 0 to {HighestClass}.");
+            }
             return new MomentPass(Options, merged);
         }
     }

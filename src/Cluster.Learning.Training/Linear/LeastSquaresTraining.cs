@@ -54,8 +54,10 @@ internal sealed record LeastSquaresTraining(double Alpha, bool FitIntercept)
         {
             merged.Check();
             if (merged.All.Columns.Length > MaxColumns)
+            {
                 throw new InvalidOperationException(
                     $"The table has {merged.All.Columns.Length} columns; least squares takes at most {MaxColumns}.");
+            }
             // A column of ones first: its products are the sums of the columns.
             ColumnRange[] ranges = [ColumnRange.One, .. merged.Counted.Columns, merged.Counted.Target];
             if (merged.Heaviest is not { } heaviest)

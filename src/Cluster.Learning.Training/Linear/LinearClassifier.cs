@@ -37,8 +37,10 @@ internal sealed record LinearClassifier(ClassifierLoss Loss, int[] Classes, Line
     public double[][] PredictProbabilities(FeatureBlock block)
     {
         if (Loss == ClassifierLoss.SquaredHinge)
+        {
             throw new InvalidOperationException(
                 "A linear support vector classifier gives no probabilities. Use logistic regression, or the values of Decide.");
+        }
         var values = Decide(block);
         // Two classes: the first one's function is zero.
         if (values.Length == 1)

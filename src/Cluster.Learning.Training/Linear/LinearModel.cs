@@ -23,8 +23,10 @@ internal sealed record LinearModel(double[] Coefficients, double Intercept)
     public static void Combine(double[][] columns, int start, ReadOnlySpan<double> coefficients, double intercept, Span<double> results)
     {
         if (columns.Length != coefficients.Length)
+        {
             throw new ArgumentException(
                 $"The model was trained on {coefficients.Length} columns; these rows have {columns.Length}.", nameof(columns));
+        }
         results.Fill(intercept);
         for (var column = 0; column < columns.Length; column++)
             Lanes.AddScaled(columns[column].AsSpan(start, results.Length), coefficients[column], results);

@@ -26,8 +26,10 @@ internal sealed class SymmetricMatrix(int size)
             if (Factorise(more) is { } factor)
                 return new CholeskyFactor(factor);
             if (more > 1e6)
+            {
                 throw new ArithmeticException(
                     "The columns' values are too far apart for this training. Scale them first, with StandardScaler for example.");
+            }
         }
     }
 

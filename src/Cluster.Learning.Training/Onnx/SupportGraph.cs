@@ -49,8 +49,10 @@ internal static class SupportGraph
         {
             var coefficients = new double[counts[place] * width];
             foreach (var (row, vector) in order.Where(vector => classOf[vector] == number).Index())
+            {
                 foreach (var term in functions.Terms[vector])
                     coefficients[row * width + Array.IndexOf(present, Other(pairs[term.Function], number))] = term.Coefficient;
+            }
             var sums = graph.Add("MatMul", [parts[place], graph.AddConstant(Name(place), coefficients, counts[place], width)]);
             return graph.Add("Unsqueeze", [sums, axis]);
         }).ToArray();

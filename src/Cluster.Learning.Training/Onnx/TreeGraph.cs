@@ -109,8 +109,10 @@ internal static class TreeGraph
     {
         var depths = new int[features.Length];
         for (var node = 0; node < features.Length; node++)
+        {
             if (features[node] >= 0)
                 depths[node + 1] = depths[right[node]] = depths[node] + 1;
+        }
         return depths.Max();
     }
 

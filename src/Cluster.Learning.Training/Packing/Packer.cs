@@ -78,8 +78,10 @@ internal sealed class Packer(Assembly host, params string[] hostNamespaces)
             throw new NotSupportedException($"{type} is not a training data type and cannot be packed.");
         var fields = new List<FieldInfo>();
         for (var part = type; part is not null && part != typeof(object) && part != typeof(ValueType); part = part.BaseType)
+        {
             fields.AddRange(
                 part.GetFields(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly));
+        }
         return [.. fields];
     }
 

@@ -11,8 +11,10 @@ internal sealed record TableRange(long Rows, ColumnRange[] Columns, ColumnRange 
     {
         var other = Array.FindIndex(block.Columns, column => column.Length != block.Rows);
         if (other >= 0)
+        {
             throw new ArgumentException(
                 $"Column {other} of a block has {block.Columns[other].Length} values; its target has {block.Rows}.", nameof(block));
+        }
         return new TableRange(
             block.Rows,
             [.. block.Columns.Select(column => ColumnRange.Of(column, block.FirstRow))],

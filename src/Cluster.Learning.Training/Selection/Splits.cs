@@ -105,8 +105,10 @@ internal static class Splits
         var train = trainSize is { } forTrain ? Size(rows, forTrain, Math.Floor, nameof(trainSize)) : rows - test!.Value;
         test ??= rows - train;
         if (train < 1 || test < 1 || train + test.Value > rows)
+        {
             throw new ArgumentException(
                 $"{rows} rows cannot be divided into {train} to train on and {test} to test with. Both need at least one.");
+        }
         return (train, test.Value);
     }
 
@@ -128,12 +130,16 @@ internal static class Splits
         var rowsOf = classes.Select((number, row) => (number, row)).GroupBy(pair => pair.number, pair => pair.row)
             .OrderBy(group => group.Key).Select(group => group.ToArray()).ToArray();
         if (rowsOf.Min(group => group.Length) < 2)
+        {
             throw new ArgumentException(
                 "A class has one row only, which cannot be in both parts. Leave it out, or split without classes.", nameof(classes));
+        }
         if (Math.Min(train, test) < rowsOf.Length)
+        {
             throw new ArgumentException(
                 $"With {rowsOf.Length} classes, both parts need at least {rowsOf.Length} rows; they have {train} and {test}.",
                 nameof(classes));
+        }
 
         var forTrain = Share([.. rowsOf.Select(group => group.Length)], train, random);
         var forTest = Share([.. rowsOf.Select((group, i) => group.Length - forTrain[i])], test, random);

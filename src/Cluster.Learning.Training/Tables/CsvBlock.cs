@@ -23,9 +23,7 @@ internal sealed record CsvBlock(Stream Text, string Path, CsvDialect Dialect, Cs
             if (!reader.Read())
                 throw Changed();
             for (var column = 0; column < columns.Length; column++)
-            {
                 columns[column].See(column < reader.Count ? reader[column] : default, reader.Line);
-            }
         }
         return Array.ConvertAll(columns, column => (column.Profile, column.Survey));
     }

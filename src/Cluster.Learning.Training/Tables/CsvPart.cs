@@ -89,9 +89,7 @@ internal readonly record struct CsvPart(long Offset, long Line, int Rows)
         if (part.Rows > 0)
             parts.Add(part);
         if (reader.DoubtfulComment is { } comment)
-        {
             warnings.Add(RowFaults.Comment(path, comment));
-        }
 
         if (next is null && TotalsRow.Is(label[..labelLength]))
             warnings.Add($"{TotalsRow.Warning(path, lastLine)} Remove it from the file.");

@@ -51,7 +51,9 @@ internal sealed record CsvSection(List<CsvPart> Parts, CsvStart? Next)
             var isFirst = joined.Parts.Count == 0;
             if (joined.Next is not { } expected || section is not { Parts: [var first, ..] }
                 || !(isFirst || first.Offset == expected.Offset))
+            {
                 break;
+            }
             var lines = isFirst ? 0 : expected.Line - first.Line;
             joined.Parts.AddRange(section.Parts.Select(part => part with { Line = part.Line + lines }));
             joined = joined with { Next = section.Next is { } next ? next with { Line = next.Line + lines } : null };

@@ -38,9 +38,7 @@ internal sealed class SourceColumns
         {
             var common = Decide(Merged(alike.Select(file => _surveys[file])));
             foreach (var file in alike)
-            {
                 _forms[file] = [.. common.Zip(Decide(_surveys[file]), (ofAll, own) => ofAll.Doubt is null ? ofAll : own)];
-            }
 
             ColumnForm[] Decide(ColumnSurvey[] columns) =>
                 ColumnForm.Decide(columns, alike.Key.Separator, alike.Key.DecimalComma, settings.DayFirst);
@@ -91,9 +89,7 @@ internal sealed class SourceColumns
     private SourceColumn Decide(string name, int index, ColumnProfile profile)
     {
         if ((index == 0 && name.Length == 0) || name == "__index_level_0__")
-        {
             return new SourceColumn(name, SourceColumnKind.RowNames, 0, [], profile.Values?.Count);
-        }
 
         if (profile.Values is { Count: 0 })
             return new SourceColumn(name, SourceColumnKind.Empty, profile.Missing, [], 0);
@@ -159,15 +155,11 @@ internal sealed class SourceColumns
         {
             var survey = _surveys[file][column];
             if (example is not null && (example == survey.NoNumber || example == survey.OtherUnit || example == survey.WithUnit))
-            {
                 return (new Doubt(kind, example.Line, example.Value), _files[file].Path);
-            }
 
             // An ambiguous format does not matter if the column is text anyway.
             if (example is null && _forms[file][column].Doubt is { } doubt && (all.NoNumber is null || all.Dates > all.Texts))
-            {
                 return (doubt, _files[file].Path);
-            }
         }
         return null;
     }

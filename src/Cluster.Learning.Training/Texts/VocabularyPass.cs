@@ -43,14 +43,18 @@ internal sealed record VocabularyPass(string Column, TermRules Rules) : Pass<Voc
     protected override TrainingStep<Vocabulary> Next(TermCounts merged)
     {
         if (merged.Terms.Count == 0)
+        {
             throw new TableException(
                 $"Column '{Column}' has no terms in the training rows: a word needs at least two letters or digits. Drop the column.");
+        }
         var (min, max) = (Texts(MinDf), Texts(MaxDf));
         var kept = merged.Terms.Where(term => term.Value.Texts >= min && term.Value.Texts <= max).ToArray();
         if (kept.Length == 0)
+        {
             throw new TableException(
                 $"No term of column '{Column}' occurs in at least {Math.Ceiling(min):N0} and at most {Math.Floor(max):N0} texts. "
                 + "Lower MinDf or raise MaxDf.");
+        }
 
         var byCodePoint = Comparer<string>.Create(Compare);
         if (MaxFeatures is { } limit)
@@ -104,7 +108,9 @@ internal sealed record TermCounts(long Rows, Dictionary<string, TermCount> Terms
     public void CheckSize()
     {
         if (Terms.Count > MaxTerms)
+        {
             throw new TableException(
                 $"A text column has more than {MaxTerms:N0} different terms, too many to count. Narrow NgramRange, or use fewer rows.");
+        }
     }
 }

@@ -13,8 +13,10 @@ internal static class ClassNumbers
         {
             classes[i] = (int)target[i];
             if (classes[i] != target[i] || classes[i] is < 0 or > Highest)
+            {
                 throw new InvalidOperationException(
                     $"The target of row {i} is {target[i]:r}. A classifier needs class numbers: integers from 0 to {Highest}.");
+            }
         }
         count = classes.Max() + 1;
         return classes;

@@ -241,10 +241,14 @@ internal sealed class ClassSearch : SplitSearch
             ones += number * weight;
         }
         if (_count == 2)
+        {
             (counts[0], counts[1]) = (all - ones, ones);
+        }
         else
+        {
             foreach (var (number, weight) in ofRows)
                 counts[number] += weight;
+        }
     }
 
     private double ImpurityOf(long[] counts, long weight) => ImpurityOf(_criterion, counts, weight);

@@ -42,9 +42,13 @@ internal sealed record TreeClassifier(DecisionTree[] Trees, int Features) : Tree
     {
         var classes = new int[rows];
         for (var row = 0; row < classes.Length; row++)
+        {
             for (var number = 1; number < probabilities.Length; number++)
+            {
                 if (probabilities[number][row] > probabilities[classes[row]][row])
                     classes[row] = number;
+            }
+        }
         return classes;
     }
 

@@ -93,8 +93,10 @@ internal sealed record RankedColumn(float[] Values, int[] Ranks, float[]? Lowest
     {
         var count = 0;
         foreach (var value in sorted)
+        {
             if (count == 0 || sorted[count - 1] != value)
                 sorted[count++] = value;
+        }
         return sorted[..count];
     }
 }

@@ -43,8 +43,10 @@ internal static class RowSort
         }
 
         for (var next = 1; next < rows.Length; next++)
+        {
             for (var i = next; i > 0 && ranks[i - 1] > ranks[i]; i--)
                 Swap(ranks, rows, i - 1, i);
+        }
     }
 
     private static int Median(int one, int two, int three) => Math.Max(Math.Min(one, two), Math.Min(Math.Max(one, two), three));
@@ -66,8 +68,10 @@ internal static class RowSort
         {
             var largest = root;
             for (var child = 2 * root + 1; child <= 2 * root + 2 && child < heap.Length; child++)
+            {
                 if (heap[child] > heap[largest])
                     largest = child;
+            }
             if (largest == root)
                 return;
             Swap(heap, rows, root, largest);

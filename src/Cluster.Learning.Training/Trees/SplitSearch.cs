@@ -97,8 +97,10 @@ internal abstract class SplitSearch
 
         Add(rows, ranks);
         if (_rowsAtRank is { } rowsAtRank)
+        {
             foreach (var row in rows)
                 rowsAtRank[ranks[row]]++;
+        }
 
         var left = 0;
         for (var i = 0; i < present.Length; i++)

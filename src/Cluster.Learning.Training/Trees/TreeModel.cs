@@ -23,8 +23,10 @@ internal abstract record TreeModel(DecisionTree[] Trees, int Features)
     protected double[][] Average(FeatureBlock block)
     {
         if (block.Columns.Length != Features)
+        {
             throw new ArgumentException(
                 $"The model was trained on {Features} columns; these rows have {block.Columns.Length}.", nameof(block));
+        }
         if (block.Rows > 0)
         {
             var range = TableRange.Of(block);

@@ -52,7 +52,9 @@ internal sealed record PcaTrainer
                 squares.Add(sum);
                 if (axes.Count == Math.Min(scatter.Rows, Options.NComponents)
                     || (Options.NComponents < 1 && squares.Sum() / total > Options.NComponents))
+                {
                     break;
+                }
             }
             return new Trained<Projection>(new Projection(scatter.Means, [.. axes])
             {

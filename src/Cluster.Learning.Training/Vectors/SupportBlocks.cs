@@ -84,8 +84,10 @@ internal sealed class SupportBlock(FeatureBlock block)
         if (!_problems.TryGetValue(number, out var sides) || sides.Any(side => side.Changes > problem.Changes.Count))
             sides = _problems[number] = [.. problem.Sides.Select(side => new RowsOfSide(side, Rows(side.Class), block))];
         foreach (var side in sides)
+        {
             while (side.Changes < problem.Changes.Count)
                 side.Apply(problem.Changes[side.Changes], kernel);
+        }
         return sides;
     }
 
@@ -168,8 +170,10 @@ internal sealed class SupportBlock(FeatureBlock block)
             }
 
             for (var i = 0; i < change.Rows.Length; i++)
+            {
                 if (Array.BinarySearch(Numbers, change.Rows[i]) is var index and >= 0)
                     _coefficients[index] = change.Coefficients[i];
+            }
             Changes++;
         }
 

@@ -48,8 +48,10 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
     public double[][] Compute(FeatureBlock block)
     {
         if (Vectors.Length > 0 && block.Columns.Length != Vectors[0].Length)
+        {
             throw new ArgumentException(
                 $"The model was trained on {Vectors[0].Length} columns; these rows have {block.Columns.Length}.", nameof(block));
+        }
         TableRange.Of(block).CheckFeatures();
 
         var results = Intercepts.Select(_ => new double[block.Rows]).ToArray();
@@ -76,8 +78,10 @@ internal sealed record SupportFunctions(Kernel Kernel, long[] Rows, double[][] V
             }
             var start = group * KernelRows.Lanes;
             for (var function = 0; function < results.Length; function++)
+            {
                 for (var row = start; row < Math.Min(start + KernelRows.Lanes, block.Rows); row++)
                     results[function][row] = sums[function * KernelRows.Lanes + row - start] + Intercepts[function];
+            }
         }
         return results;
     }

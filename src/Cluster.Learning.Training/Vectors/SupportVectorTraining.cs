@@ -80,8 +80,10 @@ internal abstract record SupportVectorTraining<TModel>
         {
             var rows = new ExactSum[Math.Max(Classes, 1)];
             for (var row = 0; row < block.Rows; row++)
+            {
                 if (block.Weights?[row] != 0)
                     rows[Classes == 0 ? 0 : (int)block.Target[row]] += ExactSum.Shifted(1, 0);
+            }
             return new TableSums([.. rows, .. ColumnMoments.Compute(block, Formats).Sums]);
         }
 

@@ -168,8 +168,10 @@ internal sealed class WorkingSet : IDisposable
         bestPlaces.CopyTo(places);
         var last = 0;
         for (var lane = 1; lane < 8; lane++)
+        {
             if (values[lane] > values[last] || (values[lane] == values[last] && places[lane] > places[last]))
                 last = lane;
+        }
         largest = values[last];
         return (int)places[last];
     }

@@ -50,9 +50,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
         {
             var argument = args[i] is "-h" or "-?" or "/?" ? "--help" : args[i];
             if (!argument.StartsWith("--", StringComparison.Ordinal) || argument.Length == 2)
-            {
                 throw new AppHostArgumentException($"'{argument}' is not an option. Options start with two hyphens; --help lists them.");
-            }
 
             var (name, value) = argument[2..].Split('=', 2) is [var before, var after] ? (before, after) : (argument[2..], null);
             var option = AppHostOption.All.FirstOrDefault(o => o.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
@@ -72,9 +70,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
             }
 
             if (option?.Name == Silos)
-            {
                 (value, values[Scaling]) = Range(option, value);
-            }
 
             values[option?.Name ?? name] = Checked(option, name, value ?? (isSwitch ? "true" : ""));
         }
@@ -129,9 +125,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
     {
         var storage = values.GetValueOrDefault("storage")?.ToLowerInvariant();
         if (storage is not (null or "sqlite" or "servers" or "containers"))
-        {
             throw new AppHostArgumentException($"--storage must be sqlite, servers or containers. Got '{storage}'.");
-        }
 
         ThrowIfBoth("--embedded", IsOn(values, "embedded"), "--garnet", IsOn(values, "garnet"));
         ThrowIfBoth("--embedded", IsOn(values, "embedded"), $"--storage {storage}", storage is "servers" or "containers");
@@ -151,9 +145,7 @@ internal sealed record AppHostArguments(AppHostOptions Options, IReadOnlyDiction
     private static void ThrowIfBoth(string one, bool isOne, string other, bool isOther)
     {
         if (isOne && isOther)
-        {
             throw new AppHostArgumentException($"{one} and {other} are mutually exclusive. Use only one of them.");
-        }
     }
 
     private static bool IsOn(Dictionary<string, string?> values, string name) =>

@@ -40,9 +40,7 @@ internal static class HelpText
             : "dotnet run --project AppHost --";
         var options = new StringBuilder();
         foreach (var option in AppHostOption.All)
-        {
             options.AppendLine($"  {$"--{option.Name} {option.Value}",-16}{string.Join($"{Environment.NewLine}{"",18}", option.Help)}");
-        }
 
         return $"""
             Starts the whole cluster on this machine: its storage, silos, dashboard and tour. Ctrl+C stops all of it.

@@ -74,9 +74,7 @@ public sealed class ControlClient : IDisposable
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         await foreach (var line in StreamAsync<IReadOnlyList<ResourceStatus>>("api/resources/watch", cancellationToken))
-        {
             yield return line;
-        }
     }
 
     /// <summary>Streams the last lines of a resource's or group's log, and then new lines if <paramref name="follow"/> is set.</summary>
@@ -156,9 +154,7 @@ public sealed class ControlClient : IDisposable
             await ThrowUnlessSuccessAsync(response, cancellationToken);
             using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));
             while (await ReadLineAsync(reader, cancellationToken) is { } line)
-            {
                 yield return JsonSerializer.Deserialize<T>(line, ControlJson.Default.Options)!;
-            }
         }
     }
 
@@ -178,9 +174,7 @@ public sealed class ControlClient : IDisposable
     private static async Task ThrowUnlessSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         if (response.IsSuccessStatusCode)
-        {
             return;
-        }
 
         var detail = response.Content.Headers.ContentType?.MediaType == "application/problem+json"
             ? (await response.Content.ReadFromJsonAsync<Problem>(cancellationToken))!.Detail

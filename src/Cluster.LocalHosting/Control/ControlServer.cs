@@ -95,9 +95,7 @@ internal sealed class ControlServer : IAsyncDisposable
         }
 
         if (problem is var (status, detail) && !context.Response.HasStarted)
-        {
             await Results.Problem(detail, statusCode: status).ExecuteAsync(context);
-        }
     }
 
     private async Task<IReadOnlyList<ResourceStatus>> AfterAsync(Task request)
@@ -132,9 +130,7 @@ internal sealed class ControlServer : IAsyncDisposable
     private Task SendLogsAsync(string name, HttpContext context, int tail = 200, bool follow = false)
     {
         if (tail is < 0 or > MaxLines)
-        {
             throw new RequestRefusedException(400, $"tail cannot be {tail}. Use 0 to {MaxLines}; the log file has all lines.");
-        }
 
         var names = _application.NamesOf(name);
         return SendAsync(

@@ -28,9 +28,7 @@ internal sealed class ClusterProgram(string assembly, int? port, Func<Dictionary
     public override async Task<HealthReport> CheckAsync(CancellationToken cancellationToken)
     {
         if (RunsToCompletion)
-        {
             return HealthReport.Healthy;
-        }
 
         try
         {

@@ -59,9 +59,7 @@ internal sealed class DataFolder : IDisposable
         foreach (var (file, keys) in ((string, object?)[])[(SiloFile, silo), (ClientFile, client)])
         {
             if (keys is not null)
-            {
                 await OwnerOnlyFile.WriteAsync(file, JsonSerializer.Serialize(keys), cancellationToken);
-            }
         }
 
         await OwnerOnlyFile.WriteAsync(ControlFile, JsonSerializer.Serialize(control, JsonSerializerOptions.Web), cancellationToken);
@@ -106,8 +104,6 @@ internal sealed class DataFolder : IDisposable
         File.Delete(ClientFile);
         File.Delete(SiloFile);
         if (Directory.Exists(Path.Combine(FolderPath, "work")))
-        {
             Directory.Delete(Path.Combine(FolderPath, "work"), recursive: true);
-        }
     }
 }

@@ -89,9 +89,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         get
         {
             lock (_lock)
-            {
                 return [.. _resources.OrderBy(r => r.Stage).Select(r => r.Supervisor)];
-            }
         }
     }
 
@@ -104,9 +102,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         var port = _configuration.GetValue<int?>("port") ?? _ports.Take();
         PortAllocator.ThrowIfTaken(port);
         if (_configuration.GetValue<int?>("sql-port") is { } sqlPort)
-        {
             PortAllocator.ThrowIfTaken(sqlPort, "sql-port");
-        }
 
         var selection = new ServerSelection(_configuration, _options, _context.Launcher, _ports);
         if (selection.SelectContainers())
@@ -132,18 +128,14 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         Add(Stage.Databases, ServerSelection.Grains, grains);
         _silos = _configuration.GetValue("silos", 3);
         for (var number = 1; number <= _silos; number++)
-        {
             AddSilo(number);
-        }
 
         var dashboard = new ClusterProgram(
             _programs.Dashboard, port, () => _topology.DashboardVariables(port, _configuration["scaling"], _configuration["sql-port"]),
             _http);
         Add(Stage.Dashboard, Dashboard, dashboard);
         if (!_configuration.GetValue("no-tour", false))
-        {
             Add(Stage.Tour, Tour, new ClusterProgram(_programs.Tour, null, () => _topology.TourVariables(dashboard.Endpoints[0]), _http));
-        }
 
         await _folder.PublishAsync(Control, _topology.ClientConfiguration, _topology.SiloConfiguration, cancellationToken);
         Log($"Started; control API at {Control.Url}, data in {Control.DataFolder}");
@@ -156,22 +148,16 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (_isStopping)
-        {
             return;
-        }
 
         _isStopping = true;
         await _scaling.WaitAsync();
         foreach (var stage in _resources.GroupBy(r => r.Stage, r => r.Supervisor).OrderByDescending(g => g.Key))
-        {
             await Task.WhenAll(stage.Select(s => s.StopAsync()));
-        }
 
         await (_control?.DisposeAsync() ?? ValueTask.CompletedTask);
         foreach (var supervisor in Supervisors)
-        {
             await supervisor.DisposeAsync();
-        }
 
         await _guardian.DisposeAsync();
         Logs.Dispose();
@@ -211,9 +197,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     {
         ThrowIfStopping();
         if (Named(group)[0].Status is not { Group: Silo } silo || silo.Name == group)
-        {
             throw new RequestRefusedException(400, $"'{group}' has no replicas. These groups have: {Silo}.");
-        }
 
         _silos = count is >= 1 and <= MaxSilos
             ? count
@@ -232,9 +216,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
                 var count = _silos;
                 Log($"{Silo} is scaled from {silos.Count} to {count}");
                 for (var number = silos.Count + 1; number <= count; number++)
-                {
                     await AddSilo(number).StartAsync();
-                }
 
                 await Task.WhenAll(silos.Skip(count).Select(RetireAsync));
             }
@@ -253,9 +235,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     {
         await silo.DisposeAsync();
         lock (_lock)
-        {
             _resources.RemoveAll(r => r.Supervisor == silo);
-        }
 
         _board.NotifyChanged();
     }
@@ -274,9 +254,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
         var turn = stage == Stage.Dashboard ? Stage.Silos : stage;
         var supervisor = new Supervisor(name, stage == Stage.Silos ? Silo : name, driver, () => AwaitedBy(turn), _context);
         lock (_lock)
-        {
             _resources.Add((stage, supervisor));
-        }
 
         return supervisor;
     }
@@ -303,9 +281,7 @@ internal sealed class LocalEngine : IControlledApplication, IAsyncDisposable
     private void ThrowIfStopping()
     {
         if (_isStopping || _shutdown.Task.IsCompleted)
-        {
             throw new RequestRefusedException(409, "The AppHost is stopping. Start it again first.");
-        }
     }
 
     private void Log(string text, bool isProblem = false) => Logs.Append(LogStore.AppHost, isProblem, text);

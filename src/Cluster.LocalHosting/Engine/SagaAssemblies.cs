@@ -19,9 +19,7 @@ internal static class SagaAssemblies
         foreach (var path in own.Where(path => !paths.Values.Any(given => Path.GetFileName(given) == Path.GetFileName(path))))
         {
             while (!paths.TryAdd(index.ToString(CultureInfo.InvariantCulture), path))
-            {
                 index++;
-            }
         }
 
         return paths.ToDictionary(path => $"Cluster__Sagas__Assemblies__{path.Key}", path => path.Value);

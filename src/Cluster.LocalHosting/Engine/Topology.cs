@@ -50,9 +50,7 @@ internal sealed class Topology(
         variables["Orleans__Endpoints__SiloPort"] = siloPort.ToString();
         variables["Orleans__Endpoints__GatewayPort"] = gatewayPort.ToString();
         if (allowDrills)
-        {
             variables["Cluster__Registers__AllowDrills"] = "true";
-        }
 
         return variables;
     }
@@ -64,14 +62,10 @@ internal sealed class Topology(
     {
         var variables = Variables("dashboard", "dashboard", port, ClientVariables());
         if (scaling is not null)
-        {
             variables["Cluster__Dashboard__Scaling"] = scaling;
-        }
 
         if (sqlPort is not null)
-        {
             variables["Cluster__Dashboard__Postgres__Port"] = sqlPort;
-        }
 
         return variables;
     }
@@ -89,14 +83,10 @@ internal sealed class Topology(
         variables.TryAdd("Logging__Console__FormatterName", "simple");
         variables.TryAdd("Logging__Console__FormatterOptions__SingleLine", "true");
         foreach (var (key, value) in cluster)
-        {
             variables[key] = value;
-        }
 
         if (port is not null)
-        {
             variables["ASPNETCORE_URLS"] = $"http://127.0.0.1:{port}";
-        }
 
         variables["OTEL_SERVICE_NAME"] = group;
         variables["OTEL_RESOURCE_ATTRIBUTES"] = $"service.instance.id={name}";

@@ -45,14 +45,10 @@ internal sealed partial class LogStore : IDisposable
         lock (_lock)
         {
             if (_isDisposed)
-            {
                 return;
-            }
 
             if (!_logs.TryGetValue(resource, out var log))
-            {
                 _logs[resource] = log = new Log { File = Begin(resource) };
-            }
 
             var line = new LogLine(_time.GetUtcNow(), resource, isError, text);
             try
@@ -79,9 +75,7 @@ internal sealed partial class LogStore : IDisposable
     public IReadOnlyList<LogLine> Tail(Func<string, bool> resources, int count)
     {
         lock (_lock)
-        {
             return [.. _logs.Where(l => resources(l.Key)).SelectMany(l => l.Value.Lines).OrderBy(l => l.At).TakeLast(count)];
-        }
     }
 
     /// <summary>
@@ -96,15 +90,11 @@ internal sealed partial class LogStore : IDisposable
         lock (_lock)
         {
             foreach (var line in Tail(resources, tail))
-            {
                 channel.Writer.TryWrite(line);
-            }
 
             _followers.Add(channel.Writer);
             if (_isDisposed)
-            {
                 channel.Writer.Complete();
-            }
         }
 
         try
@@ -112,17 +102,13 @@ internal sealed partial class LogStore : IDisposable
             await foreach (var line in channel.Reader.ReadAllAsync(cancellationToken))
             {
                 if (resources(line.Resource))
-                {
                     yield return line;
-                }
             }
         }
         finally
         {
             lock (_lock)
-            {
                 _followers.Remove(channel.Writer);
-            }
         }
     }
 
@@ -132,14 +118,10 @@ internal sealed partial class LogStore : IDisposable
         {
             _isDisposed = true;
             foreach (var log in _logs.Values)
-            {
                 log.File?.Dispose();
-            }
 
             foreach (var follower in _followers)
-            {
                 follower.TryComplete();
-            }
         }
     }
 
@@ -147,14 +129,10 @@ internal sealed partial class LogStore : IDisposable
     {
         log.Lines.Enqueue(line);
         if (log.Lines.Count > Kept)
-        {
             log.Lines.Dequeue();
-        }
 
         foreach (var follower in _followers)
-        {
             follower.TryWrite(line);
-        }
 
         Appended?.Invoke(line);
     }
@@ -166,9 +144,7 @@ internal sealed partial class LogStore : IDisposable
     {
         var file = FileOf(resource);
         if (File.Exists(file))
-        {
             File.Move(file, Path.ChangeExtension(file, ".1.log"), overwrite: true);
-        }
 
         return new StreamWriter(
             new FileStream(file, FileMode.CreateNew, FileAccess.Write, FileShare.Read | FileShare.Delete), new UTF8Encoding(false))

@@ -44,14 +44,10 @@ internal sealed class ChildProcess
     public static ChildProcess Start(ProcessSpec spec, Action<bool, string> onLine, bool keepInput = false)
     {
         if (OperatingSystem.IsWindows())
-        {
             throw new CannotStartException("A local cluster needs Linux or macOS. On Windows, use WSL.");
-        }
 
         if (!File.Exists(spec.Path))
-        {
             throw new CannotStartException($"{spec.Path} could not be started: there is no such file.");
-        }
 
         var info = new ProcessStartInfo(InNewSession[0], [.. InNewSession[1..], spec.Path, .. spec.Arguments])
         {
@@ -64,17 +60,13 @@ internal sealed class ChildProcess
         };
         info.Environment.Clear();
         foreach (var (name, value) in spec.Environment)
-        {
             info.Environment[name] = value;
-        }
 
         try
         {
             var child = new ChildProcess(Process.Start(info)!, onLine);
             if (!keepInput)
-            {
                 child.CloseInput();
-            }
 
             return child;
         }
@@ -90,18 +82,14 @@ internal sealed class ChildProcess
     public void Signal(int signal)
     {
         if (!_process.HasExited)
-        {
             Signals.Send(Id, signal);
-        }
     }
 
     /// <summary>Kills the process and its descendants. Does nothing after it has exited.</summary>
     public void KillTree()
     {
         if (!_process.HasExited)
-        {
             ProcessTree.Kill([Id]);
-        }
     }
 
     private async Task<int> WaitForEndAsync(Action<bool, string> onLine)
@@ -122,9 +110,7 @@ internal sealed class ChildProcess
         () =>
         {
             while (stream.ReadLine() is { } line)
-            {
                 onLine(isError, line);
-            }
         },
         CancellationToken.None,
         TaskCreationOptions.LongRunning,

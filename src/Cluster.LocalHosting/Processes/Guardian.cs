@@ -59,9 +59,7 @@ internal sealed class Guardian : IAsyncDisposable
             lock (_lock)
             {
                 if (_isDisposed)
-                {
                     return;
-                }
 
                 _process = Launch();
             }

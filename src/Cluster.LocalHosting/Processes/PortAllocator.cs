@@ -23,9 +23,7 @@ internal sealed class PortAllocator
             {
                 var port = Random.Shared.Next(First, Last + 1);
                 if (IsFree(port) && _taken.Add(port))
-                {
                     return port;
-                }
             }
         }
 

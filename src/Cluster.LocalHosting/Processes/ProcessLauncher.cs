@@ -8,9 +8,7 @@ internal sealed class ProcessLauncher(RunRecord? record = null)
     public ChildProcess Start(ProcessSpec spec, Action<bool, string> onLine)
     {
         if (record is null)
-        {
             return ChildProcess.Start(spec, onLine);
-        }
 
         var environment = new Dictionary<string, string>(spec.Environment) { [RunRecord.Variable] = record.Run };
         var process = ChildProcess.Start(spec with { Environment = environment }, onLine);
@@ -28,16 +26,12 @@ internal sealed class ProcessLauncher(RunRecord? record = null)
             (_, line) =>
             {
                 lock (lines)
-                {
                     lines.Add(line);
-                }
             });
         await using var kill = cancellationToken.UnsafeRegister(static p => ((ChildProcess)p!).KillTree(), process);
         var code = await process.Ended;
         cancellationToken.ThrowIfCancellationRequested();
         lock (lines)
-        {
             return (code, string.Join('\n', lines));
-        }
     }
 }

@@ -24,9 +24,7 @@ internal sealed class RunRecord
     public static RunRecord Begin(string path)
     {
         if (File.Exists(path))
-        {
             EndProcesses(path, File.ReadLines(path).FirstOrDefault() ?? "");
-        }
 
         var record = new RunRecord(path);
         File.WriteAllText(path, record.Run + '\n');

@@ -47,9 +47,7 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
         foreach (var name in names)
         {
             if (FindExecutable(name) is { } path && await VersionOfAsync(path, cancellationToken) is { } version)
-            {
                 return new ServerProgram(name, path, version);
-            }
         }
 
         return null;
@@ -63,9 +61,7 @@ internal sealed partial class MachineServers(ProcessLauncher launcher)
             .Distinct())
         {
             if (await VersionOfAsync(Path.Combine(folder, "postgres"), cancellationToken) is { } version)
-            {
                 found.Add(new PostgresInstallation(folder, version, null));
-            }
         }
 
         return [.. found.DistinctBy(i => i.Version).OrderByDescending(i => Version.Parse(i.Version))];

@@ -9,14 +9,10 @@ internal static class OwnerOnlyFile
         File.Delete(draft);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
-        {
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
 
         await using (var file = new StreamWriter(draft, options))
-        {
             await file.WriteAsync(text.AsMemory(), cancellationToken);
-        }
 
         File.Move(draft, path, overwrite: true);
     }

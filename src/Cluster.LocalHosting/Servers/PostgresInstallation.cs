@@ -52,9 +52,7 @@ internal sealed record PostgresInstallation(string Folder, string Version, Postg
         // The folder gets its final name only when it is complete, so that an interrupted initialization is simply repeated.
         var draft = folder + ".new";
         if (Directory.Exists(draft))
-        {
             Directory.Delete(draft, recursive: true);
-        }
 
         Directory.CreateDirectory(draft);
         var password = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));

@@ -31,9 +31,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     {
         var asksForAnother = options.Embedded || options.Servers || options.Garnet || Given(Redis) is not null;
         if (!options.Containers && (_stores.Of(Redis)?.Kind != StoreKind.Container || asksForAnother))
-        {
             return false;
-        }
 
         foreach (var resource in (string[])[Redis, Postgres])
         {
@@ -132,9 +130,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
         // A folder without a record may have moved to an external server while its private server's files remain, so allow that. Registers
         // in SQLite, however, exist nowhere else.
         if (_stores.IsWritten || (resource == Postgres && _stores.Of(resource)?.Kind == StoreKind.Sqlite))
-        {
             ThrowIfElsewhere(resource, StoreKind.Given, KeyOf(name));
-        }
 
         _stores.Set(resource, new KeptStore(StoreKind.Given, KeyOf(name), string.Join(", ", given.Endpoints)));
         return given;
@@ -174,9 +170,7 @@ internal sealed class ServerSelection(IConfiguration configuration, AppHostOptio
     private void ThrowIfElsewhere(string resource, StoreKind asked, string option)
     {
         if (_stores.Of(resource) is not { } kept || kept.Kind == asked)
-        {
             return;
-        }
 
         var store = kept.Kind switch
         {

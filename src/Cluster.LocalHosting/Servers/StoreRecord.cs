@@ -77,9 +77,7 @@ internal sealed class StoreRecord
     public KeptStore? Of(string resource)
     {
         if (!IsWritten && !_stores.ContainsKey(resource))
-        {
             return (resource == ServerSelection.Redis ? FoundRedis() : FoundPostgres()) is { } found ? new KeptStore(found) : null;
-        }
 
         return _stores.GetValueOrDefault(resource) is { } store && Exists(store.Kind, Path.Combine(_folder, resource)) ? store : null;
     }
@@ -122,9 +120,7 @@ internal sealed class StoreRecord
     private bool EmbeddedHas(string query)
     {
         if (!File.Exists(EmbeddedFile))
-        {
             return false;
-        }
 
         try
         {

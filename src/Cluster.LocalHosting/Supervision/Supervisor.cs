@@ -105,9 +105,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
 
                 deaths = _wasHealthy && context.Time.GetElapsedTime(began) >= StableAfter ? 1 : deaths + 1;
                 if (driver.RunsToCompletion || (deaths >= GiveUpAfter && !_wasEverHealthy))
-                {
                     throw new CannotStartException(driver.RunsToCompletion ? reason : $"{reason} (gave up after {deaths} starts)");
-                }
 
                 reason += $"; starts again after {RestartDelay(deaths).TotalSeconds:0.#} s";
                 Log(reason, isProblem: true);
@@ -139,9 +137,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
             stop.ThrowIfCancellationRequested();
             var changed = context.Board.Changed;
             if (awaited() is not { } reason)
-            {
                 return;
-            }
 
             Set(_status with { State = ResourceState.Waiting, Reason = reason });
             await changed.WaitAsync(stop);
@@ -184,14 +180,10 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
         await ended.CancelAsync();
         await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!process.Ended.IsCompleted)
-        {
             await EndAsync(process);
-        }
 
         if (watch.IsFaulted)
-        {
             await watch;
-        }
 
         var exitCode = await process.Ended;
         var reason = exitCode > 128 ? $"was ended by signal {exitCode - 128}" : $"ended with exit code {exitCode}";
@@ -216,9 +208,7 @@ internal sealed class Supervisor(string name, string group, ResourceDriver drive
             else if (failures >= FailuresToBeUnhealthy)
             {
                 if (failures == FailuresToBeUnhealthy)
-                {
                     Log($"is unhealthy: {reason}", isProblem: true);
-                }
 
                 Set(_status with { State = ResourceState.Unhealthy, Reason = reason });
             }

@@ -122,9 +122,7 @@ internal sealed class AppHostConsole : IAsyncDisposable
                 while (_events.Reader.TryRead(out var next))
                 {
                     if ((next.Line ?? (_table is null ? LineFor(next.Status!) : null)) is { } line)
-                    {
                         text.Append(line).Append('\n');
-                    }
                 }
 
                 var table = _table?.Invoke() ?? "";

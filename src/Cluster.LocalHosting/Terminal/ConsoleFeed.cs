@@ -61,13 +61,9 @@ internal sealed class ConsoleFeed : IAsyncDisposable
     private void Show(LogLine line)
     {
         if (_application.IsProgram(line.Resource))
-        {
             _console.WriteLine(line.Text);
-        }
         else if (_isAsked(line.Resource))
-        {
             _console.WriteLine($"[{line.Resource}] {line.Text}");
-        }
     }
 
     private async Task AnnounceReadyAsync()
@@ -79,9 +75,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
         _console.WriteLine(failed.Count == 0 ? $"The cluster started in {seconds} s." : "Not everything could be started:");
         failed.ForEach(s => _console.WriteLine($"  {s.Name}: {s.Reason}{(s.LogFile is null ? "" : $" (log: {s.LogFile})")}"));
         foreach (var (name, address) in _application.ExternalEndpoints)
-        {
             _console.WriteLine($"{name}: {address}");
-        }
 
         if (!statuses.Any(s => _application.IsProgram(s.Name)))
         {
@@ -107,9 +101,7 @@ internal sealed class ConsoleFeed : IAsyncDisposable
             var statuses = _application.Statuses;
             var hasFailed = statuses.Any(s => s.State == ResourceState.FailedToStart);
             if (statuses.Count > 0 && statuses.All(s => IsSettled(s) || (hasFailed && s.State == ResourceState.Waiting)))
-            {
                 return statuses;
-            }
 
             await changed.WaitAsync(_stop.Token);
         }

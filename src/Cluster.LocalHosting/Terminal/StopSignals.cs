@@ -37,12 +37,8 @@ internal sealed class StopSignals : IDisposable
         }
 
         if (isFirst)
-        {
             _stop();
-        }
         else if (isLater)
-        {
             _forceStop();
-        }
     }
 }

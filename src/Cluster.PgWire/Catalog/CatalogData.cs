@@ -26,9 +26,7 @@ internal static class CatalogData
             _element = type.Element?.Oid ?? 0,
         }));
         if (!used.Overlaps(["$pg_tables", "$pg_columns"]))
-        {
             return;
-        }
 
         var oids = new HashSet<int>();
         var tables = (await backend.ListTablesAsync(cancellationToken)).Select(table => (table, oid: TakeOid(table.Name, oids))).ToList();
@@ -39,16 +37,12 @@ internal static class CatalogData
             return new { _table = entry.oid, _column = name, _number = i + 1, _type = type.Oid, _mod = mod, _null = column.IsNullable };
         })));
         foreach (var (table, _) in tables.Where(entry => entry.table.Error is not null && used.Contains("$pg_columns")))
-        {
             warn($"The columns of {table.Name} are not listed: {table.Error}");
-        }
 
         void Add(string name, object rows)
         {
             if (used.Contains($"${name}"))
-            {
                 sql.Values[name] = JsonSerializer.Serialize(rows);
-            }
         }
     }
 
@@ -57,9 +51,7 @@ internal static class CatalogData
     {
         var oid = FirstTableOid + (BitConverter.ToInt32(SHA256.HashData(Encoding.UTF8.GetBytes(name))) >>> 2);
         while (!taken.Add(oid))
-        {
             oid++;
-        }
 
         return oid;
     }

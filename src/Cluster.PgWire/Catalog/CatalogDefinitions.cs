@@ -23,9 +23,7 @@ internal static partial class CatalogDefinitions
     {
         var needed = names.ToHashSet();
         foreach (var definition in Enumerable.Reverse(All).Where(definition => needed.Contains(definition.Name)))
-        {
             needed.UnionWith(definition.Words);
-        }
 
         return All.FindAll(definition => needed.Contains(definition.Name) && !definition.Name.EndsWith(')'))
             .ConvertAll(relation => $"\"{relation.Name.Split('.')[^1]}\" AS ({relation.Sql})");

@@ -21,9 +21,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
             && (IsSchema(tokens, at) || IsOfSession(tokens, at) || (takesFunctions && IsFunction(name, tokens.At(at + 1)))
                 || (name.StartsWith("pg_", StringComparison.Ordinal) && CatalogDefinitions.Has(name))));
         if (!usesCatalog)
-        {
             return null;
-        }
 
         CheckSize(statement.Text.Length, 0);
         return statement.Keyword is "select" or "with" or "from" or "table" or "("
@@ -114,9 +112,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
             _at++;
             inner = ReadTerms(depth + 1);
             if (tokens.At(_at++) != ")")
-            {
                 throw new PgException(SqlState.SyntaxError, "A parenthesis is not closed.");
-            }
         }
 
         term = (term, inner) switch
@@ -150,9 +146,7 @@ internal sealed class CatalogQuery(List<Token> tokens)
         var first = tokens[_at++];
         var parts = new List<string> { first.Text };
         for (; tokens.At(_at) == "." && tokens[_at].Start == tokens[_at - 1].End && _at + 1 < tokens.Count; _at += 2)
-        {
             parts.Add(tokens.At(_at + 1));
-        }
 
         _used.Add(first.IsString ? "" : first.Value);
         return string.Join('.', parts);

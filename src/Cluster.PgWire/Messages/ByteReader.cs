@@ -14,9 +14,7 @@ internal sealed class ByteReader(ReadOnlyMemory<byte> bytes)
     public ReadOnlyMemory<byte> Bytes(int count)
     {
         if ((uint)count > Remaining)
-        {
             throw Malformed("a field is longer than the message");
-        }
 
         var taken = _rest[..count];
         _rest = _rest[count..];
@@ -58,9 +56,7 @@ internal sealed class ByteReader(ReadOnlyMemory<byte> bytes)
     {
         var items = new List<T>();
         while (items.Count != count)
-        {
             items.Add(read());
-        }
 
         return items;
     }
@@ -68,9 +64,7 @@ internal sealed class ByteReader(ReadOnlyMemory<byte> bytes)
     public void End()
     {
         if (Remaining > 0)
-        {
             throw Malformed("bytes follow the last field");
-        }
     }
 
     public static PgException Malformed(string reason) =>

@@ -67,9 +67,7 @@ internal sealed class MessageWriter(Stream stream)
     {
         Report('E', "ERROR", error.State, error.Message + addition);
         if (error.Position is { } position)
-        {
             Byte('P').String((position + 1).ToString(CultureInfo.InvariantCulture));
-        }
 
         Byte(0).End();
     }
@@ -79,9 +77,7 @@ internal sealed class MessageWriter(Stream stream)
         await stream.WriteAsync(_buffer.AsMemory(0, _complete), cancellationToken);
         _length = _complete = 0;
         if (_buffer.Length > 4 * FlushBytes)
-        {
             _buffer = [];
-        }
     }
 
     private MessageWriter Report(char type, string severity, string state, string message) =>
@@ -90,9 +86,7 @@ internal sealed class MessageWriter(Stream stream)
     private Span<byte> Take(int count)
     {
         if (count > _buffer.Length - _length)
-        {
             Array.Resize(ref _buffer, Math.Max(_length + count, 2 * _buffer.Length));
-        }
 
         _length += count;
         return _buffer.AsSpan(_length - count, count);

@@ -61,9 +61,7 @@ internal sealed class Handshake(Stream stream, IPAddress peer, IPgBackend backen
     {
         var startup = new Dictionary<string, string>();
         while (body.String() is { Length: > 0 } name)
-        {
             startup[name] = body.String();
-        }
 
         body.End();
         var extensions = startup.Keys.Where(name => name.StartsWith("_pq_.", StringComparison.Ordinal)).ToList();
@@ -81,9 +79,7 @@ internal sealed class Handshake(Stream stream, IPAddress peer, IPgBackend backen
     {
         // A client sends its password only when asked, so this refusal keeps the token off the network.
         if (Stream is not SslStream && !IPAddress.IsLoopback(peer))
-        {
             throw new PgException(SqlState.NotAuthorized, "Connections from other machines need TLS. Connect with sslmode=verify-full.");
-        }
 
         string? password = null;
         if (backend.NeedsPassword)

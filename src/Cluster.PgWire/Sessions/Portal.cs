@@ -54,9 +54,7 @@ internal sealed class Portal(Statement statement, List<Parameter> parameters, Fo
 
         writer.Begin('D').Int16(Columns!.Count);
         for (var i = 0; i < Columns.Count; i++)
-        {
             BinaryFormat.WriteValue(writer, _rows.Current[i], Columns[i].Type, formats.IsBinary(i));
-        }
 
         writer.End();
         return true;
@@ -73,8 +71,6 @@ internal sealed class Formats(List<short> codes)
     public void Check(int count)
     {
         if ((codes.Count > 1 && codes.Count != count) || codes.Exists(code => code is not (0 or 1)))
-        {
             throw ByteReader.Malformed($"its format codes do not fit {count} values");
-        }
     }
 }

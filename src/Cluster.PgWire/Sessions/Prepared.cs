@@ -64,9 +64,7 @@ internal sealed class Prepared(MemoryBudget memory) : IDisposable
         if (name.Length > 0)
         {
             if (all.ContainsKey(name))
-            {
                 throw new PgException(duplicate, $"The {kind} \"{name}\" already exists.");
-            }
 
             if (all.Count - (all.ContainsKey("") ? 1 : 0) >= limit || name.Length > MaxNameLength)
             {

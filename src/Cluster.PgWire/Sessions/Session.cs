@@ -32,9 +32,7 @@ internal sealed class Session
         while (await ClientMessage.ReadAsync(input, maxMessageBytes, cancellationToken) is (not 'X' and var type, var body))
         {
             if (!"QPBDECHSF".Contains(type))
-            {
                 throw ByteReader.Malformed($"its type is {(int)type}");
-            }
 
             if (_isIdle)
             {
@@ -44,9 +42,7 @@ internal sealed class Session
 
             _skipsToSync &= type != 'S';
             if (!_skipsToSync)
-            {
                 await AnswerAsync(type, body, cancellationToken);
-            }
         }
     }
 
@@ -120,15 +116,11 @@ internal sealed class Session
             var portal = new Portal(statement, [], Formats.Text, 0);
             _prepared.Add("", portal);
             if (await OpenAsync(portal, null, cancellationToken) is { } columns)
-            {
                 WriteColumns(columns, Formats.Text);
-            }
 
             await ExecuteAsync("", 0, cancellationToken);
             if (_writer.IsFull)
-            {
                 await _writer.FlushAsync(cancellationToken);
-            }
         }
     }
 
@@ -144,9 +136,7 @@ internal sealed class Session
         var (text, oids) = (body.String(), body.List(body.Int32));
         body.End();
         if (Statement.Split(text).Take(2).ToList() is not [var statement])
-        {
             throw new PgException(SqlState.SyntaxError, "A prepared statement cannot have several commands. Send them one by one.");
-        }
 
         statement.Declare(oids);
         _prepared.Add(name, statement);
@@ -160,9 +150,7 @@ internal sealed class Session
         body.End();
         formats.Check(values.Count);
         if (values.Count != statement.Types.Count)
-        {
             throw ByteReader.Malformed($"it has {values.Count} parameters, and the statement needs {statement.Types.Count}");
-        }
 
         var parameters = statement.Types.Select((type, i) => Parameter.Of(i, type, values[i] switch
         {
@@ -241,9 +229,7 @@ internal sealed class Session
     private async Task<string> RunCommandAsync(Portal portal, CancellationToken cancellationToken)
     {
         if (SessionCommands.Handles(portal.Statement))
-        {
             return _commands.Run(portal.Statement);
-        }
 
         _commands.CheckCanWrite(portal.Statement);
         var tag = await _runner.WriteAsync(portal.Statement, portal.Parameters, cancellationToken);
@@ -280,15 +266,11 @@ internal sealed class Session
         }
 
         if (columns.Count > short.MaxValue)
-        {
             throw new PgException(SqlState.LimitExceeded, $"A result can have {short.MaxValue:N0} columns. Select fewer.");
-        }
 
         _writer.Begin('T').Int16(columns.Count);
         foreach (var (i, (name, type, modifier)) in columns.Index())
-        {
             _writer.String(name).Int32(0).Int16(0).Int32(type.Oid).Int16(type.Length).Int32(modifier).Int16(formats.IsBinary(i) ? 1 : 0);
-        }
 
         _writer.End();
     }
@@ -296,9 +278,7 @@ internal sealed class Session
     private ValueTask ReadyAsync(CancellationToken cancellationToken)
     {
         if (!_commands.IsInBlock)
-        {
             _prepared.Portals.Clear();
-        }
 
         _prepared.Recount();
         (_isIdle, _writesInRequest) = (true, 0);
@@ -312,9 +292,7 @@ internal sealed class Session
     private void Warn(string message)
     {
         if (_settings["client_min_messages"] != "error")
-        {
             _writer.Warn(message);
-        }
     }
 
     private static (bool IsPortal, string Name) ReadTarget(ByteReader body)

@@ -30,9 +30,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     public void CheckCanRun(Statement statement)
     {
         if (_hasFailed && statement.Keyword is not ("" or "commit" or "end" or "rollback" or "abort"))
-        {
             throw new PgException(SqlState.FailedTransaction, "An earlier statement of this transaction block failed. Send ROLLBACK.");
-        }
     }
 
     public void CheckCanWrite(Statement statement)
@@ -45,9 +43,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
         }
 
         if (settings.IsReadOnly)
-        {
             throw new PgException(SqlState.ReadOnly, "This session is read-only. Set default_transaction_read_only to off.");
-        }
 
         if (IsInBlock)
         {
@@ -72,18 +68,14 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     {
         var words = Words(statement);
         if (words is ["begin" or "start" or "commit" or "end" or "rollback" or "abort", "work" or "transaction", .. var rest])
-        {
             words = [words[0], .. rest];
-        }
 
         switch (words)
         {
             case ["begin" or "start", .. var modes]:
                 var isReadOnly = ReadModes(modes);
                 if (!IsInBlock)
-                {
                     Mark(null);
-                }
 
                 SetReadOnly(isReadOnly);
                 return "BEGIN";
@@ -193,13 +185,9 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     private string EndBlock(bool commits)
     {
         if (!commits && !IsInBlock)
-        {
             warn("There is no transaction block to roll back. Statements that have written stay committed.");
-        }
         else if (!commits)
-        {
             _marks[0].Restore();
-        }
 
         settings.Values = (settings.Values.Lasting, settings.Values.Lasting);
         prepared.Portals.Clear();
@@ -210,9 +198,7 @@ internal sealed partial class SessionCommands(Settings settings, Prepared prepar
     private void Mark(string? name)
     {
         if (_marks.Count > MaxSavepoints)
-        {
             throw new PgException(SqlState.LimitExceeded, $"A transaction block can have {MaxSavepoints:N0} savepoints. Release some.");
-        }
 
         var values = settings.Values;
         _marks.Add((name, () => (settings.Values, _hasFailed) = (values, false)));

@@ -53,13 +53,9 @@ internal sealed partial class Settings
         {
             // JDBC always sends the zone of its machine, so a refusal would lock it out. Unlike Npgsql, it also sends DateStyle.
             if (name == "TimeZone" && startup.ContainsKey("DateStyle") && !Find(name).Accepts(value))
-            {
                 warn($"The session's time zone is UTC, not {value}. Use AT TIME ZONE for local dates and times.");
-            }
             else
-            {
                 Set(name, value, isLocal: false);
-            }
         }
 
         _initial = Values.Lasting;
@@ -99,9 +95,7 @@ internal sealed partial class Settings
         }
 
         if (setting.Name == "transaction_read_only" && !isLocal)
-        {
             throw new PgException(SqlState.NotSupported, "Use SET TRANSACTION, or set default_transaction_read_only for the session.");
-        }
 
         value = setting.Advice is null ? setting.Default
             : setting.Name == "application_name" ? value
@@ -117,9 +111,7 @@ internal sealed partial class Settings
         foreach (var (name, value) in Values.Current)
         {
             if (Known[name].IsReported && _reported.GetValueOrDefault(name) != value)
-            {
                 writer.Begin('S').String(name).String(_reported[name] = value).End();
-            }
         }
     }
 

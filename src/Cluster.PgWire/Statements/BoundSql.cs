@@ -30,9 +30,7 @@ internal sealed partial class BoundSql
                     _ => parameter,
                 };
                 if (value is not null)
-                {
                     Values[Parameter.NameOf(index)] = value;
-                }
 
                 Replace(start, end, sql);
             }

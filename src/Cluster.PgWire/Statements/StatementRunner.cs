@@ -27,9 +27,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
     public void ThrowIfCanceled()
     {
         if (_isCanceled)
-        {
             throw new PgException(SqlState.Canceled, "The statement was canceled.");
-        }
     }
 
     public Task<IReadOnlyList<PgColumn>> DescribeAsync(Statement statement, CancellationToken cancellationToken) =>
@@ -75,9 +73,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         var (before, after) = statement.Keyword == "summarize" ? ("FROM (", ")") : ("", "");
         var sql = new BoundSql(catalog ?? statement.Text, values, describes ? $"DESCRIBE {before}" : before, after);
         if (catalog is not null)
-        {
             await CatalogData.AddAsync(sql, backend, login, settings, warn, stop);
-        }
 
         var (arrow, warnings) = await LocateErrorAsync(backend.QueryAsync(sql, stop), sql, catalog is null ? statement : null);
         warnings.Where(_ => !describes).ToList().ForEach(warn);
@@ -125,9 +121,7 @@ internal sealed partial class StatementRunner(IPgBackend backend, Login login, S
         finally
         {
             lock (_gate)
-            {
                 _running = null;
-            }
         }
     }
 

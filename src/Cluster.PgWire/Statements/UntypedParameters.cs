@@ -29,9 +29,7 @@ internal static partial class UntypedParameters
         {
             var (index, text) = (parameter.Key, values[parameter.Key].Text!);
             if (MisreadTime().IsMatch(text))
-            {
                 throw Unclear(index, text);
-            }
 
             // A whole value of INSERT ... VALUES takes the type of its column.
             if (insertsValues && parameter.All(use =>
@@ -85,15 +83,11 @@ internal static partial class UntypedParameters
         var number = Parameter.Of(index, TypeOfFraction(text), text);
         var asNumber = await probe(number);
         if (asNumber.Columns is null)
-        {
             return asNumber.Names("VARCHAR") ? Parameter.Of(index, null, text) : throw Unclear(index, text);
-        }
 
         // SELECT $1 accepts either type, and returns text in PostgreSQL.
         if (asGiven.Zip(asNumber.Columns).Any(pair => pair.First.Type == PgType.Text && pair.Second.Type != PgType.Text))
-        {
             return uses == 1 ? Parameter.Of(index, null, text) : throw Unclear(index, text);
-        }
 
         // A subquery also accepts either type, and its value may then be compared with anything.
         return (await probe(Parameter.Example(PgType.Text))).Columns is null ? number : throw Unclear(index, text);
@@ -151,17 +145,13 @@ internal static partial class UntypedParameters
             {
                 edits[open - 1] = " < coalesce";
                 if (tokens.At(open - 2) == "not")
-                {
                     edits[open - 2] = "";
-                }
             }
 
             foreach (var step in (int[])[-1, 1])
             {
                 for (var i = at + step; tokens.At(i) is "=" or "<" or ">" or "!"; i += step)
-                {
                     edits[i] = i == at + step ? " < " : "";
-                }
             }
         }
 

@@ -69,9 +69,7 @@ internal static class BinaryFormat
     {
         writer.Int32(Math.Min(items.Count, 1)).Int32(items.Contains(null) ? 1 : 0).Int32(element.Oid);
         if (items.Count > 0)
-        {
             writer.Int32(items.Count).Int32(1);
-        }
 
         items.ForEach(item => WriteValue(writer, item, element, isBinary: true));
         return writer;
@@ -92,9 +90,7 @@ internal static class BinaryFormat
         var groups = new List<int>();
         var rest = BigInteger.Abs(number.Unscaled) * BigInteger.Pow(10, (fractionGroups * 4) - number.Scale);
         for (; !rest.IsZero; rest /= GroupBase)
-        {
             groups.Insert(0, (int)(rest % GroupBase));
-        }
 
         var count = groups.FindLastIndex(group => group != 0) + 1;
         var weight = count == 0 ? 0 : groups.Count - fractionGroups - 1;

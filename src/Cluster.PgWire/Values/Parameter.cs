@@ -33,9 +33,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
     private static Parameter Translate(string name, PgType? type, string? text)
     {
         if (text is null)
-        {
             return new(type is null ? "(NULL)" : $"CAST(NULL AS {type.DuckName})");
-        }
 
         if (type?.Element is { } element)
         {
@@ -44,15 +42,11 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
         }
 
         if (type is null && NumberOrTime().IsMatch(text))
-        {
             return new($"('{text}')");
-        }
 
         // Silos recognize a path, as in read_csv($1), only in a bare parameter.
         if (type is null or { DuckName: "VARCHAR" })
-        {
             return new(name, text);
-        }
 
         // As constants, numbers and times let a filter skip files. Any other text stays out of the SQL.
         text = ForDuckDb(text, type);
@@ -93,9 +87,7 @@ internal sealed partial record Parameter(string Sql, object? Value = null)
     private static string DuckType(PgType type, List<string?> values)
     {
         if (type != PgType.Numeric)
-        {
             return type.DuckName;
-        }
 
         var (whole, scale) = (0, 0);
         foreach (var value in values.OfType<string>())

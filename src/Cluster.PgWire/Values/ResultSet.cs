@@ -33,9 +33,7 @@ internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<ob
             {
                 var cells = new object?[batch.ColumnCount];
                 for (var i = 0; i < cells.Length; i++)
-                {
                     cells[i] = Cell(batch.Column(i), row);
-                }
 
                 yield return cells;
             }
@@ -97,9 +95,7 @@ internal sealed record ResultSet(IReadOnlyList<PgColumn> Columns, IEnumerable<ob
     private static PgTimestamp Timestamp(long value, TimestampType type)
     {
         if (value is long.MaxValue or -long.MaxValue)
-        {
             return new(value > 0 ? long.MaxValue : long.MinValue, type.IsTimeZoneAware);
-        }
 
         var microseconds = type.Unit switch
         {

@@ -74,13 +74,9 @@ internal static class CsvCopy
             .Zip(places, (column, place) => column is { Refusal: null, Type: not ColumnReading.Text } ? file.Form(place) : null)
             .ToArray();
         if (file.Sniffed is { IsOtherDialect: true } other)
-        {
             other.ReadRows(database, path, isWhole: true, Write);
-        }
         else
-        {
             file.Saved.ReadRows(Write);
-        }
 
         void Write(Func<int, ReadOnlySpan<byte>> field, long line)
         {

@@ -42,9 +42,7 @@ internal sealed class CsvFile(SavedCsv saved, SniffedCsv? sniffed)
     public string[] OwnNames()
     {
         if (sniffed is { IsOtherDialect: true })
-        {
             return [.. sniffed.Columns.Select(column => column.Name)];
-        }
 
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         return [.. saved.Dialect.Names.Select((written, column) =>

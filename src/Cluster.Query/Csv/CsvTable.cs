@@ -47,21 +47,15 @@ internal static partial class CsvTable
         }
 
         if (files.Count == 0)
-        {
             return null;
-        }
 
         CsvFile.Decide(files);
         var isSampled = files.Exists(file => file.IsSampled);
         if (files.TrueForAll(file => file.Sniffed is not null) && InPlace(database, files, types, isWhole, isSampled) is { } inPlace)
-        {
             return inPlace with { IsSampled = isSampled, Warnings = [.. warnings, .. inPlace.Warnings] };
-        }
 
         if (isSampled)
-        {
             return Read(database, paths, types, isWhole: true, folder, maxBytes);
-        }
 
         var columns = CsvColumn.Of(files, file => file.OwnNames(), types, warnings);
         return CsvCopy.Write(database, files, columns, folder, maxBytes) with
@@ -132,14 +126,10 @@ internal static partial class CsvTable
             {
                 var index = column.Places[file];
                 if (Reading(file, column, files[0].Saved.Path, isSampled) is not { } reading)
-                {
                     return null;
-                }
 
                 if (column.Type != ColumnReading.Text && file.Saved.Markers.TryGetValue(index, out var markers))
-                {
                     reading = reading.Without(markers, files[0].Saved.Path);
-                }
 
                 read[index] = read[index] with { Type = reading.ReadAs };
                 var value = reading.Value(Database.Identifier(read[index].Name));
@@ -166,14 +156,10 @@ internal static partial class CsvTable
         var index = column.Places[file];
         var (form, type, guessed) = (file.Form(index), file.Type(index), file.Sniffed!.Columns[index].Type);
         if (column.Refusal is { } refusal)
-        {
             return isSampled ? ColumnReading.Unsettled(column.Type, table) : ColumnReading.Refused(column.Type, refusal);
-        }
 
         if (column.Typed is { IsNumber: false })
-        {
             return ColumnReading.Plain(ColumnReading.Text);
-        }
 
         if (type is null || column.Type == ColumnReading.Text)
         {

@@ -55,25 +55,19 @@ internal static partial class LineFormats
         command.CommandText =
             $"SELECT \"Prompt\", \"Delimiter\", \"Quote\", \"Escape\", \"Comment\", \"SkipRows\", \"HasHeader\" FROM ({sniff})";
         foreach (var parameter in ResultColumns.Used(database, sniff, parameters))
-        {
             command.Parameters.Add(new DuckDBParameter(parameter.ParameterName, parameter.Value));
-        }
 
         using var reader = command.ExecuteReader();
         reader.Read();
         var start = $"FROM read_csv({Database.Quoted(name)}, ";
         var prompt = reader.GetString(0);
         if (!prompt.StartsWith(start, StringComparison.Ordinal) || !prompt.EndsWith(");", StringComparison.Ordinal))
-        {
             return null;
-        }
 
         var options = prompt[start.Length..^2];
         var lines = SkipAndHeader().Match(options);
         if (!lines.Success || (reader.GetString(1).Length != 1 && Mark(2) is not null))
-        {
             return null;
-        }
 
         var (skip, hasHeader) = (Convert.ToInt32(reader.GetValue(5), CultureInfo.InvariantCulture), reader.GetBoolean(6));
         var others = $"{lines.Groups["before"].Value}{lines.Groups["comment"].Value}{options[lines.Length..]}";
@@ -89,9 +83,7 @@ internal static partial class LineFormats
     private static string Sniffing(DuckDBConnection database, JsonObject? call, string name)
     {
         if (call is null)
-        {
             return $"SELECT * FROM sniff_csv({Database.Quoted(name)})";
-        }
 
         var sniff = call.DeepClone().AsObject();
         sniff["function_name"] = "sniff_csv";

@@ -79,9 +79,7 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
     {
         // If a line is longer than a slice, both ends of the slice map to the same line start.
         if (position <= _last)
-        {
             return _last;
-        }
 
         if (_quote is null)
         {
@@ -107,9 +105,7 @@ internal sealed class LineScanner(FileStream file, CsvLines? csv)
                     var isEnd = rest[found] == '\n';
                     Skip(found + 1);
                     if (isEnd && Offset >= position)
-                    {
                         return _last = Offset;
-                    }
 
                     _place = isEnd ? Place.Plain : before == '\n' || before == csv!.Delimiter ? Place.Quoted : throw Doubt();
                     break;

@@ -68,9 +68,7 @@ internal sealed class SavedCsv
         using var text = Open(path, 0, out var isConverted);
         var sample = Head(text, CsvDetection.SampleBytes);
         if (!sample.AsSpan().ContainsAnyExcept(" \t\r\n"u8))
-        {
             return null;
-        }
 
         // The decimal sign is decided for each column later.
         var settings = new CsvSettings(text is WorkbookText ? (byte)',' : null, DecimalComma: false);
@@ -101,9 +99,7 @@ internal sealed class SavedCsv
     public static (bool IsTotals, bool IsEmptyRow) LastRow(string path, byte separator)
     {
         if (IsGzip(path) || IsZstandard(path))
-        {
             return default;
-        }
 
         using var file = Share(path);
         file.Position = Math.Max(0, file.Length - TailBytes);
@@ -184,9 +180,7 @@ internal sealed class SavedCsv
         }
 
         if (!Utf8.IsValid(Preamble))
-        {
             throw NotUnicode(TitleLines + 1);
-        }
 
         IsUntidy |= Dialect.HasHeader
             ? width > 1 && Preamble.AsSpan((int)start).Count([Dialect.Separator, (byte)' ']) >= width - 1
@@ -221,9 +215,7 @@ internal sealed class SavedCsv
         var last = IsWhole ? (IsTotals: totals is not null, IsEmptyRow: false) : LastRow(Path, Dialect.Separator);
         IsUntidy |= last.IsEmptyRow;
         if (last.IsTotals)
-        {
             _warnings.Add(TotalsWarning(Path, IsWhole ? totals : null));
-        }
     }
 
     private bool Next(CsvTokenizer row)
@@ -232,9 +224,7 @@ internal sealed class SavedCsv
         {
             IsWhole = !row.Read();
             if (!IsWhole)
-            {
                 row.ThrowIfRagged(Dialect.HasHeader ? Math.Max(_headerFields, Surveys.Length) : Surveys.Length);
-            }
 
             return !IsWhole;
         }
@@ -253,20 +243,14 @@ internal sealed class SavedCsv
         {
             var field = row[column];
             if (!Utf8.IsValid(field))
-            {
                 throw NotUnicode(row.Line);
-            }
 
             var isMarker = !field.IsEmpty && MissingValues.Contains(field) && !MissingValues.IsNotFinite(field);
             if (isMarker)
-            {
                 (CollectionsMarshal.GetValueRefOrAddDefault(Markers, column, out _) ??= new(StringComparer.Ordinal)).Add(row.Text(column));
-            }
 
             if (row.IsPadded(column))
-            {
                 PaddedLines.TryAdd(column, row.Line);
-            }
 
             Surveys[column].See(isMarker ? [] : field, row.Line);
             isTotals ??= field.IsEmpty ? null : !char.IsAsciiDigit((char)field[^1]) && TotalsRow.Is(field);

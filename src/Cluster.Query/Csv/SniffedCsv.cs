@@ -20,14 +20,10 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
     public static SniffedCsv? Of(DuckDBConnection database, SavedCsv file, bool isWhole)
     {
         if ((file.Fault is not null || (file.HasOtherQuotes && !file.IsUntidy)) && InOtherDialect(database, file, isWhole) is { } other)
-        {
             return other;
-        }
 
         if (file.Fault is { } fault)
-        {
             throw fault;
-        }
 
         var lines = new CsvLines((char)file.Dialect.Separator, '"', '"', null, file.TitleLines, file.Dialect.HasHeader, file.HasQuotes);
         var sniffed = file.IsUntidy ? null : Sniff(database, file.Path, $", {OptionsOf(lines)}");
@@ -49,9 +45,7 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
             + $"hive_partitioning = false){(isWhole ? "" : $" LIMIT {TableReadings.SampleRows}")}";
         using var reader = command.ExecuteReader();
         for (var line = Lines.Skip + (Lines.HasHeader ? 2L : 1L); reader.Read(); line++)
-        {
             action(column => Encoding.UTF8.GetBytes(reader.IsDBNull(column) ? "" : reader.GetString(column)), line);
-        }
     }
 
     private static string OptionsOf(CsvLines lines) => string.Create(CultureInfo.InvariantCulture,
@@ -80,16 +74,12 @@ internal sealed record SniffedCsv(CsvLines Lines, IReadOnlyList<ResultColumn> Co
         {
             rows++;
             for (var column = 0; column < surveys.Length; column++)
-            {
                 surveys[column].See(field(column), line);
-            }
         });
 
         // DuckDB may mistake apostrophes at the start of one value and the end of a later one for quotes.
         if (file.Fault is null && rows != file.Rows)
-        {
             return null;
-        }
 
         file.Resurvey(surveys, isWhole || rows < TableReadings.SampleRows);
         return sniffed with { IsOtherDialect = true };

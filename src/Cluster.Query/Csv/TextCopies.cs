@@ -27,9 +27,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     public string? Find(DuckDBConnection database, string table, string reading, Func<string> rows)
     {
         if (FileVersion.Of(table) is not { Bytes: >= MinBytes } version || version.Bytes > Math.Min(maxBytes, MaxBytes))
-        {
             return null;
-        }
 
         var path = Path.GetFullPath(table);
         if (!Known.TryGetValue(path, out var entry) || entry.Version != version || entry.Reading != reading)
@@ -52,9 +50,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
 
             entry.Bytes = new FileInfo(entry.Copy).Length;
             while (Known.Values.Sum(other => other.Bytes) > maxBytes)
-            {
                 Forget(Known.Where(other => other.Value.Copy is not null).MinBy(other => other.Value.UsedAt).Key);
-            }
         }
 
         return Known.ContainsKey(path) ? entry.Copy : null;
@@ -67,9 +63,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
         {
             var columns = ResultColumns.Of(database, rows, []);
             if (!ParquetRows.Fit(columns))
-            {
                 return false;
-            }
 
             Database.Run(database, ParquetRows.Writing(rows, columns, copy, "snappy"));
             return ResultColumns.Of(database, ParquetRows.Reading(database, [copy]), []).SequenceEqual(columns);
@@ -84,9 +78,7 @@ internal sealed class TextCopies(string folder, long maxBytes)
     private static void Forget(string path)
     {
         if (Known.Remove(path, out var entry) && entry.Copy is not null)
-        {
             File.Delete(entry.Copy);
-        }
     }
 
     /// <summary>A file that queries have read.</summary>

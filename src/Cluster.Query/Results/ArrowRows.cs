@@ -28,9 +28,7 @@ internal static class ArrowRows
                 }
 
                 if (stream.Position > maxBytes)
-                {
                     throw TableWriter.TooLarge(maxBytes, maxRows - left);
-                }
             }
 
             writer.WriteEnd();

@@ -11,16 +11,12 @@ internal static class ResultColumns
         using var command = database.CreateCommand();
         command.CommandText = $"DESCRIBE {text}";
         foreach (var parameter in parameters)
-        {
             command.Parameters.Add(new DuckDBParameter(parameter.ParameterName, parameter.Value));
-        }
 
         using var reader = command.ExecuteReader();
         var columns = new List<ResultColumn>();
         while (reader.Read())
-        {
             columns.Add(new ResultColumn(reader.GetString(0), reader.GetString(1)));
-        }
 
         return columns;
     }

@@ -27,14 +27,10 @@ internal sealed class StoredRows : IDisposable
     {
         var rows = new StoredRows(request, spillFolder);
         if (request.Slice.Length > 0)
-        {
             Directory.CreateDirectory(rows.Folder);
-        }
 
         if (request.StoreAs.Count > 0)
-        {
             Directory.CreateDirectory(rows._given);
-        }
 
         return rows;
     }
@@ -73,9 +69,7 @@ internal sealed class StoredRows : IDisposable
     {
         PackedReader.EndQuery();
         foreach (var folder in new[] { Folder, _isGiven ? "" : _given }.Where(Directory.Exists))
-        {
             Directory.Delete(folder, recursive: true);
-        }
     }
 
     private static string InBucket(int bucket) =>

@@ -45,9 +45,7 @@ internal static class TableWriter
             }
 
             if (stream.Position > maxBytes)
-            {
                 throw TooLarge(maxBytes, rows);
-            }
         }
 
         WriteTotals(rows, isCut: false);
@@ -101,9 +99,7 @@ internal static class TableWriter
     private static object? Value(DuckDBDataReader reader, int column, Func<DuckDBDataReader, int, object> read)
     {
         if (reader.IsDBNull(column))
-        {
             return null;
-        }
 
         try
         {

@@ -74,9 +74,7 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
     private static bool IsDefinedByWith(JsonObject table)
     {
         if (Text(table, "table_name") is not { } name || Text(table, "schema_name") != "")
-        {
             return false;
-        }
 
         var path = new HashSet<JsonNode?> { table };
         for (var node = table.Parent; node is not null; node = node.Parent)
@@ -96,9 +94,7 @@ internal sealed partial class NameFinder(string text, TableUses uses, IReadOnlyL
     private static bool IsDescribed(JsonNode? node)
     {
         while (node is not null && Text(node as JsonObject, "show_type") != "DESCRIBE")
-        {
             node = node.Parent;
-        }
 
         return node is not null;
     }

@@ -41,17 +41,13 @@ internal static class StoreFiles
     {
         Fetch(files, _mayOnlyAnalyse ? null : without);
         if (_mayOnlyAnalyse)
-        {
             Later.Enqueue(new FileFetch([.. files], without));
-        }
     }
 
     public static void FetchNoted()
     {
         while (Later.TryDequeue(out var fetch))
-        {
             Fetch(fetch.Paths, fetch.Without);
-        }
     }
 
     /// <summary>Makes store files readable by this worker. Ignores local paths.</summary>

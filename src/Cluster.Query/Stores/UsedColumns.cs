@@ -46,9 +46,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
     private List<ResultColumn> Unread(DuckDBConnection database, IReadOnlyList<string> files, string rows)
     {
         if (_unread.Count == MaxKnown)
-        {
             _unread.Clear();
-        }
 
         var key = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(rows)));
         if (!_unread.TryGetValue(key, out var unread))
@@ -66,9 +64,7 @@ internal sealed class UsedColumns(TableUses uses, JsonNode query)
         while (query["select_list"] is JsonArray items && items.Any(item => Text(item, "class") == "STAR"))
         {
             if (query["from_table"]!["subquery"]?["node"] is not { } inner)
-            {
                 return Text(query["from_table"], "show_type") != "DESCRIBE";
-            }
 
             query = inner;
         }

@@ -38,9 +38,7 @@ internal static class FolderTables
             var stored = StoreFiles.List(path);
             var found = stored ?? (IsGlob(path) || path.StartsWith('~') ? List(database, path) : File.Exists(path) ? [path] : []);
             if (found.Count == 0)
-            {
                 return null;
-            }
 
             var data = Data(path, found);
             files.AddRange(data.Length > 0 ? data : throw new QueryException($"{path} matches no data, only {DataFiles.LeftOut}."));
@@ -77,9 +75,7 @@ internal static class FolderTables
         using var reader = command.ExecuteReader();
         var files = new List<string>();
         while (reader.Read())
-        {
             files.Add(reader.GetString(0));
-        }
 
         return files;
     }
@@ -105,18 +101,14 @@ internal static class FolderTables
     public static void RefuseDeltaTables(DuckDBConnection database, IEnumerable<string> paths)
     {
         foreach (var path in paths.Where(path => !StoreFiles.IsStorePath(path) && (IsGlob(path) || Directory.Exists(path))))
-        {
             RefuseDeltaTable(path, List(database, IsGlob(path) ? path : Path.Combine(path, "**")));
-        }
     }
 
     /// <summary>The silo checks the paths in stores.</summary>
     private static void RefuseDeltaTable(string path, IEnumerable<string> files)
     {
         if (!StoreFiles.IsStorePath(path) && DeltaFolders.FindLocal(files.Where(file => file != path)) is { } table)
-        {
             throw new QueryException(DeltaFolders.Refusal(path, table));
-        }
     }
 
     private static string[] Data(string path, IEnumerable<string> files)

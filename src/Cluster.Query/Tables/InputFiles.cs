@@ -54,9 +54,7 @@ internal sealed class InputFiles
     public void Note(long fromBytes)
     {
         foreach (var (table, found) in _found)
-        {
             table[QueryAnalysis.Files] = JsonSerializer.SerializeToNode(Look(table, found, fromBytes));
-        }
     }
 
     /// <summary>Collects the names of WITH queries, so that they are not mistaken for files.</summary>
@@ -69,9 +67,7 @@ internal sealed class InputFiles
         else if (node is JsonObject tree)
         {
             if (tree["cte_map"]?["map"] is JsonArray named)
-            {
                 _expressions.UnionWith(named.Select(query => (string)query!["key"]!));
-            }
 
             tree.ToList().ForEach(property => FindNamedQueries(property.Value));
         }
@@ -92,13 +88,9 @@ internal sealed class InputFiles
                 _ => null,
             };
             if (files is { Files.Count: > 0 })
-            {
                 _found.Add((tree, files));
-            }
             else if (TableUses.Text(tree, "type") is "BASE_TABLE" or "TABLE_FUNCTION")
-            {
                 HasOtherTables |= !_expressions.Contains(TableUses.Text(tree, "table_name") ?? "");
-            }
 
             tree.ToList().ForEach(property => Visit(property.Value));
         }
@@ -107,20 +99,14 @@ internal sealed class InputFiles
     private TableFiles? Named(string name, string? schema)
     {
         if (!string.IsNullOrEmpty(schema) || _expressions.Contains(name))
-        {
             return null;
-        }
 
         if (CatalogTables.Find(name) is { } table)
-        {
             return CatalogTables.Describe(table);
-        }
 
         var groups = _groups.GetValueOrDefault(name);
         if (groups is { Count: > 0 })
-        {
             return Grouped([name], groups);
-        }
 
         if (Directory.Exists(name))
         {
@@ -204,9 +190,7 @@ internal sealed class InputFiles
         var all = ParseTree.ToText(_database, QueryTree.ToStatement(QueryTree.SelectAll(plain)));
         var columns = ResultColumns.OfPart(_database, all, _parameters);
         if (groups is null || table["function"] is null)
-        {
             return columns;
-        }
 
         // Here the call means DuckDB's own reader, and the analysis finds the names of joined tables through it.
         var real = groups.Count == 0 ? [] : ResultColumns.Of(_database, SliceTable.Reading(groups), []);
@@ -219,9 +203,7 @@ internal sealed class InputFiles
     private TableFiles Count(TableFiles table)
     {
         if (table.Files.Count > MaxCounted)
-        {
             return table;
-        }
 
         using var command = _database.CreateCommand();
         command.CommandText = $"SELECT file_name, num_rows FROM "
@@ -229,9 +211,7 @@ internal sealed class InputFiles
         using var reader = command.ExecuteReader();
         var rows = new Dictionary<string, long>(StringComparer.Ordinal);
         while (reader.Read())
-        {
             rows[reader.GetString(0)] = reader.GetInt64(1);
-        }
 
         return table with
         {

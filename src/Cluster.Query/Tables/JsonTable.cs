@@ -29,9 +29,7 @@ internal static partial class JsonTable
             .Where(leaf => IsConverted(leaf.Leaf)).Select(leaf => (column.First.Name, leaf.Leaf, leaf.Values))).ToList();
         var asText = $"read_json({Database.List(files)}, {Options(leaf => IsConverted(leaf) ? ColumnReading.Text : leaf.Text)}, {hive})";
         if (!AreKeys(database, columns, asText))
-        {
             return new TableReading([new FileGroup(files, function, Everything)]) { IsDivisible = false };
-        }
 
         var surveys = Survey(database, asText, [.. leaves.Select(leaf => leaf.Values)], isWhole, out var records);
         var isSampled = !isWhole && (records >= TableReadings.SampleRows || files.Count > SampleFiles);
@@ -114,9 +112,7 @@ internal static partial class JsonTable
             {
                 var values = Encoding.UTF8.GetBytes(reader.IsDBNull(leaf) ? "" : reader.GetString(leaf)).AsSpan();
                 foreach (var value in MemoryExtensions.Split(values, (byte)'\n'))
-                {
                     surveys[leaf].See(values[value], records + 1);
-                }
             }
         }
 
@@ -134,9 +130,7 @@ internal static partial class JsonTable
         if (survey.NoNumber?.Value is { } first && DayOrMonthFirst().IsMatch(first))
         {
             if (isSampled && form.DayFirst is null)
-            {
                 return ColumnReading.Unsettled(type, file);
-            }
 
             if (form.Doubt is { Kind: DoubtKind.DateOrder } doubt)
             {

@@ -59,9 +59,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     {
         _types.Remove(source.Files.Key);
         if (types.Count > 0)
-        {
             _types[source.Files.Key] = types;
-        }
     }
 
     /// <summary>Returns how files are read, with other types than the inferred ones for some columns.</summary>
@@ -119,9 +117,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             // Names of views ignore case, and names of files do not.
             var view = _sources.ContainsKey(name) ? string.Create(CultureInfo.InvariantCulture, $"{name} {_sources.Count}") : name;
             if (FolderTables.Named(database, name) is not { } files)
-            {
                 continue;
-            }
 
             if (!Add(database, uses, files, name, view, function: null))
             {
@@ -143,9 +139,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
             var paths = call.Paths!.SelectMany(path => path.Constant is { } constant ? [constant] : Values(parameters, path.Parameter))
                 .ToList();
             if (FolderTables.Given(database, FolderTables.PlainReader(call.Name)!, paths) is not { } files)
-            {
                 continue;
-            }
 
             if (Add(database, uses, files, key, macro, call.Name))
             {
@@ -197,9 +191,7 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
     {
         // All parts of a query must give the same types. The silo runs the query whole when a part fails.
         if (request.IsTree || !ColumnReading.IsRowFault(failure))
-        {
             return false;
-        }
 
         var sampled = _sources.Values.Where(source => source.Reading.IsSampled && !_inspectWhole.Contains(source.Files.Key)).ToList();
         var named = sampled.FindAll(source => source.Files.Files.Any(file => failure.Message.Contains(file, StringComparison.Ordinal)));
@@ -233,15 +225,11 @@ internal sealed class QueryTables(WorkerRequest request, string folder, TextCopi
         var isSparse = UsedColumns.AppliesTo(files.Function, files.Files) && !uses.Names("file_row_number") && !uses.Names("file_index");
         files = isSparse ? new FoundFiles(files.Function, files.Files, AreAsNamed: false) : files;
         if (!isSparse || uses.Names(TableUses.FileName))
-        {
             StoreFiles.Fetch(files.Files, without: isSparse ? null : []);
-        }
 
         var reading = Read(database, files, _types.GetValueOrDefault(files.Key));
         if (reading is null || (reading.IsDefault && files.AreAsNamed))
-        {
             return false;
-        }
 
         var hasFileName = uses.Names(TableUses.FileName) && !ResultColumns.Of(database, reading.Query(false), [])
             .Any(column => column.Name.Equals(TableUses.FileName, StringComparison.OrdinalIgnoreCase));

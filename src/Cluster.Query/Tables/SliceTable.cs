@@ -16,9 +16,7 @@ internal static partial class SliceTable
     {
         var pieces = slice.Pieces ?? [slice];
         if (pieces[0].Groups is null)
-        {
             throw new QueryException("The silo that divided the table has an older version, which reads files by other rules.");
-        }
 
         var groups = pieces.SelectMany((piece, index) => piece.From is null
             ? piece.Groups.Select(group => group.Table is null ? group : CatalogTables.Reading(group))
@@ -38,9 +36,7 @@ internal static partial class SliceTable
 
         // Let DuckDB check that this file may be read.
         if (TableReadings.NotEmpty(database, [file]) is [])
-        {
             throw new QueryException($"{file} is empty.");
-        }
 
         // DuckDB derives columns from folders such as year=2024, so the copy's path must include them.
         var partitions = file.Split('/', '\\')[..^1].Where(name => name.Contains('=', StringComparison.Ordinal));
@@ -70,9 +66,7 @@ internal static partial class SliceTable
         var start = slice.From == 0 ? 0 : lines.JumpTo(slice.From!.Value);
         var end = slice.To is { } to ? lines.Next(to) : file.Length;
         if (end - start > maxBytes)
-        {
             throw new QueryException($"A part of {name} has more than Cluster:Sql:SpillBytes.");
-        }
 
         using var copy = new FileStream(path, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
         file.Position = start;
@@ -85,9 +79,7 @@ internal static partial class SliceTable
 
             // DuckDB would drop a byte-order mark at the start of the copy, but keeps one in the middle of the file.
             if (at == start && start > 0 && bytes.StartsWith(Encoding.UTF8.Preamble))
-            {
                 throw new QueryException($"{name} has a byte-order mark at byte {start:N0}, so that it cannot be divided.");
-            }
 
             copy.Write(bytes);
         }

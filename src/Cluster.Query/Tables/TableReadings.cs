@@ -38,18 +38,14 @@ internal static class TableReadings
         var key = string.Concat(table.Types.Select(type => $"\0{type}").Prepend(table.Key));
         var isWhole = depth == Inspection.Whole || (depth == Inspection.Known && IsKnown(true));
         if (IsKnown(isWhole))
-        {
             return Known[(key, isWhole)].Reading;
-        }
 
         var isSettled = Array.TrueForAll(versions, version => version is { IsSettled: true });
         var reading = Inspect(database, table, isWhole, folder, maxBytes);
         if (isSettled && reading is not { IsCopy: true })
         {
             if (Known.Count == MaxKnown)
-            {
                 Known.Clear();
-            }
 
             Known[(key, isWhole)] = (versions, reading);
         }

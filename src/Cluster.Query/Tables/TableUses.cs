@@ -81,9 +81,7 @@ internal sealed partial class TableUses
         {
             depth += token.Is("(") ? 1 : 0;
             if (token.Is(")") && --depth == 0)
-            {
                 return rest[..token.End];
-            }
         }
 
         return Token().Match(rest).Value;
@@ -117,9 +115,7 @@ internal sealed partial class TableUses
             where Text(star, "relation_name") is var of && (of == "" || alias.Equals(of, StringComparison.OrdinalIgnoreCase))
             select (star, alias, table)).ToList();
         if (stars.Count == 0)
-        {
             return text;
-        }
 
         foreach (var (star, alias, table) in stars)
         {
@@ -148,15 +144,11 @@ internal sealed partial class TableUses
     {
         var aliases = _tables.Where(table => table.Alias is not null).ToDictionary(table => (ulong)table.Place, table => table.Alias);
         if (aliases.Count == 0)
-        {
             return statements;
-        }
 
         var tree = Read(statements);
         foreach (var table in Nodes(tree).Where(node => Text(node, "type") == "BASE_TABLE").ToList())
-        {
             table["alias"] = aliases.GetValueOrDefault((ulong)table["query_location"]!) ?? Text(table, "alias");
-        }
 
         return QueryTree.ToText(tree);
     }
@@ -187,15 +179,11 @@ internal sealed partial class TableUses
         while (open.TryPop(out var node))
         {
             if (node is JsonObject found)
-            {
                 yield return found;
-            }
 
             var values = (node as JsonObject)?.Where(part => part.Key != except).Select(part => part.Value);
             foreach (var child in values ?? node as JsonArray ?? [])
-            {
                 open.Push(child);
-            }
         }
     }
 
@@ -220,9 +208,7 @@ internal sealed partial class TableUses
     private void SeeTable(JsonObject node)
     {
         if (PlaceOf(node) is not { } place)
-        {
             return;
-        }
 
         if (Text(node, "type") == "BASE_TABLE")
         {

@@ -24,9 +24,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var hidesTables = uses.Sources.Any(node => Text(node["function"], "function_name") is "query" or "query_table");
         var hasTargets = targets is not null || uses.HasCast || request.DecimalColumns.Count > 0;
         if (request.IsTree || query.Tree is null || !hasTargets || !(hidesTables || uses.Sources.Any(IsTextFile)))
-        {
             return null;
-        }
 
         var flow = new ColumnFlow(
             ColumnsOf,
@@ -55,9 +53,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
                 // An ordinary query does not read a large file once more for this.
                 var mayScan = output is not null || table.Source is { Reading.IsSampled: false };
                 if (output is not null && table.CanRetype(mayScan))
-                {
                     KeepShortNumbers(table);
-                }
 
                 Choose(table, isFollowed && tables.MayEdit && table.CanRetype(mayScan), mayScan);
             }
@@ -96,17 +92,13 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         var source = tables.SourceOf(node);
         var key = source?.Files.Key ?? $"{node["query_location"]}";
         if (_found.TryGetValue(key, out var known))
-        {
             return known.Columns;
-        }
 
         var rows = source?.Reading.Query(false) ?? $"FROM {Written(text, node)}";
         var described = CatalogTables.Find(Text(node, "table_name") ?? "")?.Columns ?? Describe(rows);
         var columns = described?.Select(column => new FileColumn(column.Name, new SqlType(column.Type), IsTextFile(node))).ToList();
         if (columns is not null && IsTextFile(node))
-        {
             _found[key] = new Table(node, source, rows, columns);
-        }
 
         return columns;
     }
@@ -142,9 +134,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
                 + $"{part.Conversion} Insert it into a table before you compute with it, "
                 + "or give its type to read_csv (types) or read_json (columns).");
             foreach (var peer in part.Peers.Where(peer => peer is { ExactTarget: not null, NeedsInferredType: false }))
-            {
                 peer.NeedsInferredType = _mustChooseAgain = true;
-            }
         }
 
         var types = table.Columns.Where(column => column.WithParts().Any(chosen.Contains)).ToDictionary(
@@ -176,9 +166,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
     private (List<FileColumn> Unchanged, List<FileColumn> Restorable) Compare(Table table, List<FileColumn> columns)
     {
         if (columns.Count == 0)
-        {
             return ([], []);
-        }
 
         var inferred = Hashes(table.Rows, (name, _) => name);
         var exact = Hashes(AsText(table, columns), (name, column) => Restored($"({Stored(name, column.ExactTarget!)})", column));
@@ -203,9 +191,7 @@ internal sealed class TargetTypes(DuckDBConnection database, QueryTables tables,
         foreach (var (column, digits) in columns.Zip(columns.Count == 0 ? [] : Aggregate<long>(lengths, AsText(table, columns))))
         {
             if (digits <= FileColumn.DoubleDigits)
-            {
                 column.Targets.Clear();
-            }
         }
     }
 

@@ -27,9 +27,7 @@ internal sealed record TypedColumn(string ReadAs, bool IsNumber, string Value)
     {
         var exact = $"{cast}({Digits(text)} AS {type})";
         if (FileColumn.AsDecimal(type) is not ( > 18, var scale))
-        {
             return exact;
-        }
 
         var (places, fraction) = scale <= 8 ? (scale, "*") : (8, "{0,8}");
         return $@"CASE WHEN regexp_full_match({text}, '-?\d{{1,{17 - places}}}(\.\d{fraction})?') "

@@ -26,9 +26,7 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
     public static List<ColumnAssignment> ForInsert(IReadOnlyList<ResultColumn> given, QueryOutput output)
     {
         if (output.Matching == ColumnMatching.KnownNames)
-        {
             given = [.. given.IntersectBy(output.Into.Select(known => known.Name), known => known.Name, StringComparer.OrdinalIgnoreCase)];
-        }
 
         var targets = output.Matching is ColumnMatching.ByName or ColumnMatching.KnownNames
             ? Find(output.Into, given.Select(column => column.Name))
@@ -39,9 +37,7 @@ internal sealed record ColumnAssignment(TargetColumn Target, ResultColumn? Sourc
             ? IsNamed(target.Item, given[target.Index].Name)
             : IsNamed(target.Item, $"column{target.Index}") || IsNamed(target.Item, $"column0{target.Index}"));
         if (targets.Count != given.Count && !hasUnnamedRest)
-        {
             throw WrongCount(targets.Select(column => column.Name), $"{given.Count}");
-        }
 
         var sources = targets.Zip(given).ToDictionary();
         var columns = output.Into.Select(column => new ColumnAssignment(column, sources.GetValueOrDefault(column))).ToList();

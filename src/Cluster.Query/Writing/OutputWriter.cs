@@ -74,9 +74,7 @@ internal sealed class OutputWriter(DuckDBConnection database, DuckDBCommand comm
         var targets = columns.ConvertAll(column => column.Target);
         var partitions = ColumnAssignment.Find(targets, output.PartitionBy);
         if (partitions.Count == targets.Count)
-        {
             throw new QueryException("A table cannot be partitioned by all of its columns. Leave at least one out of PARTITIONED BY.");
-        }
 
         var values = string.Join(", ", columns.Select(column => column.Sql(isNew ? null : _changes)));
         return new WrittenRows(

@@ -29,9 +29,7 @@ internal sealed class TableFileWriter(
     {
         var large = new FileInfo(Path.Combine(folder, file.Path));
         if (large.Length <= MaxOversize * fileBytes)
-        {
             return [file];
-        }
 
         // Outside the folder, its rows do not count twice against the statement's limit.
         large.MoveTo($"{folder}.parquet");

@@ -26,9 +26,7 @@ internal sealed class BackgroundClock(TimeProvider time)
     public void Alert()
     {
         if (time.GetElapsedTime(Interlocked.Exchange(ref _alertedAt, time.GetTimestamp())) >= QuietAfter)
-        {
             Alerted?.Invoke();
-        }
     }
 
     public TimeSpan IntervalOf(Schedule work) =>
@@ -44,9 +42,7 @@ internal sealed class BackgroundClock(TimeProvider time)
         {
             var now = time.GetElapsedTime(_began).Ticks;
             while (_ticks.Count > 0 && _ticks.GetKeyAtIndex(0) <= now)
-            {
                 _ticks.RemoveAt(0);
-            }
 
             var due = (now + (interval.Ticks * 3 / 2)) / interval.Ticks * interval.Ticks;
             return _ticks.TryGetValue(due, out var tick) ? tick : _ticks[due] = Task.Delay(TimeSpan.FromTicks(due - now), time);

@@ -35,9 +35,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
                 await Task.WhenAny(left, Task.Delay(IsUsed ? Period : Timeout.InfiniteTimeSpan, time, stoppingToken));
                 stoppingToken.ThrowIfCancellationRequested();
                 if (left.IsCompleted)
-                {
                     left = LeaveAsync(stoppingToken);
-                }
             }
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -100,9 +98,7 @@ internal abstract class DriverWatch<TName>(IClusterMembershipService membership,
             HashSet<SiloAddress> now =
                 [.. snapshot.Members.Values.Where(member => member.Status == SiloStatus.Active).Select(member => member.SiloAddress)];
             if (!active.IsSubsetOf(now))
-            {
                 return;
-            }
 
             active = now;
         }

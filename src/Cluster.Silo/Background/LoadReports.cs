@@ -23,9 +23,7 @@ internal sealed class LoadReports(BackgroundClock clock)
             {
                 (_round, _turn, _peer) = (report.At, _turn + 1 < _peer ? _turn + 1 : 0, 0);
                 if (!clock.IsQuiet || HasChanged(report))
-                {
                     _sentToAll = report;
-                }
             }
 
             return _peer++ == _turn || _sentToAll.At == report.At;

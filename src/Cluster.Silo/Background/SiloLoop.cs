@@ -20,9 +20,7 @@ internal abstract class SiloLoop(IFatalErrorHandler fatal) : ILifecycleParticipa
     {
         // A host whose start has failed is disposed without being stopped.
         if (!_stopping.IsCancellationRequested)
-        {
             _stopping.Cancel();
-        }
 
         _stopping.Dispose();
     }

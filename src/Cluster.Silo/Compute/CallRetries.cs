@@ -40,9 +40,7 @@ internal sealed record CallRetries
             }
 
             if (++attempts == MaxAttempts || status() != SiloStatus.Active)
-            {
                 break;
-            }
 
             await Task.Delay(Pause, time, cancellationToken);
         }

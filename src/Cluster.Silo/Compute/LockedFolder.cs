@@ -30,16 +30,12 @@ internal sealed class LockedFolder(string root) : IDisposable
         lock (_gate)
         {
             if (_disposed)
-            {
                 return;
-            }
 
             _disposed = true;
             _lock?.Dispose();
             if (_folder is not null)
-            {
                 Delete(_folder);
-            }
         }
     }
 
@@ -47,9 +43,7 @@ internal sealed class LockedFolder(string root) : IDisposable
     {
         Directory.CreateDirectory(root);
         foreach (var left in Directory.EnumerateDirectories(root))
-        {
             DeleteIfLeft(left);
-        }
 
         // Take the lock before giving the folder its final name, so that no other process mistakes it for an orphan.
         var folder = Path.Combine(root, Guid.NewGuid().ToString("N"));
@@ -68,16 +62,12 @@ internal sealed class LockedFolder(string root) : IDisposable
 
         // Skip folders that are being created: the lock file exists briefly before its owner locks it.
         if (!File.Exists(lockFile) || folder.EndsWith(".new", StringComparison.Ordinal))
-        {
             return;
-        }
 
         try
         {
             using (new FileStream(lockFile, FileMode.Open, FileAccess.Write, FileShare.None))
-            {
                 Delete(folder);
-            }
         }
         catch (IOException)
         {

@@ -75,8 +75,6 @@ internal sealed class WorkerSet : IDisposable
     private void Work()
     {
         foreach (var work in _queue.GetConsumingEnumerable())
-        {
             work();
-        }
     }
 }

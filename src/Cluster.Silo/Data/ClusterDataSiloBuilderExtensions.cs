@@ -27,14 +27,10 @@ public static class ClusterDataSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         if (configure is not null)
-        {
             services.Configure(configure);
-        }
 
         if (services.Any(service => service.ServiceType == typeof(WorkerSet)))
-        {
             return builder;
-        }
 
         services.AddSection<ClusterDataOptions>(builder.Configuration, ClusterDataOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);

@@ -34,9 +34,7 @@ public sealed class WordCountMapper : Mapper
         if (_foldCase)
         {
             if (_folded.Length < lines.Length)
-            {
                 _folded = new byte[lines.Length];
-            }
 
             CaseFolding.FoldAscii(lines, _folded);
             lines = _folded.AsSpan(0, lines.Length);
@@ -61,9 +59,7 @@ public sealed class WordCountMapper : Mapper
     public override void EndFile(bool lastLineIsEmpty, MapOutput output)
     {
         if (_words == WordDefinition.Space && lastLineIsEmpty)
-        {
             EmitEmpty(1, output);
-        }
     }
 
     /// <summary>Determines which rewrites words may need. Decided once per chunk, because few inputs need any.</summary>
@@ -71,14 +67,10 @@ public sealed class WordCountMapper : Mapper
     {
         var rewrite = WordRewrite.None;
         if (_words == WordDefinition.Unicode && !Utf8.IsValid(lines))
-        {
             rewrite |= WordRewrite.Repair;
-        }
 
         if (_foldCase && !Ascii.IsValid(lines))
-        {
             rewrite |= WordRewrite.Fold;
-        }
 
         return rewrite;
     }
@@ -105,8 +97,6 @@ public sealed class WordCountMapper : Mapper
     private static void EmitEmpty(long count, MapOutput output)
     {
         if (count > 0)
-        {
             output.Emit([], count);
-        }
     }
 }

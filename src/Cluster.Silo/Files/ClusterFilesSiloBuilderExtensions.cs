@@ -20,14 +20,10 @@ public static class ClusterFilesSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var options = builder.Services.AddOptions<ClusterFilesOptions>();
         if (configure is not null)
-        {
             options.PostConfigure(configure);
-        }
 
         if (builder.Services.Any(service => service.ServiceType == typeof(FileGuard)))
-        {
             return builder;
-        }
 
         var section = builder.Configuration.GetSection(ClusterFilesOptions.SectionName);
         options
@@ -56,13 +52,9 @@ public static class ClusterFilesSiloBuilderExtensions
     private static void Bind(IConfigurationSection setting, IList<string> folders)
     {
         if (setting.Value is { Length: > 0 } only)
-        {
             folders.Add(only);
-        }
 
         foreach (var entry in setting.GetChildren())
-        {
             folders.Add(entry.Value ?? "");
-        }
     }
 }

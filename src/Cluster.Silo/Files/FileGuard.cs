@@ -38,9 +38,7 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
         foreach (var path in paths.Where(Path.IsPathFullyQualified))
         {
             if (rules.Refusal(RealPath.Of(Path.GetFullPath(path))) is { } reason)
-            {
                 throw new InputException($"The input {path} may not be read: {reason}", new UnauthorizedAccessException(reason));
-            }
         }
     }
 
@@ -48,9 +46,7 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
     public void CheckWrite(string? path)
     {
         if (path is null || !Path.IsPathFullyQualified(path))
-        {
             return;
-        }
 
         // Where the output is a link, a job replaces the link and a stream appends to its target.
         var full = Path.GetFullPath(path);
@@ -58,8 +54,6 @@ internal sealed class FileGuard(ClusterFilesOptions options, IReadOnlyList<strin
         var limit = options.WritableFolders.Count > 0 ? (WriteSetting, options.WritableFolders) : (ReadSetting, options.Folders);
         var rules = new PathRules(Protected, limit);
         if ((rules.Refusal(link) ?? rules.Refusal(RealPath.Of(full))) is { } reason)
-        {
             throw new ResultException($"The output {path} may not be written: {reason}");
-        }
     }
 }

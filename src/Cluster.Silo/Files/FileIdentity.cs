@@ -13,9 +13,7 @@ internal readonly record struct FileIdentity(ulong Device, ulong Inode, string? 
     public static FileIdentity Of(string path)
     {
         if (FileStatus.Of(path) is not { } status)
-        {
             return new FileIdentity(0, 0, RealPath.Of(path));
-        }
 
         return status.IsRegular
             ? new FileIdentity(status.Device, status.Inode, null)

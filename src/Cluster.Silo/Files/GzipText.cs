@@ -37,9 +37,7 @@ internal sealed class GzipText : ReadStream
         }
 
         if (_to - _from <= Seal.Length)
-        {
             return _buffer.AsSpan(_from, _to - _from).SequenceEqual(Seal) ? 0 : throw Damaged(null);
-        }
 
         var length = Math.Min(buffer.Length, _to - _from - Seal.Length);
         _buffer.AsSpan(_from, length).CopyTo(buffer);
@@ -50,9 +48,7 @@ internal sealed class GzipText : ReadStream
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-        {
             _text.Dispose();
-        }
 
         base.Dispose(disposing);
     }
@@ -76,9 +72,7 @@ internal sealed class GzipText : ReadStream
     {
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal))
-        {
             gzip.Write(content);
-        }
 
         return compressed.ToArray();
     }
@@ -94,9 +88,7 @@ internal sealed class GzipText : ReadStream
             {
                 var read = compressed.Read(buffer);
                 if (read > 0 || buffer.IsEmpty)
-                {
                     return read;
-                }
 
                 _sealed = 0;
             }
@@ -110,9 +102,7 @@ internal sealed class GzipText : ReadStream
         protected override void Dispose(bool disposing)
         {
             if (disposing)
-            {
                 compressed.Dispose();
-            }
 
             base.Dispose(disposing);
         }

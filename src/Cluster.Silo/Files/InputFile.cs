@@ -121,9 +121,7 @@ internal sealed record InputFile([property: Id(0)] string Path, [property: Id(1)
         if (Reader is { } stores)
         {
             if (Guard(() => stores.Find(Path))?.Version != Version)
-            {
                 throw Unreadable(Path, StoreException.Changed(Path));
-            }
 
             return;
         }

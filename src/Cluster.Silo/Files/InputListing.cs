@@ -67,9 +67,7 @@ internal static class InputListing
                 var found = isTable ? TableFiles(path, cancellationToken) : [.. Files(path, cancellationToken)];
                 var given = Path.GetFullPath(path);
                 if (DeltaFolders.FindLocal(found.Where(file => file != given && DataFiles.IsData(given, file))) is { } table)
-                {
                     throw new InputException(DeltaFolders.Refusal(path, table));
-                }
 
                 files.UnionWith(found);
             }
@@ -148,9 +146,7 @@ internal static class InputListing
         }
 
         if (!isAny)
-        {
             throw new InputException(problem);
-        }
     }
 
     private static IEnumerable<string> FilesBelow(string folder, CancellationToken cancellationToken)
@@ -159,9 +155,7 @@ internal static class InputListing
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (entry.Name.StartsWith('.'))
-            {
                 continue;
-            }
 
             if (entry is FileInfo)
             {
@@ -170,9 +164,7 @@ internal static class InputListing
             else if (entry.LinkTarget is null)
             {
                 foreach (var file in FilesBelow(entry.FullName, cancellationToken))
-                {
                     yield return file;
-                }
             }
         }
     }
@@ -195,18 +187,14 @@ internal static class InputListing
         {
             // As the last segment, ** means every file below.
             foreach (var match in rest.Count == 0 ? FilesBelow(folder, cancellationToken) : Match(folder, rest, cancellationToken))
-            {
                 yield return match;
-            }
 
             if (rest.Count > 0)
             {
                 foreach (var below in Folders(folder, "*"))
                 {
                     foreach (var match in Match(below, segments, cancellationToken))
-                    {
                         yield return match;
-                    }
                 }
             }
         }
@@ -215,9 +203,7 @@ internal static class InputListing
             foreach (var below in Folders(folder, segment))
             {
                 foreach (var match in Match(below, rest, cancellationToken))
-                {
                     yield return match;
-                }
             }
         }
         else
@@ -225,9 +211,7 @@ internal static class InputListing
             foreach (var entry in new DirectoryInfo(folder).EnumerateFileSystemInfos("*", Everything))
             {
                 if (entry is FileInfo && Matches(segment, entry.Name))
-                {
                     yield return entry.FullName;
-                }
             }
         }
     }

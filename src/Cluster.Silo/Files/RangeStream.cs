@@ -58,9 +58,7 @@ internal sealed class RangeStream : ReadStream
 
         var wanted = (int)Math.Min(buffer.Length / Unit * Unit, _file.Length - _position);
         if (_done || wanted == 0)
-        {
             return 0;
-        }
 
         var read = Fill(buffer[..wanted], _position);
         if (_end < _file.Length && _position + read >= _end)
@@ -83,9 +81,7 @@ internal sealed class RangeStream : ReadStream
     public bool FileEndsLine()
     {
         if (_file.Length <= _markBytes)
-        {
             return true;
-        }
 
         Span<byte> last = stackalloc byte[Unit];
         return _file.Length >= Unit && Fill(last, _file.Length - Unit) == Unit && last.SequenceEqual(_lineFeed);
@@ -94,9 +90,7 @@ internal sealed class RangeStream : ReadStream
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-        {
             _bytes.Dispose();
-        }
 
         base.Dispose(disposing);
     }
@@ -110,9 +104,7 @@ internal sealed class RangeStream : ReadStream
         _position = _start == 0 ? _markBytes : _start - Unit;
         _done = _start == _end;
         if (_start == 0 || _done)
-        {
             return;
-        }
 
         var buffer = ArrayPool<byte>.Shared.Rent(ScanBytes);
         try
@@ -143,23 +135,17 @@ internal sealed class RangeStream : ReadStream
     private int IndexOfLineFeed(ReadOnlySpan<byte> text)
     {
         if (_lineFeed.Length == 1)
-        {
             return text.IndexOf(_lineFeed[0]);
-        }
 
         for (var from = 0; from < text.Length;)
         {
             var found = text[from..].IndexOf(_lineFeed);
             if (found < 0)
-            {
                 return -1;
-            }
 
             // The bytes of two adjacent characters may look like a line feed.
             if ((from + found) % Unit == 0)
-            {
                 return from + found;
-            }
 
             from += found + 1;
         }

@@ -34,9 +34,7 @@ internal static class SplitPlanner
         foreach (var range in files.SelectMany(file => Cut(file, splitBytes)))
         {
             if (ranges.Count > 0 && bytes + range.Length > splitBytes)
-            {
                 Close();
-            }
 
             ranges.Add(range);
             bytes += range.Length;
@@ -61,9 +59,7 @@ internal static class SplitPlanner
     {
         var pieces = file.Format is { CanSplit: false } ? 1 : Math.Max(1, ((file.Length - 1) / splitBytes) + 1);
         for (long i = 0; i < pieces; i++)
-        {
             yield return new FileRange(file, Offset(i), Offset(i + 1));
-        }
 
         long Offset(long piece) => (long)((Int128)file.Length * piece / pieces);
     }

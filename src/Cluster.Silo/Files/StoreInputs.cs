@@ -23,9 +23,7 @@ internal sealed class StoreInputs(FileStores stores, CancellationToken cancellat
     public static T[] InspectAll<T>(IReadOnlyList<InputFile> files, Func<InputFile, T> inspect, CancellationToken cancellation)
     {
         if (files.Count(file => file.Version is not null) < 2)
-        {
             return InspectEach(files);
-        }
 
         // Use dedicated threads, because the thread pool must stay free to receive the responses.
         var shares = files.Chunk(((files.Count - 1) / MaxConcurrentInspections) + 1).Select(share =>

@@ -17,9 +17,7 @@ internal static class StoredDeltaFolders
             var logs = await Task.WhenAll(folders.Select(folder => store.ListFolderAsync(folder + DeltaFolders.Log, cancellationToken)))
                 .ConfigureAwait(false);
             if (Array.FindIndex(logs, log => log.Count > 0) is >= 0 and var table)
-            {
                 throw new StoreException(DeltaFolders.Refusal(store.PathOf(pattern), store.PathOf(folders[table])));
-            }
         }
     }
 }

@@ -21,9 +21,7 @@ internal static class TextCheck
     {
         var sample = lines[..BeginningOfCharacter(lines, Math.Min(lines.Length, SampleBytes))];
         if (isDecoded ? sample.IndexOf(Replacement) < 0 : Utf8.IsValid(sample))
-        {
             return false;
-        }
 
         var (valid, invalid) = (0L, 0L);
         for (var next = NextBeyondAscii(sample); next >= 0; next = NextBeyondAscii(sample))
@@ -45,9 +43,7 @@ internal static class TextCheck
         const int Longest = 4;
         var from = at;
         while (from < text.Length && from > at - Longest && from > 0 && (text[from] & 0xC0) == 0x80)
-        {
             from--;
-        }
 
         return from;
     }

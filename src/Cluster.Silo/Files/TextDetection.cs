@@ -66,9 +66,7 @@ internal static class TextDetection
         foreach (var (magic, at, name, remedy) in Refused)
         {
             if (head.Length >= at + magic.Length && head[at..].StartsWith(magic))
-            {
                 return (name, remedy);
-            }
         }
 
         return null;
@@ -85,9 +83,7 @@ internal static class TextDetection
         foreach (var (mark, codePage) in Marks)
         {
             if (head.StartsWith(mark))
-            {
                 return (TextEncodings.Get(codePage)!, mark.Length);
-            }
         }
 
         return (declared ?? WideEncodingOf(head) ?? Encoding.UTF8, 0);
@@ -110,16 +106,12 @@ internal static class TextDetection
     private static Encoding? WideEncodingOf(ReadOnlySpan<byte> head)
     {
         if (!head.Contains((byte)0))
-        {
             return null;
-        }
 
         foreach (var codePage in (ReadOnlySpan<int>)[12000, 12001])
         {
             if (TextEncodings.Get(codePage)! is var utf32 && head.Length >= 4 && IsText(utf32, head[..(head.Length & ~3)]))
-            {
                 return utf32;
-            }
         }
 
         var even = head[..(head.Length & ~1)];

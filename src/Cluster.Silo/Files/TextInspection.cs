@@ -38,9 +38,7 @@ internal static class TextInspection
         {
             inspected.Add(file);
             if (refusal is var (name, remedy))
-            {
                 refused.Add((file, name, remedy));
-            }
         }
 
         if (refused.Count > 0)

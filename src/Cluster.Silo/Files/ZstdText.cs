@@ -25,9 +25,7 @@ internal sealed class ZstdText(Stream compressed, string path) : ReadStream
     protected override void Dispose(bool disposing)
     {
         if (disposing)
-        {
             _text.Dispose();
-        }
 
         base.Dispose(disposing);
     }

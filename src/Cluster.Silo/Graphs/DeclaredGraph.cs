@@ -13,14 +13,10 @@ internal sealed record DeclaredGraph(string Path, GraphHeader Header)
         var all = source.Files.OfType<CsvTableFile>().Where(file => file.Dialect.Graph is not null)
             .Select(file => new DeclaredGraph(file.File.Path, file.Dialect.Graph!)).ToList();
         if (all is not [var first, ..])
-        {
             return null;
-        }
 
         if (all.Skip(1).FirstOrDefault(next => next.Header != first.Header || next.Header.Size is not null) is { } other)
-        {
             throw new TableException($"{first.Path} and {other.Path} are two matrices, or different kinds of graph. Read one at a time.");
-        }
 
         return first.Header.Size is { Entries: var entries } && entries != source.Rows
             ? throw new TableException(
@@ -46,21 +42,15 @@ internal sealed record DeclaredGraph(string Path, GraphHeader Header)
     public VertexTable? Complete(VertexTable? found, long maxBytes)
     {
         if (found is null && (Header.IsBipartite || Header.Size is not null))
-        {
             throw new TableException($"{Path} declares a matrix or a bipartite graph, whose IDs must be integers from 1. Correct them.");
-        }
 
         if (found is null || Header.Size is not { } size)
-        {
             return found;
-        }
 
         var negative = Header.IsBipartite ? size.Columns : 0;
         var count = (long)negative + size.Rows;
         if (count * VertexTable.BytesPerVertex > maxBytes)
-        {
             throw FoundVertices.TooMany(count, maxBytes);
-        }
 
         long[] ids = [.. Enumerable.Range(-negative, negative), .. Enumerable.Range(1, size.Rows)];
         var degrees = new int[count];

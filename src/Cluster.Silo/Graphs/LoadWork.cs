@@ -55,7 +55,9 @@ internal sealed record WriteRunsWork(EdgeTable Table, int[] Starts, SourceColumn
         var files = new GraphFiles(Table.Source.Id, memory.Services, cancellationToken);
         if (RowsOf(unit, memory, cancellationToken) is not { } rows
             || (files.Vertices.Find(rows.Vertices) is var numbers && Array.Exists(numbers, number => number < 0)))
+        {
             throw new TableException("A file has changed while it was read. Read it again.");
+        }
         var weights = Weight is null ? null : Table.ReadWeights(unit, Weight, cancellationToken);
         if (FindWeight(weight => double.IsNaN(weight) || Math.Abs(weight) > MaxWeight) is { } place)
             throw new TableException($"The weight in {place} is missing, or beyond 1e200. Correct it, or remove the row.");

@@ -55,9 +55,7 @@ internal sealed partial class MembershipStoreWatch(
         await using var registration = lifetime.ApplicationStarted.Register(started.SetResult);
         await started.Task.WaitAsync(stoppingToken);
         if (services.GetService<IMembershipTable>() is not { } table)
-        {
             return;
-        }
 
         while (true)
         {
@@ -92,9 +90,7 @@ internal sealed partial class MembershipStoreWatch(
 #pragma warning restore CA1031
         {
             if (_outage is null)
-            {
                 LogUnreachable(logger, failure);
-            }
 
             var reason = failure is TimeoutException
                 ? $"The last read got no response within {ReadTimeout.TotalSeconds:0} s."

@@ -29,9 +29,7 @@ internal sealed class StorageStatus(IEnumerable<GrainDatabase> databases, Member
         lock (_gate)
         {
             if (_ping is not null && (!_ping.IsCompleted || time.GetElapsedTime(_pingedAt) < PingInterval))
-            {
                 return Task.CompletedTask;
-            }
 
             _pingedAt = time.GetTimestamp();
             return _ping = Task.Run(async () =>

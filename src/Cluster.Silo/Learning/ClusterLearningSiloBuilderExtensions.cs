@@ -24,14 +24,10 @@ public static class ClusterLearningSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         if (configure is not null)
-        {
             services.Configure(configure);
-        }
 
         if (services.Any(service => service.ServiceType == typeof(LearningServices)))
-        {
             return builder;
-        }
 
         services.AddSection<ClusterLearningOptions>(builder.Configuration, ClusterLearningOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);

@@ -73,7 +73,9 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWait
             var claims = await Task.WhenAll(_suspects.Select(CollectAsync));
             if (_finder.ProcessScan(
                 claims.OfType<ShardWaits>().SelectMany(GraphEntry.Of).Concat((await items).SelectMany(entries => entries))) is { } graph)
+            {
                 await BreakAsync(graph);
+            }
         }
         finally
         {

@@ -84,8 +84,10 @@ internal sealed class LockHost : IDisposable
         foreach (var request in batch.Requests)
         {
             if ((uint)request.Shard >= LockShards.Count)
+            {
                 throw new ArgumentOutOfRangeException(
                     nameof(batch), request.Shard, $"Shards are numbered from 0 to {LockShards.Count - 1}.");
+            }
             if (Volatile.Read(ref _shards[request.Shard])?.Receive(request, outbox) != true)
                 (elsewhere ??= []).Add(request.Shard);
         }

@@ -85,9 +85,7 @@ internal sealed class LockRecordKeeper(
             {
                 var isProbeDue = clock.IsDue(Schedule.LockStores, probedAt);
                 if (isProbeDue)
-                {
                     (probed, probedAt) = ((probed + 1) % LockShards.Count, time.GetTimestamp());
-                }
 
                 // If one shard needed repair, all do: a database was replaced.
                 if ((failures > 0 || isProbeDue) && await ReconcileAsync(probed, wanted).WaitAsync(stopping))

@@ -32,8 +32,10 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         if ((uint)this.GetPrimaryKeyLong() >= LockShards.Count)
+        {
             throw new ArgumentOutOfRangeException(
                 nameof(cancellationToken), this.GetPrimaryKeyLong(), $"Shards are numbered from 0 to {LockShards.Count - 1}.");
+        }
         var end = host.Now + WaitTimeout;
         while (_shard is null)
         {

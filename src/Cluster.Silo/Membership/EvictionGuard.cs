@@ -34,9 +34,7 @@ internal sealed partial class EvictionGuard(
         var silo = row.SiloAddress;
         var status = membership.CurrentSnapshot.GetSiloStatus(silo);
         if (silo.Endpoint.Equals(local.SiloAddress.Endpoint) || IsOrder(row) || status is not (SiloStatus.Active or SiloStatus.Joining))
-        {
             return true;
-        }
 
         var view = peers.View;
         if (view.Peers.FirstOrDefault(peer => peer.Address.Equals(silo)) is not { } suspect)
@@ -44,9 +42,7 @@ internal sealed partial class EvictionGuard(
         if (view.HasEnded(suspect))
             return true;
         if (status == SiloStatus.Joining || !suspect.IsActive)
-        {
             return HasFailedToJoin(row);
-        }
 
         peers.Suspect(silo);
         Report(view);
@@ -68,14 +64,10 @@ internal sealed partial class EvictionGuard(
     private bool HasFailedToJoin(MembershipEntry row)
     {
         if (time.GetUtcNow().UtcDateTime - row.StartTime > options.Value.MaxJoinAttemptTime)
-        {
             return true;
-        }
 
         if (_loggedJoiners.TryAdd(row.SiloAddress, true))
-        {
             LogJoining(logger, row.SiloName, options.Value.MaxJoinAttemptTime);
-        }
 
         return false;
     }

@@ -109,9 +109,7 @@ internal sealed partial class PeerWatch(
             // Orleans also publishes snapshots in which no silo has changed its status.
             var statuses = snapshot.Members.Values.Select(member => (member.SiloAddress, member.Status)).ToHashSet();
             if (known.SetEquals(statuses))
-            {
                 continue;
-            }
 
             known = statuses;
             var members = snapshot.Members.Values
@@ -125,9 +123,7 @@ internal sealed partial class PeerWatch(
                 {
                     _peers.TryAdd(address, new Peer(member.Name, address, IsActive: false));
                     if (member.Status == SiloStatus.Active)
-                    {
                         _peers[address] = _peers[address].Activate();
-                    }
                 }
 
                 Publish();
@@ -152,14 +148,10 @@ internal sealed partial class PeerWatch(
     {
         var view = _view;
         if (!view.AllPeersRespond)
-        {
             clock.Alert();
-        }
 
         foreach (var (silo, warns) in PingRound.Choose(local.SiloAddress, view, Interlocked.Increment(ref _round)))
-        {
             Watch(silo, isSuspect: false, warns);
-        }
     }
 
     private void Watch(SiloAddress silo, bool isSuspect, bool warns)
@@ -167,9 +159,7 @@ internal sealed partial class PeerWatch(
         lock (_gate)
         {
             if (!_stopped.IsCancellationRequested && _peers.ContainsKey(silo) && _pinging.Add(silo))
-            {
                 Run(stopping => WatchAsync(silo, isSuspect, warns, stopping), _stopped);
-            }
         }
     }
 
@@ -183,9 +173,7 @@ internal sealed partial class PeerWatch(
             // Connecting early makes up for the time that the warning took.
             var early = isSuspect && !await ArrivesAsync(answer, LateAfter / 5, stopping) ? ConnectAsync(silo.Endpoint, stopping) : null;
             if (await ArrivesAsync(answer, LateAfter, stopping))
-            {
                 break;
-            }
 
             NoteLate(silo, warns);
             var found = await (early ?? ConnectAsync(silo.Endpoint, stopping));
@@ -197,9 +185,7 @@ internal sealed partial class PeerWatch(
         }
 
         lock (_gate)
-        {
             _pinging.Remove(silo);
-        }
     }
 
     private async Task<bool> ArrivesAsync(Task<bool> answer, TimeSpan timeout, CancellationToken stopping)
@@ -220,9 +206,7 @@ internal sealed partial class PeerWatch(
         }
 
         if (wasCalm && !_view.AllPeersRespond)
-        {
             StartRound();
-        }
     }
 
     /// <summary>

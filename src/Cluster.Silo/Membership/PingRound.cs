@@ -16,9 +16,7 @@ internal static class PingRound
         var ring = view.Peers.Where(peer => peer.IsActive).Select(peer => peer.Address)
             .OrderBy(silo => silo.CompareTo(local) < 0).ThenBy(silo => silo).ToList();
         if (ring.Count <= Watched)
-        {
             return view.Peers.Select(peer => (peer.Address, false));
-        }
 
         // Whether a silo is in a minority depends on all its peers.
         var (isCalm, successor, other) = (view.AllPeersRespond, ring[0], ring[1 + (int)(round % (ring.Count - 1))]);

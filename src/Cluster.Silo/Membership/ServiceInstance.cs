@@ -11,9 +11,7 @@ internal static class ServiceInstance
         foreach (var attribute in (configuration["OTEL_RESOURCE_ATTRIBUTES"] ?? "").Split(',', StringSplitOptions.TrimEntries))
         {
             if (attribute.Split('=', 2) is ["service.instance.id", { Length: > 0 } name])
-            {
                 return Uri.UnescapeDataString(name);
-            }
         }
 
         return null;

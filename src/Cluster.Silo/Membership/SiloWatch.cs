@@ -40,13 +40,9 @@ internal sealed partial class SiloWatch(IClusterMembershipService membership, IL
     private void Notify(SiloChange change)
     {
         if (change.IsDeath)
-        {
             LogDead(logger, change.Name, change.Address);
-        }
         else
-        {
             LogChanged(logger, change.Name, change.Address, change.Before, change.Now);
-        }
 
         foreach (var handler in Delegate.EnumerateInvocationList(Changed))
         {

@@ -17,9 +17,7 @@ internal static class GrainDeactivation
             {
                 timer.Dispose();
                 if (isUnused())
-                {
                     grain.DeactivateOnIdle();
-                }
 
                 return Task.CompletedTask;
             },

@@ -38,7 +38,9 @@ public static class ClusterSagasSiloBuilderExtensions
         foreach (var path in builder.Configuration.GetSection($"{ClusterSagasOptions.SectionName}:{nameof(ClusterSagasOptions.Assemblies)}")
             .Get<string[]>()
             ?? [])
+        {
             builder.AddSagasOf(path);
+        }
         return builder;
     }
 

@@ -54,9 +54,7 @@ internal sealed class ScalingRule(int wanted, int min, DateTimeOffset now)
 
         _window.Enqueue((at, known.Average(silo => silo.CpuPercent ?? 0)));
         while (at - _window.Peek().At > Window)
-        {
             _window.Dequeue();
-        }
 
         var processor = _window.Average(sample => sample.Processor);
         var memory = known.Average(silo => silo.MemoryPercent);
@@ -74,9 +72,7 @@ internal sealed class ScalingRule(int wanted, int min, DateTimeOffset now)
         {
             _calmSince = at;
             if (at - _changedAt < Window)
-            {
                 return Advise($"{overload} That has to last for {Window.TotalSeconds:0} s.");
-            }
 
             Wanted++;
             return Advise(overload);
@@ -84,9 +80,7 @@ internal sealed class ScalingRule(int wanted, int min, DateTimeOffset now)
 
         var share = (double)_active / Math.Max(1, _active - 1);
         if (_active <= min)
-        {
             return Advise(Text($"Processors are {processor:0} % busy; registers need {min} silos."));
-        }
 
         if (known.Length < silos.Count || known.Any(silo => !silo.IsSettled)
             || Overload(processor * share, memory * share, wait) is not null)

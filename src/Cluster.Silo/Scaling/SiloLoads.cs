@@ -52,9 +52,7 @@ internal sealed class SiloLoads(
     private TimeSpan MeasureWait()
     {
         if (!_step.IsCompleted)
-        {
             return time.GetElapsedTime(_queuedAt);
-        }
 
         var waited = _waited;
         _queuedAt = time.GetTimestamp();

@@ -31,9 +31,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         var isOfClient = context.SourceId is { } source && source.IsClient()
             && !source.Key.ToString()!.StartsWith(HostedClientPrefix, StringComparison.Ordinal);
         if ((!isOfClient && WriteRules.Caller is null) || GuardedCall.Find(context.InterfaceName, context.MethodName) is not { } call)
-        {
             return context.Invoke();
-        }
 
         // A saga's step, for example, does not inherit the limits of the program that started the saga.
         WriteRules.Caller = null;
@@ -52,9 +50,7 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         }
 
         if (!call.IsRedacted)
-        {
             throw new AccessDeniedException(refusal);
-        }
 
         if (context.Request.GetArgument(0) is JobFilter filter && context.Request.GetArgument(1) is int limit)
         {
@@ -91,23 +87,15 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         var name = context.Request.GetArgumentCount() > 0 && context.Request.GetArgument(0) is LockKey key ? key.Name : null;
         WriteRules.Caller = program;
         if (program is not null && call.Area != GuardedCall.WriteFile.Area && rules.Refuse(program, call, name) is { } refusal)
-        {
             throw new AccessDeniedException(refusal);
-        }
 
         // Audit trails record the name from the program's certificate, whatever name it claims.
         if (program is not null && name is not null)
-        {
             context.Request.SetArgument(1, NameOf(program, context.Request.GetArgument(1) as string));
-        }
         else if (program is not null && context.Request.GetArgument(0) is SagaOrder order)
-        {
             context.Request.SetArgument(0, order with { By = NameOf(program, order.By) });
-        }
         else if (program is not null && context.Request.GetArgument(0) is SagaSignal signal)
-        {
             context.Request.SetArgument(0, signal with { By = NameOf(program, signal.By) });
-        }
 
         await context.Invoke().ConfigureAwait(true);
     }
@@ -175,23 +163,17 @@ internal sealed class AccessFilter(AccessRules rules, TlsCredentials credentials
         }
 
         if (_tickets.TryGetValue(ticket, out var known) && known.End > now)
-        {
             return known.Program;
-        }
 
         var (owner, end, fault) = Ticket.Read(ticket, credentials.Current, cluster.Value.ClusterId, now);
         if (owner is null)
-        {
             throw new AccessDeniedException($"The ticket that the call carried is not valid. {fault}");
-        }
 
         var program = TlsCertificate.IsForSilo(owner, credentials.Settings.SiloName)
             ? null
             : owner.GetNameInfo(X509NameType.DnsName, forIssuer: false);
         if (_tickets.Count >= MaxTickets)
-        {
             _tickets.Clear();
-        }
 
         _tickets[ticket] = (program, end);
         return program;
@@ -204,9 +186,7 @@ internal static class AccessServices
     public static void AddAccessRules(this ISiloBuilder silo, bool hasTls)
     {
         if (!silo.Configuration.GetSection(AccessRules.SectionName).GetChildren().Any())
-        {
             return;
-        }
 
         silo.Services.AddSingleton<IConfigurationValidator>(new Validator(silo.Configuration, hasTls));
         if (hasTls)

@@ -30,9 +30,7 @@ internal sealed class AccessRules
     {
         var grants = _grants.GetValueOrDefault(program) ?? [];
         if (Array.Exists(grants, grant => grant.Covers(call, name)))
-        {
             return null;
-        }
 
         var subject = name is null ? call.Does : $"{call.Does} '{name}'";
         var area = call.ReadAreas is { } areas ? string.Join(" or ", areas) : call.Area;

@@ -63,9 +63,7 @@ internal sealed partial class RefusedSilo(
     private bool IsAboutRefusals(string entry)
     {
         if (_isMember || tls.WasAccepted)
-        {
             return false;
-        }
 
         var self = local.SiloAddress.Endpoint.ToString();
         var others = Silo.Matches(entry).Select(match => match.Groups[1].Value).Where(silo => silo != self).ToList();
@@ -83,9 +81,7 @@ internal sealed partial class RefusedSilo(
         }
 
         if (IsRefused)
-        {
             OnFatalException(this, null, null);
-        }
     }
 }
 
@@ -96,9 +92,7 @@ internal static class RefusedSiloServices
     {
         // A handler or logger factory that the application constructs itself is left unchanged.
         if (Find(services, typeof(IFatalErrorHandler)) is not { } errors || Find(services, typeof(ILoggerFactory)) is not { } loggers)
-        {
             return;
-        }
 
         PutBefore<IFatalErrorHandler, RefusedSilo>(services, errors);
         PutBefore<ILoggerFactory, JoiningLog>(services, loggers);

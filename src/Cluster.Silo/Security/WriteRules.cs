@@ -14,13 +14,9 @@ internal sealed class WriteRules(AccessRules? rules)
         set
         {
             if (value is null)
-            {
                 RequestContext.Remove(Key);
-            }
             else
-            {
                 RequestContext.Set(Key, value);
-            }
         }
     }
 
@@ -33,9 +29,7 @@ internal sealed class WriteRules(AccessRules? rules)
     public void CheckCall(string? program, GuardedCall call)
     {
         if (program is not null && rules?.Refuse(program, call, null) is { } refusal)
-        {
             throw new AccessDeniedException(refusal);
-        }
     }
 
     /// <summary>Checks that a program may write or delete a file. A key that ends with a slash means everything in that folder.</summary>
@@ -54,8 +48,6 @@ internal sealed class WriteRules(AccessRules? rules)
     private void Check(string? program, GuardedCall call, string name)
     {
         if (program is not null && rules?.Refuse(program, call, name.EndsWith('/') ? name + "*" : name) is { } refusal)
-        {
             throw new AccessDeniedException(refusal);
-        }
     }
 }

@@ -24,14 +24,10 @@ public static class ClusterSqlSiloBuilderExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         if (configure is not null)
-        {
             services.Configure(configure);
-        }
 
         if (services.Any(service => service.ServiceType == typeof(QueryWorkers)))
-        {
             return builder;
-        }
 
         services.AddSection<ClusterSqlOptions>(builder.Configuration, ClusterSqlOptions.SectionName);
         services.TryAddSingleton(TimeProvider.System);

@@ -50,9 +50,7 @@ internal sealed class QueryRunner(
         var frame = await workers.AskAsync(question, request => request with { AnalyseFrom = from, ReportsNames = true }, cancellationToken)
             .ConfigureAwait(false);
         if (frame.Kind != WorkerFrameKind.Names)
-        {
             return await AnswerAsync(question, write, frame, silos, cancellationToken).ConfigureAwait(false);
-        }
 
         BoundQuery bound;
         try
@@ -88,9 +86,7 @@ internal sealed class QueryRunner(
         var frame = reply
             ?? await workers.AskAsync(question, request => request with { AnalyseFrom = from }, cancellationToken).ConfigureAwait(false);
         if (frame.Kind != WorkerFrameKind.Analysis)
-        {
             return Answer(frame, undivided is null ? "One silo ran the query." : $"{Whole}{undivided}.");
-        }
 
         var query = QueryAnalysis.Read(frame.Content) with { IsWritten = write is not null };
         PresentTime.Fix(query, time.GetUtcNow());
@@ -138,9 +134,7 @@ internal sealed class QueryRunner(
             };
             var frame = await AskWithViewsAsync(query with { Question = question }, cancellationToken).ConfigureAwait(false);
             if (QueryWorkers.Answer(frame).Error is { } error)
-            {
                 throw new TableException($"The view {name} cannot be read: {error.Split("\n\nLINE ")[0]}");
-            }
         }
     }
 
@@ -173,9 +167,7 @@ internal sealed class QueryRunner(
             var run = new SplitRun(split, question, hosts, fetcher, workers, options.Value, time, write);
             var end = await run.RunAsync(silos, cancellationToken).ConfigureAwait(false);
             if (run.Lost is not { } lost)
-            {
                 return end;
-            }
 
             silos = [.. silos.Where(member => !member.SiloAddress.Equals(lost))];
         }
@@ -185,19 +177,13 @@ internal sealed class QueryRunner(
     private (long Bytes, string? Reason) DivideFrom(IReadOnlyList<ClusterMember> silos, SqlQuestion question)
     {
         if (silos.Count < 2)
-        {
             return (long.MaxValue, null);
-        }
 
         if (options.Value.SplitBytes is null && silos.Select(member => member.SiloAddress.Endpoint.Address).Distinct().Count() == 1)
-        {
             return (long.MaxValue, "all run on the same machine");
-        }
 
         if (question.Inputs?.ToBytes().Length > MaxInputBytes)
-        {
             return (long.MaxValue, "the list of its files is too long to send to other silos");
-        }
 
         var bytes = options.Value.SplitBytes ?? SplitChooser.MinBytesToDivide;
         return (bytes, string.Create(CultureInfo.InvariantCulture, $"none of its tables has {bytes >> 20:N0} MiB that can be divided"));

@@ -21,9 +21,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
     public async Task<SqlAnswer?> RunAsync(SqlQuestion question, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (question.Number < _number)
-        {
             return null;
-        }
 
         if (question.Number > _number)
         {
@@ -56,9 +54,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
     public async Task<byte[]?> ReadAsync(long number, int from, CancellationToken cancellationToken)
     {
         if (number != _number || _query?.Result is not { IsCompletedSuccessfully: true } result || (await result).Table is not { } table)
-        {
             return null;
-        }
 
         RememberForNow();
         return table[from..Math.Min(table.Length, from + PieceBytes)];
@@ -86,9 +82,7 @@ internal sealed class SqlQueryGrain(QueryRunner runner, TableListing tables, Tim
         {
             // The next query may have begun meanwhile.
             if (_query is { Result.IsCompleted: true })
-            {
                 Forget();
-            }
 
             return Task.CompletedTask;
         }, Remembered, Timeout.InfiniteTimeSpan);

@@ -20,9 +20,7 @@ internal sealed partial class GrainDatabaseUpgrade(
     private async Task UpgradeAllAsync(CancellationToken cancellationToken)
     {
         foreach (var database in databases)
-        {
             await UpgradeAsync(database, cancellationToken);
-        }
     }
 
     private async Task UpgradeAsync(GrainDatabase database, CancellationToken cancellationToken)

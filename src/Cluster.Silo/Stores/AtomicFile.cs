@@ -34,9 +34,7 @@ internal static partial class AtomicFile
         try
         {
             if (!Directory.Exists(path))
-            {
                 File.Delete(path);
-            }
         }
         catch (DirectoryNotFoundException)
         {
@@ -75,9 +73,7 @@ internal static partial class AtomicFile
     private static IEnumerable<string> Folders(string path, string root)
     {
         for (var folder = Path.GetDirectoryName(path); folder?.Length >= root.Length; folder = Path.GetDirectoryName(folder))
-        {
             yield return folder;
-        }
     }
 
     private static bool TryMove(string source, string target, bool overwrite)

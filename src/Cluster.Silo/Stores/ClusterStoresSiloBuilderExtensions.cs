@@ -48,9 +48,7 @@ public static class ClusterStoresSiloBuilderExtensions
             var options = new ClusterStoreOptions();
             section.GetSection(name).Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
             foreach (var store in inCode[name])
-            {
                 store.Configure(options);
-            }
 
             options.Url ??= name.Equals(FileStores.Main, StringComparison.OrdinalIgnoreCase) ? mainFolder : null;
             yield return new StoreSettings(name, options);

@@ -142,13 +142,9 @@ internal sealed class FileCache(string root, long capacity) : IDisposable
         foreach (var piece in entry.Missing.Where(IsNeeded))
         {
             if (ranges is [.., var last] && last.End == piece.Start)
-            {
                 ranges[^1] = last with { End = piece.End };
-            }
             else
-            {
                 ranges.Add(piece);
-            }
         }
 
         foreach (var batch in ranges.Chunk(Downloads))

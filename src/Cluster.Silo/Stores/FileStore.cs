@@ -28,9 +28,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     public void CheckKey(string key, bool isPrefix = false)
     {
         if (StoreKeys.Problem(key, isPrefix) is { } problem)
-        {
             throw new StoreException($"The path {PathOf(key)} is invalid: {problem}");
-        }
     }
 
     /// <summary>Lists all files whose keys start with a prefix, sorted by key.</summary>
@@ -47,17 +45,13 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
         var folder = AsFolder(pattern);
         var named = folder == pattern ? null : await FindAsync(pattern, cancellationToken).ConfigureAwait(false);
         if (named is { Length: > 0 })
-        {
             return [named];
-        }
 
         // Some tools mark a folder with an empty file of the same name.
         var below = await GlobAsync(folder, ["**"]).ConfigureAwait(false);
         var wildcard = pattern.AsSpan().IndexOfAny('*', '?');
         if (below.Count > 0 || named is not null || wildcard < 0)
-        {
             return below.Count > 0 || named is null ? below : [named];
-        }
 
         var start = pattern.LastIndexOf('/', wildcard) + 1;
         return await GlobAsync(pattern[..start], pattern[start..].TrimEnd('/').Split('/')).ConfigureAwait(false);
@@ -166,9 +160,7 @@ internal sealed class FileStore(StoreSettings settings, IStoreDriver driver, Fun
     {
         var setting = $"{StoreSettings.Section}:{Name}:{nameof(ClusterStoreOptions.ReadOnly)}";
         if (IsReadOnly)
-        {
             throw new StoreException($"The store {Name} is read-only. Write to another store, or remove {setting} on the silos.");
-        }
 
         if (!_isProbed && !await CallAsync("", "written", () => ProbeAsync(cancellationToken), cancellationToken).ConfigureAwait(false))
         {

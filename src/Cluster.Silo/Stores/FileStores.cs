@@ -13,9 +13,7 @@ internal sealed class FileStores(IEnumerable<FileStore> stores) : IDisposable
     public (FileStore Store, string Key) Resolve(string path)
     {
         if (!StorePaths.IsStorePath(path))
-        {
             throw new StoreException($"{path} is not a path in a store. Give a path such as store://main/raw/sales.csv.");
-        }
 
         var (scheme, host, key) = StoreKeys.Split(path);
         var found = scheme == "store" ? Named(host) : Containing(scheme, host, key);
@@ -37,9 +35,7 @@ internal sealed class FileStores(IEnumerable<FileStore> stores) : IDisposable
     public void Dispose()
     {
         foreach (var store in All)
-        {
             (store.Driver as IDisposable)?.Dispose();
-        }
     }
 
     private List<FileStore> Named(string name) => [.. All.Where(store => store.Name.Equals(name, StringComparison.OrdinalIgnoreCase))];

@@ -28,9 +28,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
                 : recursive ? await store.ListAsync(AsFolder(key), cancellationToken)
                 : await store.ListFolderAsync(key, cancellationToken);
             if (files.Count == 0 && !IsFolder(key))
-            {
                 files = await store.MatchAsync(key, cancellationToken);
-            }
 
             return files.Count <= MaxEntries
                 ? files.Select(file => EntryOf(store, file)).ToArray()
@@ -106,9 +104,7 @@ internal sealed class FilesGrain(FileStores stores, WriteRules rules, TargetGuar
     private Task<T> ChangeAsync<T>(string path, Func<FileStore, string, Task<T>> change) => UseAsync(path, (store, key) =>
     {
         if (IsFolder(key))
-        {
             throw NotAFile(path);
-        }
 
         rules.Check(WriteRules.Caller, store.Name, key);
         return change(store, key);

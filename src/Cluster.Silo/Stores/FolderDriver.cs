@@ -37,9 +37,7 @@ internal sealed class FolderDriver : IStoreDriver
     {
         var handle = TryOpen(PathOf(file.Key));
         if (handle is not null && Describe(file.Key, handle).Version == file.Version)
-        {
             return Task.FromResult<Stream?>(new VersionReader(handle, file, offset));
-        }
 
         handle?.Dispose();
         return Task.FromResult<Stream?>(null);
@@ -70,9 +68,7 @@ internal sealed class FolderDriver : IStoreDriver
         var id = Begin(key);
         var abandoned = (_time.GetUtcNow() - AbandonedAfter).UtcDateTime;
         foreach (var file in new DirectoryInfo(_staging).GetFiles().Where(file => file.Exists && file.LastWriteTimeUtc < abandoned))
-        {
             file.Delete();
-        }
 
         return Task.FromResult(id);
     }
@@ -160,9 +156,7 @@ internal sealed class FolderDriver : IStoreDriver
             cancellationToken.ThrowIfCancellationRequested();
             var key = folder + entry.Name;
             if (!key.StartsWith(prefix, StringComparison.Ordinal) || key == StoreKeys.Reserved)
-            {
                 continue;
-            }
 
             // As for local paths, links to folders are not followed, which rules out loops.
             var found = entry is FileInfo ? Find(key, entry.FullName) is { } only ? [only] : []
@@ -170,9 +164,7 @@ internal sealed class FolderDriver : IStoreDriver
                 : recursive ? List(key + "/", recursive, cancellationToken)
                 : [StoredFile.Folder(key + "/")];
             foreach (var file in found)
-            {
                 yield return file;
-            }
         }
     }
 

@@ -24,9 +24,7 @@ internal sealed class SharedFolderCheck(GrainId id, Orleans.Runtime.Silo silo, I
     public static async Task RunAsync(FileStore store, SiloCalls<ISharedFolderCheck> silos, CancellationToken cancellationToken)
     {
         if (silos.ActiveMembers is not { Count: > 1 } members)
-        {
             return;
-        }
 
         var probe = Guid.NewGuid();
         await store.Driver.PutAsync(KeyOf(probe), default, overwrite: true, cancellationToken);

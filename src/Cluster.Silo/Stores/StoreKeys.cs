@@ -23,19 +23,13 @@ internal static class StoreKeys
     {
         var names = key.Split('/');
         if (names[^1].Length == 0 && !isPrefix)
-        {
             return "it names a folder. Add a file name.";
-        }
 
         if (names.SkipLast(1).Contains("") || names.Any(name => name is "." or ".."))
-        {
             return "it contains '//', '.' or '..'. Spell out the path from the store's root.";
-        }
 
         if (key.Any(c => c == '\\' || char.IsControl(c)))
-        {
             return "it contains a backslash or a control character. Separate folders with '/'.";
-        }
 
         return names[0].Equals(Reserved, StringComparison.OrdinalIgnoreCase) ? $"the name {Reserved} is reserved. Choose another."
             : Encoding.UTF8.GetByteCount(key) > MaxBytes ? $"it is longer than {MaxBytes} bytes. Shorten it."
@@ -55,9 +49,7 @@ internal static class StoreKeys
             var before = segment == "**" ? reached : [.. reached];
             reached[0] &= segment == "**";
             for (var i = 0; i < names.Length; i++)
-            {
                 reached[i + 1] = (segment == "**" && reached[i + 1]) || (before[i] && InputListing.Matches(segment, names[i]));
-            }
         }
 
         return reached[^1];

@@ -42,13 +42,9 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
     public async Task RequestAllAsync()
     {
         if (length > 0)
-        {
             await store.CallAsync(file.Key, "read", () => RequestAsync(length, lifetime), lifetime).ConfigureAwait(false);
-        }
         else
-        {
             await FindAsync(lifetime).ConfigureAwait(false);
-        }
     }
 
     public override long Seek(long offset, SeekOrigin origin) =>
@@ -105,9 +101,7 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
         var count = await response.ReadAsync(buffer[..wanted], stall.Token).ConfigureAwait(false);
         _position += count > 0 ? count : throw new EndOfStreamException("the response ended early");
         if (_position == _responseEnd)
-        {
             CloseResponse();
-        }
 
         return count;
     }
@@ -115,9 +109,7 @@ internal sealed class StoreReader(FileStore store, StoredFile file, long start, 
     private async Task<Stream> RequestAsync(long count, CancellationToken cancellationToken)
     {
         if (file.Version.Length == 0)
-        {
             file = await FindAsync(cancellationToken).ConfigureAwait(false);
-        }
 
         count = Math.Min(count, length - _position);
         (_responseEnd, _window) = (_position + count, Math.Min(count * 4, 16 << 20));

@@ -61,8 +61,6 @@ internal sealed class StoreSettings
     public void Require(bool condition, string problem)
     {
         if (!condition)
-        {
             throw new ClusterException($"{Section}:{Name}{problem}");
-        }
     }
 }

@@ -46,9 +46,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
     public override void Write(ReadOnlySpan<byte> buffer)
     {
         while (!(buffer = buffer[Take(buffer)..]).IsEmpty)
-        {
             SendPartAsync().GetAwaiter().GetResult();
-        }
     }
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
@@ -57,9 +55,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         while (!(buffer = buffer[Take(buffer.Span)..]).IsEmpty)
-        {
             await SendPartAsync().ConfigureAwait(false);
-        }
     }
 
     /// <summary>Finishes writing, so that the commit needs only one more write request.</summary>
@@ -69,24 +65,18 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
         ThrowIfBroken();
         _isPrepared = true;
         if (Id is not null && _partLength > 0)
-        {
             await SendPartAsync().ConfigureAwait(false);
-        }
     }
 
     /// <summary>Replaces the file. Idempotent.</summary>
     public async Task<StoredFile> CommitAsync()
     {
         if (_committed is not null)
-        {
             return _committed;
-        }
 
         await PrepareAsync().ConfigureAwait(false);
         if (Id is not null)
-        {
             return _committed = await store.CompleteAsync(key, Id, _tags, lifetime).ConfigureAwait(false);
-        }
 
         await store.PutAsync(key, Part, lifetime).ConfigureAwait(false);
         return _committed = await store.FindWrittenAsync(key, lifetime).ConfigureAwait(false);
@@ -114,9 +104,7 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
 
         // After a failure, a request may still be reading the array.
         if (_committed is not null)
-        {
             Parts.Return(Interlocked.Exchange(ref _part, []));
-        }
 
         base.Dispose(disposing);
     }
@@ -149,17 +137,13 @@ internal sealed class StoreUpload(FileStore store, string key, CancellationToken
     private void ThrowIfBroken()
     {
         if (_isBroken)
-        {
             throw new StoreException($"A part of {store.PathOf(key)} could not be sent. Write the file again.") { IsTransient = true };
-        }
     }
 
     private async Task AbortAsync()
     {
         if (Interlocked.Exchange(ref _isDisposed, true) || _committed is not null || Id is null)
-        {
             return;
-        }
 
         using var timeout = new CancellationTokenSource(AbortTimeout);
         try

@@ -53,9 +53,7 @@ internal static class StreamConnectors
     public static IStreamSource<T> Create<T>(StreamSource<T> source, IServiceProvider services)
     {
         if (source is SqlSource followed)
-        {
             return (IStreamSource<T>)SqlSources.Create(followed, services);
-        }
 
         var made = ActivatorUtilities.CreateInstance(services, Implementation(Sources, source.GetType(), services), source);
         return (made as FileSource<T>)?.Stored?.Invoke(services.GetRequiredService<FileStores>()) ?? (IStreamSource<T>)made;

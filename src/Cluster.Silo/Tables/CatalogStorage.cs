@@ -59,23 +59,17 @@ internal sealed class CatalogStorage(IServiceProvider services)
             var row = await ReadRowAsync(cancellationToken);
             var catalog = Parse(row);
             if (Array.Find(catalog.Operations, operation => operation.Id == operationId) is { } earlier)
-            {
                 return earlier;
-            }
 
             var before = catalog.Find(name);
             if (before is not null)
-            {
                 checkAccess?.Invoke(before);
-            }
 
             var after = change(before);
             var changed = Replace(catalog, before, after, operationId);
             row.State = new StoredDocument { Json = JsonSerializer.Serialize(changed) };
             if (after is not null && row.State.Json.Length > MaxJsonLength)
-            {
                 throw new TableException($"The catalog would exceed {MaxJsonLength >> 20} MiB. Drop tables or views, or shorten the view.");
-            }
 
             try
             {
@@ -92,9 +86,7 @@ internal sealed class CatalogStorage(IServiceProvider services)
     private static CatalogRecord Replace(CatalogRecord catalog, CatalogEntry? before, CatalogEntry? after, string operationId)
     {
         if (after?.Location is { } location && catalog.Retired.Contains(location))
-        {
             throw new TableException($"The table at {location} was dropped. Create {after.Name} again, in another location.");
-        }
 
         var entries = catalog.Entries.Where(entry => entry != before).Append(after).OfType<CatalogEntry>().ToList();
 

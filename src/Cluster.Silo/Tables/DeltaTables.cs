@@ -18,9 +18,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     public DeltaLog LogOf(string location)
     {
         if (!StorePaths.IsStorePath(location))
-        {
             throw new TableException($"A table lives in a store, and {location} is not in one. Use a path such as store://main/sales.");
-        }
 
         var (store, key) = stores.Resolve(location);
         return new(store, key.Length == 0 ? "" : $"{key.TrimEnd('/')}/");
@@ -53,14 +51,10 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
         {
             var table = await FindAsync(log, cancellationToken);
             if (plan(table) is not { } actions)
-            {
                 return table!;
-            }
 
             if (table is not null)
-            {
                 TableSubset.ThrowIfUnwritable(table);
-            }
 
             var version = table?.Version + 1 ?? 0;
             if (await log.TryCommitAsync(version, actions, cancellationToken))
@@ -107,9 +101,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
             var hasPassedCheckpoint = state.Version / CheckpointInterval > known?.Version / CheckpointInterval;
             var table = ReferenceEquals(state, known?.State) ? known! : new TableSnapshot(log, hasPassedCheckpoint ? Trim(state) : state);
             if (version is null || known is null || version >= known.Version)
-            {
                 Remember(table);
-            }
 
             return table;
         },
@@ -124,9 +116,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
         {
             actions += other.State.Files.Count + other.State.Tombstones.Count + other.State.Transactions.Count;
             if (rank >= CachedTables || actions > CachedActions)
-            {
                 _newest.TryRemove(other.Location, out _);
-            }
         }
     }
 

@@ -43,9 +43,7 @@ internal static class FileStatistics
         static void Put(JsonObject values, TableColumn column, JsonNode? value)
         {
             if (value is not null && !column.IsNested)
-            {
                 values[column.Name] = value;
-            }
         }
     }
 
@@ -80,9 +78,7 @@ internal static class FileStatistics
     private static string? Shortened(string text, bool isUpper)
     {
         if (!isUpper)
-        {
             return text[..(char.IsLowSurrogate(text[Prefix]) ? Prefix - 1 : Prefix)];
-        }
 
         var last = text.AsSpan(0, Prefix).LastIndexOfAnyInRange('\0', '\uD7FE');
         return last >= 0 ? $"{text[..last]}{(char)(text[last] + 1)}" : text[0] == '\uDBFF' ? null : "\U0010FFFF";
@@ -92,9 +88,7 @@ internal static class FileStatistics
     private static object? Trusted(TableColumn column, JsonElement bound, bool isUpper)
     {
         if (TextOf(bound) is not { } text)
-        {
             return null;
-        }
 
         var outward = isUpper ? 1 : -1;
         if (TableTypes.AsDecimal(column.Type) is not null)

@@ -17,9 +17,7 @@ internal sealed record TableFile(string Path, long Length, IReadOnlyDictionary<s
     public ColumnRange RangeOf(TableColumn column)
     {
         if (!PartitionValues.TryGetValue(column.Name, out var text))
-        {
             return FileStatistics.RangeOf(Statistics, column);
-        }
 
         var value = text is null ? null : TableValues.Parse(column.Type, text);
         return new(value, value, text is null ? Rows : 0);

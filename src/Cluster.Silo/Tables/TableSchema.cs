@@ -33,15 +33,11 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
     public void Check()
     {
         if ((Repeated(Columns.Select(column => column.Name)) ?? Repeated(PartitionColumns)) is { } repeated)
-        {
             throw new TableException($"The column '{repeated}' is named twice. Names ignore case: rename or remove one.");
-        }
 
         ThrowIfUnknownType();
         if (Columns.FirstOrDefault(column => column.IsNested && !column.IsNullable) is { } nested)
-        {
             throw new TableException($"The column '{nested.Name}' is a list, a map or a struct, which cannot be NOT NULL. Remove that.");
-        }
 
         foreach (var name in PartitionColumns)
         {
@@ -55,9 +51,7 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
         }
 
         if (Columns.Count == PartitionColumns.Count)
-        {
             throw new TableException("A table needs a column that is not a partition column. Add one, or partition by fewer.");
-        }
     }
 
     /// <summary>Returns the warnings to show when a table is created with these columns.</summary>
@@ -74,9 +68,7 @@ internal sealed record TableSchema(IReadOnlyList<TableColumn> Columns, IReadOnly
     public void ThrowIfUnknownType()
     {
         foreach (var column in Columns)
-        {
             _ = column.SqlType;
-        }
     }
 
     private static string? Repeated(IEnumerable<string> names) =>

@@ -42,9 +42,7 @@ internal sealed class TableSnapshot(DeltaLog log, LogState state)
         var listed = (isListingCheaper ? await Store.ListAsync(Log.Root, cancellationToken) : []).ToDictionary(file => file.Key);
         var found = new List<StoredFile>();
         foreach (var keys in files.Select(KeyOf).Chunk(DeltaLog.Parallelism))
-        {
             found.AddRange(await Task.WhenAll(keys.Select(FindAsync)));
-        }
 
         return found;
 

@@ -17,9 +17,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         var entry = catalog.Find(name);
         location = location is null ? null : tables.LogOf(location).Location;
         if (entry is not null && (entry.Location is null || entry.Location != (location ?? entry.Location)))
-        {
             throw TableCatalog.Exists(entry);
-        }
 
         var table = entry is null ? null : await tables.ReadAsync(entry.Location!, null, cancellationToken);
         (var log, table) = table is null ? await PlaceAsync(name, location, application, catalog, cancellationToken) : (table.Log, table);
@@ -27,9 +25,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             entry?.Name ?? name, log.Location, mode, operationId, entry is null ? -1 : table!.Version, table?.Schema,
             table?.State.Metadata!.Id, entry?.IsManaged ?? location is null, time.GetUtcNow());
         if (table?.ProgressOf(application) is { } version)
-        {
             return write with { Earlier = await FinishAsync(write, version, cancellationToken) };
-        }
 
         if (table is not null)
         {
@@ -83,9 +79,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             _ => null,
         };
         if (conflict is not null)
-        {
             throw new TableException($"The table {write.Name} {conflict}");
-        }
     }
 
     private static IEnumerable<LogAction> Define(TableSchema schema, LogState? earlier, DateTimeOffset now)
@@ -117,9 +111,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
         }
 
         if (schema.Columns.FirstOrDefault(column => !column.IsNullable && files.Any(file => file.RangeOf(column).Nulls != 0)) is { } broken)
-        {
             throw new TableException($"The column '{broken.Name}' of {write.Name} is NOT NULL. Give it a value in every row.");
-        }
 
         var isAppend = table is not null && write.Mode == WriteMode.Append;
         var operation = isAppend ? "WRITE" : table is null ? "CREATE TABLE" : "REPLACE TABLE";
@@ -149,9 +141,7 @@ internal sealed class TableWrites(CatalogStorage storage, DeltaTables tables, Ti
             }
 
             if ((await log.ReadCommitAsync(0, cancellationToken)).Any(action => action.Txn?.AppId == application))
-            {
                 return (log, await tables.FindAsync(log, cancellationToken));
-            }
         }
 
         throw new TableException(

@@ -11,9 +11,7 @@ internal sealed class TargetGuard(TableCatalog catalog)
     {
         await CheckDeleteAsync(store, key, cancellationToken);
         if (key is "" or [.., '/'] || (await store.ListAsync($"{key}/", cancellationToken)).Count > 0)
-        {
             throw new StoreException($"{store.PathOf(key)} is a folder. Add the name of a file.");
-        }
 
         await store.CheckParentsAsync(key, cancellationToken);
     }

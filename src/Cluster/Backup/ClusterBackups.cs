@@ -146,9 +146,7 @@ public sealed class ClusterBackups
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         if (StorePaths.IsStorePath(path))
-        {
             throw new ClusterException($"{path} is in a store. Use a file on this machine, and copy it with 'cluster files put' or 'get'.");
-        }
 
         // Opening a pipe may never return. A pipe has no length, but a link to it, such as /dev/stdout, has one.
         var file = new FileInfo(path);

@@ -40,14 +40,10 @@ internal sealed class ClusterConfiguration
     public static ClusterConfiguration? Find(IConfiguration configuration, string workingDirectory)
     {
         if (NamesCluster(configuration))
-        {
             return new ClusterConfiguration(configuration, "the configuration");
-        }
 
         if (FindClientFile(workingDirectory) is not { } file)
-        {
             return null;
-        }
 
         try
         {
@@ -82,14 +78,10 @@ internal sealed class ClusterConfiguration
     {
         var provider = Settings[ProviderTypeKey];
         if (string.IsNullOrEmpty(provider))
-        {
             throw new ClusterException($"{Source} does not set {ProviderTypeKey}; set it to Redis or Sqlite.");
-        }
 
         if (string.IsNullOrEmpty(Settings[ClusterIdKey]))
-        {
             throw new ClusterException($"{Source} sets {ProviderTypeKey} but not {ClusterIdKey}, the ID of the cluster to join.");
-        }
 
         var isOwn = provider is "Redis" or "Sqlite";
         if (isOwn && Settings[ServiceKeyKey] is { Length: > 0 } name && string.IsNullOrEmpty(Settings.GetConnectionString(name)))

@@ -55,9 +55,7 @@ internal sealed partial class FailoverFilter
             }
 
             if (nextAttempt - time.GetElapsedTime(call.Start) is { Ticks: > 0 } rest)
-            {
                 await Task.Delay(rest, time, cancelled).ConfigureAwait(false);
-            }
 
             if (IsOver(call))
             {
@@ -76,9 +74,7 @@ internal sealed partial class FailoverFilter
     {
         var any = running.Count == 1 ? running[0] : (Task)Task.WhenAny(running);
         if (!any.IsCompleted && timeout > TimeSpan.Zero)
-        {
             await any.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
 
         return running.Find(static attempt => attempt.IsCompleted);
     }

@@ -31,21 +31,15 @@ internal sealed partial class FailoverFilter(
     public Task Invoke(IOutgoingGrainCallContext context)
     {
         if (Attempt.Current is { } attempt)
-        {
             return attempt.SendAsync(context);
-        }
 
         if (context.Request is not RequestBase request || (request.Options & InvokeMethodOptions.OneWay) != 0)
-        {
             return context.Invoke();
-        }
 
         // An application that configures its own Orleans client expects Orleans' exceptions from its calls.
         var isIdempotent = CallSafety.IsIdempotent(request);
         if (context.TargetId.IsSystemTarget() || (_isGuest && !isIdempotent && !OwnCalls.Includes(request)))
-        {
             return _own.Invoke(context);
-        }
 
         var call = new Call(context, request, _own.DeadlineOf(request), connections.DisconnectedMark, time.GetTimestamp());
         return isIdempotent ? RepeatAsync(call) : SendOnceAsync(call);
@@ -61,9 +55,7 @@ internal sealed partial class FailoverFilter(
         catch (TimeoutException) when (!answer.IsCompleted || IsOver(call))
         {
             if (answer.IsCompletedSuccessfully)
-            {
                 return; // the response arrived just at the deadline
-            }
 
             OwnCalls.Forget(answer);
             throw GiveUp(call, null);
@@ -77,9 +69,7 @@ internal sealed partial class FailoverFilter(
     private ClusterException GiveUp(Call call, Exception? failure)
     {
         if (connections.StillDisconnectedSince(call.DisconnectedMark))
-        {
             return new ClusterUnreachableException($"{call} could not be sent: no silo could be reached. {failure?.Message}", failure);
-        }
 
         return failure is null
             ? new OutcomeUnknownException(

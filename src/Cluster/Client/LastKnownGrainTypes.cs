@@ -17,9 +17,7 @@ internal sealed class LastKnownGrainTypes(IClusterManifestProvider manifests) : 
             // A manifest always lists the client itself. It has the lowest version until the client has connected.
             var current = manifests.Current;
             if (current.Silos.Count > 1)
-            {
                 return ReferenceEquals(current, _known) ? current : _known = current;
-            }
 
             return current.Version == MajorMinorVersion.MinValue
                 ? current

@@ -96,9 +96,7 @@ public sealed class ClusterFiles
 
                 // Only the last part may be short, even if the source has grown since.
                 if (piece.Length < IFilesGrain.PieceBytes)
-                {
                     break;
-                }
             }
 
             return await _calls.CommitAsync(
@@ -127,9 +125,7 @@ public sealed class ClusterFiles
 
         // The rename below would replace a device such as /dev/null.
         if (Directory.Exists(target) || Path.EndsInDirectorySeparator(target) || Path.GetDirectoryName(target) is "/dev" or "/dev/fd")
-        {
             throw new ArgumentException($"'{localFile}' is a folder or a device. Name a file to download to.", nameof(localFile));
-        }
 
         var file = await RequireAsync(path, cancellationToken).ConfigureAwait(false);
         var partial = Path.Combine(Directory.CreateDirectory(Path.GetDirectoryName(target)!).FullName, $".{Guid.NewGuid():N}.partial");
@@ -177,9 +173,7 @@ public sealed class ClusterFiles
     {
         ArgumentNullException.ThrowIfNull(path);
         if (!StorePaths.IsStorePath(path))
-        {
             throw new FileStoreException(FileStoreError.Refused, $"'{path}' is not in a store. Use a path such as store://main/sales.csv.");
-        }
     }
 
     private static void CheckSize(string path, long bytes)

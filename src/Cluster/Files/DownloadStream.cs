@@ -29,9 +29,7 @@ internal sealed class DownloadStream(FileCalls calls, FileEntry file) : Stream
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (NeedsPiece)
-        {
             await FetchAsync(cancellationToken).ConfigureAwait(false);
-        }
 
         return Take(buffer.Span);
     }
@@ -42,9 +40,7 @@ internal sealed class DownloadStream(FileCalls calls, FileEntry file) : Stream
     public override int Read(byte[] buffer, int offset, int count)
     {
         if (NeedsPiece)
-        {
             Task.Run(() => FetchAsync(CancellationToken.None)).GetAwaiter().GetResult();
-        }
 
         return Take(buffer.AsSpan(offset, count));
     }

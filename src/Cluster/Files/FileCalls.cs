@@ -38,9 +38,7 @@ internal sealed class FileCalls(IGrainFactory grains)
             catch (Exception e) when (e is OutcomeUnknownException or TimeoutException or OrleansMessageRejectionException)
             {
                 if (attempt == MaxAttempts)
-                {
                     throw new ClusterUnreachableException($"No silo responded in {MaxAttempts} attempts. {e.Message}", e);
-                }
 
                 await Task.Delay(PollInterval * (attempt - 1), cancellationToken).ConfigureAwait(false);
             }
@@ -77,15 +75,11 @@ internal sealed class FileCalls(IGrainFactory grains)
         {
             await ((Task)response).WaitAsync(PollInterval, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (response.IsCompleted)
-            {
                 return await response.ConfigureAwait(false);
-            }
 
             cancellationToken.ThrowIfCancellationRequested();
             if (await grain.IdentifyAsync(cancellationToken).ConfigureAwait(false) != activation && !response.IsCompleted)
-            {
                 throw new OutcomeUnknownException("The silo was lost during the call.");
-            }
         }
     }
 }

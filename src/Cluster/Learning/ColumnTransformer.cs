@@ -55,14 +55,10 @@ public sealed record ColumnTransformer : PipelineStep
     private ColumnSteps[] With(ColumnSteps added)
     {
         if (added.Steps.Length > 1 && added.Steps.Any(step => step is TfidfVectorizer))
-        {
             throw new ArgumentException("A TfidfVectorizer is the only step of its entry. It treats a missing value as an empty text.");
-        }
 
         if (added.Steps.Any(step => step is UnsupervisedEstimator))
-        {
             throw new ArgumentException("PCA and KMeans take all features. Put them into the pipeline, after the ColumnTransformer.");
-        }
 
         if (added.Steps.Any(step => step is Estimator or ColumnTransformer)
             || added.Steps.DistinctBy(step => step.GetType()).Count() < added.Steps.Length)
@@ -71,9 +67,7 @@ public sealed record ColumnTransformer : PipelineStep
         }
 
         if (added.Kind is { } kind && Entries.Any(entry => entry.Kind == kind))
-        {
             throw new ArgumentException($"Columns.{kind} has two entries. Put their steps into one.");
-        }
 
         ColumnSteps[] all = [.. Entries, added];
         return all.SelectMany(entry => entry.Steps).OfType<OneHotEncoder>().Distinct().Count() <= 1

@@ -26,14 +26,10 @@ public sealed class GridSearch(Estimator estimator, int folds = 5)
         {
             ArgumentNullException.ThrowIfNull(value);
             if (value.Count == 0)
-            {
                 throw new ArgumentException($"There is no value to try for {setting}.", nameof(value));
-            }
 
             foreach (var one in value)
-            {
                 With(estimator, setting, one);
-            }
 
             _values[setting] = [.. value];
         }

@@ -53,14 +53,10 @@ public sealed class LearningTable
     {
         var found = Schema.Find(column);
         if (found.Missing == 0)
-        {
             return this;
-        }
 
         if (_rows.Selections.Count > 0)
-        {
             throw new InvalidOperationException("Rows without a value can be left out once, and before the table is divided.");
-        }
 
         return found.Missing == Rows
             ? throw new ArgumentException($"No row has a value in column '{column}'.", nameof(column))
@@ -105,9 +101,7 @@ public sealed class LearningTable
     public IReadOnlyList<(LearningTable Train, LearningTable Test)> Folds(int folds = 5, string? classes = null)
     {
         if (folds < 2 || folds > Rows)
-        {
             throw new ArgumentOutOfRangeException(nameof(folds), folds, $"A table of {Rows} rows can be divided into 2 to {Rows} parts.");
-        }
 
         var column = classes is null ? null : Schema.Find(classes).Name;
         return [.. Enumerable.Range(0, folds).Select(fold =>

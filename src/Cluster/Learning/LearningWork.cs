@@ -49,19 +49,13 @@ internal sealed class LearningWork(IGrainFactory grains)
                 var answer = await grain.RunAsync(sent, seen, PollInterval, cancellationToken).ConfigureAwait(false);
                 answered = TimeProvider.System.GetTimestamp();
                 if (answer.Result is { } found && await ReceiveAsync(found).ConfigureAwait(false) is { } result)
-                {
                     return result;
-                }
 
                 if (answer.Error is { } error)
-                {
                     throw new LearningFailedException(error);
-                }
 
                 if (answer.Progress is { } now && answer.Version != seen)
-                {
                     progress?.Report(now);
-                }
 
                 // Keep the last seen version when the driver does not know the task, so that it resumes from the previous driver.
                 (seen, isKnown) = (answer.IsUnknown ? seen : answer.Version, !answer.IsUnknown);

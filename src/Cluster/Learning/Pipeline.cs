@@ -84,14 +84,10 @@ public sealed record Pipeline : Estimator
         }
 
         if (steps.GroupBy(step => step.GetType()).FirstOrDefault(group => group.Count() > 1) is { } twice)
-        {
             throw new ArgumentException($"There are two steps of type {twice.Key.Name}; a pipeline takes one.", nameof(steps));
-        }
 
         if (steps.SkipWhile(step => step is not Estimator).FirstOrDefault(step => step is not Estimator) is { } late)
-        {
             throw new ArgumentException($"{late.GetType().Name} works on columns. Put it before PCA and KMeans.", nameof(steps));
-        }
 
         if (steps.Count(step => step is not Estimator) > 1 && steps.Any(step => step is ColumnTransformer))
         {

@@ -63,9 +63,7 @@ public sealed record TableOptions
     internal void Validate()
     {
         if (Texts.Intersect(Categories).FirstOrDefault() is { } both)
-        {
             throw new ArgumentException($"Column '{both}' is declared both as text and as categories. Choose one.");
-        }
 
         if (Separator is { } separator && (!char.IsAscii(separator) || separator is '"' or '\n' or '\r'))
         {
@@ -74,8 +72,6 @@ public sealed record TableOptions
         }
 
         if (DecimalSign is not (null or '.' or ','))
-        {
             throw new ArgumentException($"The decimal sign '{DecimalSign}' is neither a point nor a comma.");
-        }
     }
 }

@@ -47,8 +47,10 @@ public sealed class ClusterSemaphore : IDistributedSemaphore
     private LockTerms For(int permits)
     {
         if (permits < 1 || permits > MaxCount)
+        {
             throw new ArgumentOutOfRangeException(
                 nameof(permits), permits, $"The semaphore {Name} has {MaxCount} permits; ask for 1 to {MaxCount}.");
+        }
         return permits == 1 ? _terms : _terms with { Permits = permits };
     }
 

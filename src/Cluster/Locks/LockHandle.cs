@@ -106,8 +106,10 @@ public class LockHandle : IFencedLockHandle
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _isReleased) != 0, this);
         if (!IsHeld)
+        {
             throw new LeaseLostException(
                 $"The lock {Name} with token {FencingToken} is no longer held. {Volatile.Read(ref _whyLost) ?? "Its lease has expired."}");
+        }
     }
 
     /// <summary>

@@ -32,8 +32,10 @@ public sealed partial class ClusterRegisters
     {
         ArgumentNullException.ThrowIfNull(prefix);
         if (prefix.Length > MaxNameLength)
+        {
             throw new ArgumentException(
                 $"A prefix may have at most {MaxNameLength} characters; this one has {prefix.Length}.", nameof(prefix));
+        }
         ReservedNames.Refuse(prefix);
         Checked(durability);
         return EventsAsync(cancellationToken);

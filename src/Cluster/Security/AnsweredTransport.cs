@@ -20,9 +20,7 @@ internal sealed class AnsweredTransport(IDuplexPipe inner, Action answered) : ID
         {
             var hasRead = inner.TryRead(out result);
             if (hasRead)
-            {
                 Look(result);
-            }
 
             return hasRead;
         }

@@ -56,9 +56,7 @@ internal sealed class DirectTransport(IOptions<SocketConnectionOptions> options)
             // Lets a restarted silo reuse its port.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
             if (endpoint is IPEndPoint { Address: var address } && address.Equals(IPAddress.IPv6Any))
-            {
                 socket.DualMode = true;
-            }
 
             socket.Bind(endpoint);
             socket.Listen(Backlog);

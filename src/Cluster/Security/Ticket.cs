@@ -47,14 +47,10 @@ internal static class Ticket
 
         var end = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, 0, DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
         if (end <= now)
-        {
             return (null, default, $"It expired at {end:u}: compare the clocks of both machines.");
-        }
 
         if (!IsSigned(chain[0], Signed(clusterId, seconds), signature))
-        {
             return (null, default, "It is not signed with its certificate's key for this cluster.");
-        }
 
         return trusted.WhyNoClient(chain[0], chain) is { } reason
             ? (null, default, $"Its certificate ({TlsCertificate.Describe(chain[0])}) is not accepted: {reason}.")
@@ -68,9 +64,7 @@ internal static class Ticket
     {
         using var curve = certificate.GetECDsaPrivateKey();
         if (curve is not null)
-        {
             return curve.SignData(data, HashAlgorithmName.SHA256);
-        }
 
         using var rsa = certificate.GetRSAPrivateKey()
             ?? throw new ClusterException(
@@ -82,9 +76,7 @@ internal static class Ticket
     {
         using var curve = certificate.GetECDsaPublicKey();
         if (curve is not null)
-        {
             return curve.VerifyData(data, signature, HashAlgorithmName.SHA256);
-        }
 
         using var rsa = certificate.GetRSAPublicKey();
         return rsa is not null && rsa.VerifyData(data, signature, HashAlgorithmName.SHA256, RSASignaturePadding.Pss);

@@ -24,9 +24,7 @@ internal sealed class TicketFilter(TlsCredentials credentials, IOptions<ClusterO
         if (_ticket is null)
         {
             if (call.ReadAreas is not null)
-            {
                 RequestContext.Set(Ticket.Key, Ticket.OnRequest);
-            }
 
             try
             {

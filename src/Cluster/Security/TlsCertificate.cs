@@ -105,29 +105,21 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         var key = settings.KeyFile is null ? text : Encoding.UTF8.GetString(files.Key);
         intermediates.ImportFromPem(text);
         if (intermediates.Count > 0)
-        {
             intermediates.RemoveAt(0);
-        }
 
         var isEncrypted = key.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal);
         if (isEncrypted && settings.Password is null)
-        {
             throw Unusable(settings, $"its key is encrypted, and {TlsSettings.SectionName}:{nameof(TlsSettings.Password)} is not set.");
-        }
 
         var certificate = isEncrypted
             ? X509Certificate2.CreateFromEncryptedPem(text, key, settings.Password)
             : X509Certificate2.CreateFromPem(text, key);
         if (!OperatingSystem.IsWindows())
-        {
             return certificate;
-        }
 
         // TLS on Windows cannot use ephemeral keys.
         using (certificate)
-        {
             return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
-        }
     }
 
     private static X509Certificate2 FromPkcs12(TlsSettings settings, TlsFiles files, X509Certificate2Collection intermediates)
@@ -150,18 +142,12 @@ internal sealed record TlsCertificate(X509Certificate2 Own, SslStreamCertificate
         chain.ChainPolicy.ExtraStore.AddRange(intermediates);
         chain.ChainPolicy.ApplicationPolicy.Add(ClientAuthentication);
         if (isSilo)
-        {
             chain.ChainPolicy.ApplicationPolicy.Add(ServerAuthentication);
-        }
         else
-        {
             chain.ChainPolicy.VerificationFlags = X509VerificationFlags.AllowUnknownCertificateAuthority;
-        }
 
         if (!chain.Build(own))
-        {
             throw Unusable(settings, $"{Explain(chain.ChainStatus)} ({Describe(own)}).");
-        }
 
         if (isSilo && !IsForSilo(own, settings.SiloName))
         {

@@ -54,9 +54,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     public void Open(IConnectionBuilder connection)
     {
         if (credentials.Settings.Mode < TlsMode.Offer)
-        {
             return;
-        }
 
         connection.Use(next => async context =>
         {
@@ -232,9 +230,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
 
                 input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 if (read.IsCompleted || read.IsCanceled)
-                {
                     return null;
-                }
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
@@ -255,9 +251,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
             {
                 var reason = FindRejectionReason(certificate, chain, errors, mustBeSilo);
                 if (reason is not null)
-                {
                     ReportRejection($"its certificate ({TlsCertificate.Describe(certificate)}) is not accepted: {reason}");
-                }
 
                 return reason is null;
             },
@@ -302,26 +296,20 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
     {
         Refusal = message;
         if (ShouldLog(message))
-        {
             LogRefused(logger, message);
-        }
     }
 
     private void Stalled(string message)
     {
         Stall = message;
         if (ShouldLog(message))
-        {
             LogRefused(logger, message);
-        }
     }
 
     private void ReportRejection(string reason)
     {
         if (ShouldLog(reason))
-        {
             LogTurnedAway(logger, CurrentCaller.Value, reason);
-        }
     }
 
     private bool ShouldLog(string line)
@@ -329,9 +317,7 @@ internal sealed partial class TlsConnections(TlsCredentials credentials, TimePro
         lock (_lock)
         {
             if (line == _logged && time.GetElapsedTime(_loggedAt) < LogPeriod)
-            {
                 return false;
-            }
 
             (_logged, _loggedAt) = (line, time.GetTimestamp());
             return true;

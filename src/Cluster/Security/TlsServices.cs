@@ -22,9 +22,7 @@ internal static class TlsServices
         }
 
         if (settings is null && fault is null)
-        {
             return false;
-        }
 
         services.AddSingleton(provider => new TlsCredentials(
             settings ?? throw fault!,

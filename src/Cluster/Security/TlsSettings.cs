@@ -39,15 +39,11 @@ internal sealed record TlsSettings(
     {
         var section = configuration.GetSection(SectionName);
         if (!section.GetChildren().Any(setting => !string.IsNullOrEmpty(setting.Value)))
-        {
             return null;
-        }
 
         var mode = ParseMode(Find(nameof(Mode)));
         if (mode == TlsMode.Off)
-        {
             return null;
-        }
 
         var siloName = Find(nameof(SiloName)) ?? DefaultSiloName;
         return Uri.CheckHostName(siloName) != UriHostNameType.Dns

@@ -77,9 +77,7 @@ internal sealed class EnumMap
 
         // A new member keeps its number if that is free. Otherwise it takes one that an old member has moved to.
         foreach (var added in all.Except(numbers.Keys).OrderBy(numbers.ContainsValue).ToList())
-        {
             numbers.Add(added, all.Prepend(added).First(number => !numbers.ContainsValue(number)));
-        }
 
         return own.Values.ToDictionary(member => member.Key, member => numbers[member.Value]);
     }
@@ -88,19 +86,13 @@ internal sealed class EnumMap
     public long Translate(long number)
     {
         if (_numbers.TryGetValue(number, out var translated))
-        {
             return translated;
-        }
 
         if (_lost.TryGetValue(number, out var loss))
-        {
             throw new InvalidCastException($"{loss}.");
-        }
 
         if (_isFlags && !IsFlag(number))
-        {
             return Translate(number & -number) | Translate(number & (number - 1));
-        }
 
         return _hasMoved && _named.Contains(number) && !(_isFlags && number == 0)
             ? throw new InvalidCastException($"the enum value {number} has no name, and means a member in another build.")

@@ -13,9 +13,7 @@ internal static class MemberDefaults
     {
         value = null;
         if (owner is null || member is null || !TypeShapes.IsUsers(owner) || member.IsDefined(typeof(RequiredMemberAttribute)))
-        {
             return false;
-        }
 
         var type = RecordShape.TypeOf(member);
         var constructors = ConstructorsOf(owner).Union(ConstructorsOf(member.DeclaringType!)).ToList();
@@ -80,9 +78,7 @@ internal static class MemberDefaults
         foreach (var (code, operand) in MethodCode.Resolved(constructor))
         {
             if (usesArgument && operand is MemberInfo target && names.Contains(target.Name))
-            {
                 return true;
-            }
 
             usesArgument = code != OpCodes.Stfld
                 && (usesArgument || (code != OpCodes.Ldarg_0 && code.Name!.StartsWith("ldarg", StringComparison.Ordinal)));

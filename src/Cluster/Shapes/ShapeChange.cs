@@ -48,9 +48,7 @@ internal sealed class ShapeChange
     public Dictionary<int, int> Match(int stored, int own)
     {
         if (_matches.TryGetValue((stored, own), out var matches))
-        {
             return matches;
-        }
 
         var (olds, news) = (Stored.PartsOf(stored).ToList(), Own.PartsOf(own).ToList());
         matches = _matches[(stored, own)] = [];
@@ -64,9 +62,7 @@ internal sealed class ShapeChange
             foreach (var old in olds.Where(old => !matches.ContainsKey(old)))
             {
                 if (news.Find(next => continues(Stored.Parts[old], Own.Parts[next]) && !matches.ContainsValue(next)) is > 0 and var found)
-                {
                     matches.Add(old, found);
-                }
             }
         }
 
@@ -93,23 +89,17 @@ internal sealed class ShapeChange
     private string? Compare(int stored, int own, string path)
     {
         if (TupleNames.Moved(Stored.Parts[stored], Own.Parts[own]) is { } moved)
-        {
             return $"the tuple element {$"{path}.{moved}".TrimStart('.')} has moved";
-        }
 
         var (couldBeNull, mayBeNull) = (Stored.Parts[stored].MayBeNull, Own.Parts[own].MayBeNull);
         (stored, own) = (Stored.First(stored), Own.First(own));
         var (old, next, isRow) = (Stored.Parts[stored], Own.Parts[own], _form == StoredForm.Row);
         var what = path.Length == 0 ? "it" : $"member {path}";
         if (!isRow && (old.Kind == ValueKind.Other || next.Kind == ValueKind.Other))
-        {
             return null;
-        }
 
         if (isRow ? Describe(old) != Describe(next) : !SimpleTypes.IsReadExactly(old.Kind, next.Kind))
-        {
             return $"{what} was {Describe(old)} and is {Describe(next)} here";
-        }
 
         if (old.Detail != next.Detail)
         {
@@ -134,9 +124,7 @@ internal sealed class ShapeChange
 
         // A row stores its count of added members in the null marker byte, which a struct lacks.
         if (isRow && !mayBeNull && Own.PartsOf(own).Count() > Stored.PartsOf(stored).Count())
-        {
             return $"{what} is a struct and has the new member {Own.Parts[Added(stored, own).First()].Name}";
-        }
 
         Carried ??= old.HasParameters is { } had && next.HasParameters == !had ? $"{what} changed between class and record" : null;
         return !SimpleTypes.IsSimple(old.Kind) && _compared.Add((stored, own)) ? CompareParts(stored, own, path) : null;
@@ -152,9 +140,7 @@ internal sealed class ShapeChange
             {
                 Carried ??= old.Key != Own.Parts[next].Key || old.IsAdded ? $"member {place} has moved" : null;
                 if (Compare(index, next, place) is { } difference)
-                {
                     return difference;
-                }
             }
             else if (_form != StoredForm.Shared)
             {
@@ -167,9 +153,7 @@ internal sealed class ShapeChange
             var place = PathOf(path, Own.Parts[own], added);
             var owner = Own.Parts[own].Type;
             if (_form != StoredForm.Shared && added.Default is null && !MemberDefaults.TryGet(owner, added.Member, out _))
-            {
                 return $"member {place} is new and has no default";
-            }
 
             Carried ??= _form == StoredForm.Row || MemberDefaults.MissedByOrleans(owner, added.Member) is not null
                 ? $"member {place} is new"

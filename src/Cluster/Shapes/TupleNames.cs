@@ -22,9 +22,7 @@ internal static class TupleNames
     public static string? Moved(ShapePart old, ShapePart next)
     {
         if (old.Elements is null || next.Elements is null)
-        {
             return null;
-        }
 
         var changed = old.Elements.Zip(next.Elements).Where(names => names.First != names.Second).ToList();
         return changed.Find(names => names.First.Length > 0 && changed.Exists(other => other.Second == names.First)).First;

@@ -26,19 +26,13 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
     {
         // Orleans would read it as the declared base type. The root has been compared with its stored shape already.
         if (field.HasUnknownType && missing is not null && _carried.Count > 0)
-        {
             throw new InvalidCastException($"it contains a {missing}, and this build has no such type.");
-        }
 
         if (field.IsNull || !_carried.Add(field.Content))
-        {
             return;
-        }
 
         if (field.Type is { } type && change?.Own.Parts[own].Values is null && named.TryGetValue(type, out var ofType))
-        {
             (change, stored, own) = (ofType, 0, 0);
-        }
 
         var content = field.Content;
         if (change?.At(stored, own).Carried is not null)
@@ -62,9 +56,7 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
 
         // An unchanged part may still hold a derived value whose type has changed.
         foreach (var (_, inner) in content.Sections.SelectMany(section => section))
-        {
             Carry(inner);
-        }
     }
 
     private void CarryMembers(WireField value, ShapeChange change, int stored, int own)
@@ -73,9 +65,7 @@ internal sealed class WireCarrier(Serializer serializer, Dictionary<Type, ShapeC
         var layers = (int)next.Detail;
         var (before, after) = (value.Sections.Count / layers, next.HasParameters == true ? 2 : 1);
         if (value.Sections.Count != layers * ((change.Stored.Parts[stored].HasParameters ?? next.HasParameters) == true ? 2 : 1))
-        {
             throw Unsupported(change, stored, own);
-        }
 
         var members = change.Stored.PartsOf(stored).ToDictionary(index => change.Stored.Parts[index].Key);
         var fields = value.Sections.SelectMany((section, index) => section.Select(

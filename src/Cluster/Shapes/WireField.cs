@@ -96,9 +96,7 @@ internal sealed class WireField(Field header)
     {
         var (expected, actual) = (typeof(WireField), Type ?? typeof(WireField));
         if (ReferenceCodec.TryWriteReferenceField(ref writer, delta, expected, actual, IsNull ? null : Content))
-        {
             return;
-        }
 
         writer.WriteFieldHeader(delta, expected, actual, Content.WireType);
         writer.Write(Content.Payload);
@@ -112,13 +110,9 @@ internal sealed class WireField(Field header)
             }
 
             if (section == Content.Sections[^1])
-            {
                 writer.WriteEndObject();
-            }
             else
-            {
                 writer.WriteEndBase();
-            }
         }
     }
 }

@@ -32,9 +32,7 @@ internal static class CellValue
         }
 
         if (target.IsInstanceOfType(value))
-        {
             return value;
-        }
 
         if (target.IsEnum)
         {
@@ -70,14 +68,10 @@ internal static class CellValue
         }
 
         if (target == typeof(BigInteger))
-        {
             return BigInteger.Parse(Convert.ToString(value, CultureInfo.InvariantCulture)!, CultureInfo.InvariantCulture);
-        }
 
         if (value is BigInteger big)
-        {
             value = target == typeof(double) || target == typeof(float) ? (double)big : (decimal)big;
-        }
 
         var converted = Convert.ChangeType(value, target, CultureInfo.InvariantCulture);
         var isWhole = target != typeof(double) && target != typeof(float) && target != typeof(decimal);
@@ -99,9 +93,7 @@ internal static class CellValue
     {
         var array = System.Array.CreateInstance(element, list.Count);
         for (var i = 0; i < list.Count; i++)
-        {
             array.SetValue(As(list[i], element), i);
-        }
 
         return target.IsInstanceOfType(array) ? array
             : target == typeof(List<>).MakeGenericType(element) ? Activator.CreateInstance(target, array)!

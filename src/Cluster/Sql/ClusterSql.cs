@@ -108,9 +108,7 @@ public sealed class ClusterSql
     {
         CheckQuery(query);
         if (query.MaxRows is not null)
-        {
             throw new ArgumentException("MaxRows does not apply to a query that is a source. Use LIMIT in the query.", nameof(query));
-        }
 
         var purpose = repeatable ? StatementPurpose.ExportRepeatably : StatementPurpose.Export;
         var (grain, end) = await WriteAsync(query, purpose, decimals, cancellationToken).ConfigureAwait(false);
@@ -143,9 +141,7 @@ public sealed class ClusterSql
     {
         ArgumentNullException.ThrowIfNull(query);
         if (query.Writes)
-        {
             throw new SqlFailedException("Only queries are answered here. Run a statement that writes with Sql.ExecuteAsync.");
-        }
     }
 
     private SqlQuestion Question(SqlQuery query) => new(
@@ -157,9 +153,7 @@ public sealed class ClusterSql
     {
         CheckQuery(query);
         if (query.MaxRows is { } rows)
-        {
             ArgumentOutOfRangeException.ThrowIfNegative(rows, nameof(query));
-        }
 
         // Take the grain before the sequence number, so that the number exceeds that of the grain's previous query.
         var grain = Interlocked.Exchange(ref _idle, null) ?? _grains.GetGrain<ISqlQueryGrain>(Guid.NewGuid());
@@ -203,9 +197,7 @@ public sealed class ClusterSql
             try
             {
                 if (await ask(PollInterval).ConfigureAwait(false) is { } answer)
-                {
                     return answer;
-                }
 
                 answered = TimeProvider.System.GetTimestamp();
             }
@@ -228,18 +220,14 @@ public sealed class ClusterSql
         ISqlQueryGrain grain, long number, SqlAnswer answer, CancellationToken cancellationToken)
     {
         if (answer.Table is not { } first || answer.Bytes <= first.Length)
-        {
             return answer;
-        }
 
         var table = new byte[answer.Bytes];
         first.CopyTo(table, 0);
         for (var read = first.Length; read < table.Length;)
         {
             if (await grain.ReadAsync(number, read, cancellationToken).ConfigureAwait(false) is not { } piece)
-            {
                 return null;
-            }
 
             piece.CopyTo(table, read);
             read += piece.Length;

@@ -30,9 +30,7 @@ internal static partial class MarkedPlace
             var part = shown[Cut.Length..];
             var start = text.IndexOf(part, StringComparison.Ordinal);
             if (start < 0 && part.EndsWith(Cut, StringComparison.Ordinal))
-            {
                 start = text.IndexOf(part[..^Cut.Length], StringComparison.Ordinal);
-            }
 
             column = start < 0 ? 0 : start + column - Cut.Length;
         }
@@ -50,9 +48,7 @@ internal static partial class MarkedPlace
     public static string Move(string message, string statement)
     {
         if (Mark().Match(message) is not { Success: true } mark)
-        {
             return message;
-        }
 
         var shown = mark.Groups["shown"].Value;
         var part = shown.Trim('.', '\r');

@@ -22,9 +22,7 @@ internal static class RowMapper<T>
         var make = Maker(table.Columns);
         var rows = new List<T>(table.Rows.Count);
         foreach (var values in table.Rows)
-        {
             rows.Add((T)make(new Row(table.Columns, values, rows.Count + 1))!);
-        }
 
         return rows;
     }
@@ -58,9 +56,7 @@ internal static class RowMapper<T>
     {
         var types = typeof(T).GetGenericArguments();
         if (types.Length > 7)
-        {
             throw new SqlFailedException("Rows fit tuples of up to 7 elements. Use a record for more columns.");
-        }
 
         return types.Length == columns.Count
             ? row => Activator.CreateInstance(typeof(T), [.. types.Select((type, i) => row.As(i, type))])
@@ -90,9 +86,7 @@ internal static class RowMapper<T>
             var made = constructor.Invoke(
                 [.. arguments.Select((index, i) => index < 0 ? parameters[i].DefaultValue : row.As(index, parameters[i].ParameterType))]);
             foreach (var (property, index) in properties)
-            {
                 property.SetValue(made, row.As(index, property.PropertyType));
-            }
 
             return made;
         };
@@ -106,9 +100,7 @@ internal static class RowMapper<T>
     private static void ThrowIfAmbiguous(IReadOnlyList<SqlColumn> columns)
     {
         if (columns.GroupBy(column => column.Name).FirstOrDefault(group => group.Count() > 1) is { } twice)
-        {
             throw new SqlFailedException($"The query gives several columns named {twice.Key}. Give them names of their own with AS.");
-        }
     }
 
     private static string Plain(string name) => name.Replace("_", "", StringComparison.Ordinal).ToUpperInvariant();

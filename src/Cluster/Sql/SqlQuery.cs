@@ -86,9 +86,7 @@ public sealed class SqlQuery
         // A variable that is used twice becomes one parameter, unless its value changed in between.
         var name = IsName(expression) ? expression : "p1";
         for (var i = 1; _parameters.TryGetValue(name, out var same) && !Equals(same, value); i++)
-        {
             name = $"p{i}";
-        }
 
         Add(name, value, expression);
         _text.Append('$').Append(name);

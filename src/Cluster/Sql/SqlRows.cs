@@ -42,9 +42,7 @@ internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
     {
         using var reader = new BinaryReader(At(Count == 0 ? 0 : _starts[0]));
         for (var row = 0; row < Count; row++)
-        {
             yield return Read(reader);
-        }
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
@@ -55,9 +53,7 @@ internal sealed class SqlRows : IReadOnlyList<IReadOnlyList<object?>>
     {
         var row = new object?[_columns];
         for (var i = 0; i < row.Length; i++)
-        {
             row[i] = SqlValues.Read(reader);
-        }
 
         return row;
     }

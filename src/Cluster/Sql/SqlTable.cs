@@ -63,9 +63,7 @@ public sealed class SqlTable
 
         var columns = new SqlColumn[reader.ReadInt32()];
         for (var i = 0; i < columns.Length; i++)
-        {
             columns[i] = new SqlColumn(reader.ReadString(), reader.ReadString());
-        }
 
         var rows = reader.ReadInt32();
         var isCut = reader.ReadBoolean();

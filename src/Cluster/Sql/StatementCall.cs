@@ -14,19 +14,13 @@ internal static class StatementCall
             var progress = await NextAsync(ask, order, cancellationToken).ConfigureAwait(false);
             var hasRival = permitted.Any(attempt => attempt != progress.Attempt);
             if (progress.Result is not null)
-            {
                 return progress;
-            }
 
             if (progress.Error is { } error)
-            {
                 return hasRival || progress.IsInDoubt ? throw Unknown(error) : progress;
-            }
 
             if (hasRival && !progress.IsIdempotent)
-            {
                 throw Unknown("Its silo was lost during the commit.");
-            }
 
             permitted.Add(progress.Attempt);
             order = order with { Permit = progress.Attempt };

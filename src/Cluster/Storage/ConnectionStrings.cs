@@ -12,9 +12,7 @@ internal static class ConnectionStrings
     public static string RequireConnectionString(this IConfiguration settings, IConfigurationSection section)
     {
         if (section["ConnectionString"] is { Length: > 0 } own)
-        {
             return own;
-        }
 
         var name = section["ServiceKey"] ?? section["ConnectionName"];
         if (string.IsNullOrEmpty(name))

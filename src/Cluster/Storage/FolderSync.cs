@@ -13,24 +13,18 @@ internal static class FolderSync
     public static void Flush(string folder, bool isRequired = false)
     {
         if (OperatingSystem.IsWindows())
-        {
             return;
-        }
 
         var descriptor = Open(folder, ReadOnly);
         if (descriptor < 0)
-        {
             throw Failure(folder, Marshal.GetLastPInvokeError());
-        }
 
         var error = Sync(descriptor) == 0 ? 0 : Marshal.GetLastPInvokeError();
         _ = Close(descriptor);
 
         // Some network file systems cannot flush a folder and return EINVAL. Durability then depends on the file system.
         if (error != 0 && (isRequired || error != InvalidArgument))
-        {
             throw Failure(folder, error);
-        }
     }
 
     private static IOException Failure(string folder, int error) =>

@@ -37,9 +37,7 @@ internal sealed class SqliteClusterDatabase(string connectionString) : IDisposab
     private void EnsureSchema()
     {
         if (_hasSchema)
-        {
             return;
-        }
 
         lock (_schemaGate)
         {

@@ -24,9 +24,7 @@ internal static class SqliteCommands
         using var reader = command.ExecuteReader();
         var rows = new List<T>();
         while (reader.Read())
-        {
             rows.Add(read(reader));
-        }
 
         return rows;
     }
@@ -38,9 +36,7 @@ internal static class SqliteCommands
         command.CommandText = sql;
 #pragma warning restore CA2100
         for (var index = 0; index < values.Length; index++)
-        {
             command.Parameters.AddWithValue($"${index + 1}", values[index] ?? DBNull.Value);
-        }
 
         return command;
     }

@@ -216,9 +216,7 @@ public sealed partial class EventStream<T>
     private NodeParts Parts(params Delegate[] functions)
     {
         foreach (var function in functions)
-        {
             ArgumentNullException.ThrowIfNull(function);
-        }
 
         return new NodeParts([Node], functions);
     }

@@ -119,9 +119,7 @@ public static class PipelineTest
         var rows = new CodecSet(forKeys: false).Get<T>();
         var writer = new RowWriter();
         foreach (var result in results)
-        {
             rows.Write(writer, result);
-        }
 
         return writer.Written.ToArray();
     }

@@ -54,9 +54,7 @@ public sealed class StreamJob
         }
 
         if (!await _grains.GetGrain<IStreamAccessGrain>(0).PushAsync(Name, input, [.. contents], cancellationToken).ConfigureAwait(false))
-        {
             throw NotFound();
-        }
     }
 
     /// <summary>
@@ -96,9 +94,7 @@ public sealed class StreamJob
     public async Task RewindAsync(DateTimeOffset time, CancellationToken cancellationToken = default)
     {
         if (!await Grain.RewindAsync(time.UtcTicks, cancellationToken).ConfigureAwait(false))
-        {
             throw NotFound();
-        }
     }
 
     /// <summary>
@@ -110,9 +106,7 @@ public sealed class StreamJob
     public async Task ForgetAsync(CancellationToken cancellationToken = default)
     {
         if ((await GetStatusAsync(cancellationToken).ConfigureAwait(false)).State == StreamState.Running)
-        {
             throw new InvalidOperationException($"The stream {Name} is running. Stop it first.");
-        }
 
         await Grain.ForgetAsync(cancellationToken).ConfigureAwait(false);
         await _grains.GetGrain<IStreamIndexGrain>(0).RemoveAsync(Name, cancellationToken).ConfigureAwait(false);

@@ -122,10 +122,12 @@ public sealed class ClusterTransaction
     {
         ArgumentNullException.ThrowIfNull(handle);
         if (handle.Mode != LockMode.Exclusive)
+        {
             throw new ArgumentException(
                 $"A transaction can require an exclusive lock only; "
                     + $"'{handle.Name}' is held as {handle.Mode}, and others may hold it at the same time.",
                 nameof(handle));
+        }
         Write(work => work.Require(new LockRequirement(handle)));
     }
 

@@ -50,14 +50,18 @@ public sealed partial class ClusterTransactions
         ArgumentNullException.ThrowIfNull(transaction);
         var chosen = (options ?? TransactionOptions.Default).Checked();
         if (TransactionScope.Current is { IsOpen: true })
+        {
             throw new InvalidOperationException(
                 "A declared transaction is a transaction of its own and can't be part of another: "
                 + "run it outside of RunAsync and ReadAsync.");
+        }
         var states = transaction.States.Count();
         if (states is 0 or > MaxDeclaredStates)
+        {
             throw new ArgumentException(
                 $"A declared transaction must name 1 to {MaxDeclaredStates} states; {transaction.GetType()} names {states}.",
                 nameof(transaction));
+        }
         cancellationToken.ThrowIfCancellationRequested();
         var code = Encode(transaction);
         return await TransactionActivities.ObserveDeclaredAsync(

@@ -21,9 +21,7 @@ internal sealed class SqlCsv(bool forSpreadsheet)
     private string Field(object? value)
     {
         if (value is null)
-        {
             return "";
-        }
 
         var text = CellText.Of(value);
         if (value is string)

@@ -26,9 +26,7 @@ internal static class SqlJson
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream, Options))
-        {
             Write(writer, value);
-        }
 
         return Encoding.UTF8.GetString(stream.GetBuffer(), 0, (int)stream.Length);
     }
@@ -65,9 +63,7 @@ internal static class SqlJson
             case IEnumerable list and not string and not byte[]:
                 writer.WriteStartArray();
                 foreach (var item in list)
-                {
                     Write(writer, item);
-                }
 
                 writer.WriteEndArray();
                 break;

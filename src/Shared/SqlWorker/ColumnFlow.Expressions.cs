@@ -12,18 +12,12 @@ internal sealed partial class ColumnFlow
     private static void Compute(Flow flow)
     {
         if (flow.Route == Route.Computed)
-        {
             return;
-        }
 
         if (flow is { Place: { } place, Column.Parts: [] })
-        {
             flow.Column.Computations.Add(place);
-        }
         else
-        {
             flow.Column.WithParts().ToList().ForEach(part => part.NeedsInferredType = true);
-        }
     }
 
     private static Value Computed(IEnumerable<Value> operands)
@@ -158,9 +152,7 @@ internal sealed partial class ColumnFlow
     {
         var results = Query(node["subquery"]!["node"]!, scope);
         if (node["child"] is not { } tested)
-        {
             return Text(node, "subquery_type") == "SCALAR" && results is [var only] ? new Value(only.Type, only.Flows) : Other;
-        }
 
         if (Text(node, "comparison_type") == "COMPARE_EQUAL" && results is [var key])
         {
@@ -220,9 +212,7 @@ internal sealed partial class ColumnFlow
             var column = qualified ?? level.Columns.Find(value => value.Is(names[0]));
             var result = qualified is null ? level.Results.FindLast(value => value.Is(names[0])) : null;
             if (level.SeesResults && column is not null && result is not null && !column.Flows.SequenceEqual(result.Flows))
-            {
                 return Computed([column, result]);
-            }
 
             if ((column ?? result) is { } found)
             {
@@ -234,9 +224,7 @@ internal sealed partial class ColumnFlow
             }
 
             if (level.Columns.Exists(value => value.Name is null) && !level.Columns.Exists(value => value.IsIn(names[^1])))
-            {
                 return Other with { Name = names[^1] };
-            }
         }
 
         // Such as a whole row as a value.

@@ -43,18 +43,12 @@ internal sealed partial class ColumnFlow(
             {
                 var type = target ?? (flow.AsksForText ? FileColumn.Text : null);
                 if (flow.Route == Route.Computed)
-                {
                     flow.Column.ComputeFor(new SqlType(type ?? ""));
-                }
                 else if (type is not null)
-                {
                     flow.Column.StoreAs(new SqlType(type));
-                }
 
                 if (type is null || (flow.Route > Route.Combined && type != FileColumn.Text))
-                {
                     Compute(flow);
-                }
             }
         }
 
@@ -142,9 +136,7 @@ internal sealed partial class ColumnFlow(
         var keys = Items(query, "group_expressions");
         keys.ForEach(key => Group(Expression(key, scope)));
         if (keys.Count > 0 || Text(query, "aggregate_handling") == "FORCE_AGGREGATES")
-        {
             scope.Results.ForEach(Group);
-        }
 
         Operands(query["where_clause"], scope);
         Operands(query["having"], scope with { SeesResults = true });
@@ -177,21 +169,15 @@ internal sealed partial class ColumnFlow(
 
             // Columns of two files get the same target from here on.
             if (comparesRows && targetOf is not null && left[place].IsFromFiles && value.IsFromFiles)
-            {
                 NotePeers(left[place], value);
-            }
             else if (comparesRows)
-            {
                 Match(left[place], value);
-            }
 
             left[place] = Combined(left[place], value);
         }
 
         if (comparesRows)
-        {
             left.ForEach(Group);
-        }
 
         return left;
     }
@@ -244,9 +230,7 @@ internal sealed partial class ColumnFlow(
         {
             var (first, second) = (Find(left, key), Find(right, key));
             if (first < 0 || second < 0)
-            {
                 continue;
-            }
 
             // ASOF also compares the order of its keys.
             Match(left[first], Text(join, "ref_type") == "ASOF" ? right[second] with { Type = "" } : right[second]);
@@ -265,9 +249,7 @@ internal sealed partial class ColumnFlow(
         var table = Text(star, "relation_name");
         var columns = scope.Columns.FindAll(column => table == "" ? !column.IsHidden : column.IsIn(table));
         if (columns.Count == 0 || star["expr"] is not null || Text(star, "alias") != "" || columns.Exists(column => column.Name is null))
-        {
             return Unknown();
-        }
 
         return
         [

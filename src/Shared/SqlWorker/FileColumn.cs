@@ -89,9 +89,7 @@ internal sealed class FileColumn(string name, SqlType type, bool isInferred = tr
         {
             var byName = type.Kind == SqlType.Nesting.Struct && target.Kind == SqlType.Nesting.Struct;
             if (target.Children.FirstOrDefault(field => !byName || SqlText.IsSameName(field.Name, part.Name)) is { } same)
-            {
                 part.StoreAs(same);
-            }
         }
     }
 

@@ -25,9 +25,7 @@ internal static class QueryTree
         while (reader.Read())
         {
             if (reader.CurrentDepth > MaxAnalyzed)
-            {
                 return false;
-            }
         }
 
         return true;
@@ -83,9 +81,7 @@ internal static class QueryTree
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream, new JsonWriterOptions { MaxDepth = MaxDepth }))
-        {
             node.WriteTo(writer);
-        }
 
         return Encoding.UTF8.GetString(stream.GetBuffer(), 0, (int)stream.Length);
     }

@@ -84,9 +84,7 @@ internal sealed class SqlType
     public string Convert(string value, Func<SqlType, string, string> leaf, Func<string, string>? item = null)
     {
         if (_nesting == Nesting.None)
-        {
             return leaf(this, value);
-        }
 
         if (_nesting == Nesting.Struct)
         {

@@ -131,9 +131,7 @@ internal static class SqlValues
                 Tag(Kind.List);
                 writer.Write(list.Count);
                 foreach (var item in list)
-                {
                     Write(writer, item);
-                }
 
                 break;
             default:
@@ -188,9 +186,7 @@ internal static class SqlValues
         var count = reader.ReadInt32();
         var list = new List<object?>(count);
         for (var i = 0; i < count; i++)
-        {
             list.Add(Read(reader));
-        }
 
         return list;
     }
@@ -200,9 +196,7 @@ internal static class SqlValues
         var count = reader.ReadInt32();
         var map = new Dictionary<string, object?>(count);
         for (var i = 0; i < count; i++)
-        {
             map[reader.ReadString()] = Read(reader);
-        }
 
         return map;
     }

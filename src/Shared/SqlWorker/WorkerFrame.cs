@@ -20,9 +20,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     public async Task WriteAsync(Stream stream, CancellationToken cancellationToken)
     {
         foreach (var piece in Pieces())
-        {
             await stream.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
-        }
 
         await stream.FlushAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -31,9 +29,7 @@ internal readonly record struct WorkerFrame(WorkerFrameKind Kind, byte[] Content
     public void Write(Stream stream)
     {
         foreach (var piece in Pieces())
-        {
             stream.Write(piece);
-        }
 
         stream.Flush();
     }

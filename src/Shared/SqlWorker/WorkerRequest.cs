@@ -195,18 +195,14 @@ internal sealed record WorkerRequest
     {
         writer.Write(texts.Count);
         foreach (var text in texts)
-        {
             writer.Write(text);
-        }
     }
 
     private static string[] ReadTexts(BinaryReader reader)
     {
         var texts = new string[reader.ReadInt32()];
         for (var i = 0; i < texts.Length; i++)
-        {
             texts[i] = reader.ReadString();
-        }
 
         return texts;
     }

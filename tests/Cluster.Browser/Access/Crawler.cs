@@ -86,9 +86,7 @@ internal static partial class Crawler
                     _ => [],
                 };
                 foreach (var value in values)
-                {
                     found.Add(($"{part.GetType().Name}.{method.Name}", await CallAsync(part, method, value)));
-                }
             }
         }
 

@@ -24,9 +24,7 @@ public sealed class Chromium : IAsyncLifetime
     {
         Assertions.SetDefaultExpectTimeout(Polling.Milliseconds);
         if (Find() is not { } path)
-        {
             return;
-        }
 
         // Every test fails if this does, and nothing of the product runs yet. So a failed start is reported and repeated.
         for (var attempt = 1; _browser is null; attempt++)
@@ -47,9 +45,7 @@ public sealed class Chromium : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_browser is not null)
-        {
             await _browser.DisposeAsync();
-        }
 
         _playwright?.Dispose();
     }

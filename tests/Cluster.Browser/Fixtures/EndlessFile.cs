@@ -56,9 +56,7 @@ internal sealed class EndlessFile : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (_opened is { IsCompletedSuccessfully: true })
-        {
             await _opened.Result.DisposeAsync();
-        }
 
         File.Delete(_path);
     }

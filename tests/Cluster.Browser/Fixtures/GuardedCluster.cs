@@ -19,9 +19,7 @@ public sealed class GuardedCluster : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         if (LongFactAttribute.WhySkipped is not null)
-        {
             return;
-        }
 
         await using var cli = Running.Run("certificates", "tls", "--name", "silo", "--name", "ada", "--name", "batch", "--name", "guest");
         Assert.True(await cli.HasEndedAsync() && File.Exists(Pem("guest")), cli.Output);

@@ -67,9 +67,7 @@ public sealed class IdentityProvider : IAsyncLifetime
             server.AddEventHandler<HandleTokenRequestContext>(on => on.UseInlineHandler(token =>
             {
                 if (token.Request.IsClientCredentialsGrantType())
-                {
                     token.SignIn(User(token.Request.ClientId!).SetResources((string)token.Request["api"]!));
-                }
 
                 return default;
             }));
@@ -143,9 +141,7 @@ public sealed class IdentityProvider : IAsyncLifetime
     private static ValueTask Require(BaseValidatingContext request, bool isRight)
     {
         if (!isRight)
-        {
             request.Reject(OpenIddictConstants.Errors.InvalidClient);
-        }
 
         return default;
     }

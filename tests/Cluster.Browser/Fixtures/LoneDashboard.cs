@@ -35,9 +35,7 @@ public sealed class LoneDashboard : IAsyncLifetime
     public async ValueTask StartAsync(string? token)
     {
         if (_dashboard is not null)
-        {
             await _dashboard.DisposeAsync();
-        }
 
         var variables = new Dictionary<string, string>(Variables)
         {
@@ -72,9 +70,7 @@ public sealed class LoneDashboard : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_dashboard is not null)
-        {
             await _dashboard.DisposeAsync();
-        }
 
         Http.Dispose();
         _folder.Delete(recursive: true);

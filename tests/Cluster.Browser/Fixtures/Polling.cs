@@ -19,9 +19,7 @@ internal static class Polling
             {
                 var answer = await ask();
                 if (isRight(answer))
-                {
                     return answer;
-                }
 
                 last = $"the last answer was {answer}";
             }

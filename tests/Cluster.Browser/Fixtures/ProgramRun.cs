@@ -18,9 +18,7 @@ internal sealed class ProgramRun : IAsyncDisposable
         get
         {
             lock (_output)
-            {
                 return _output.ToString();
-            }
         }
     }
 
@@ -35,16 +33,12 @@ internal sealed class ProgramRun : IAsyncDisposable
             RedirectStandardError = true,
         };
         foreach (var argument in (string[])["exec", program, .. arguments])
-        {
             start.ArgumentList.Add(argument);
-        }
 
         // Aspire asks for a container engine when it starts. Tests leave that of the machine alone.
         start.Environment["DOCKER_HOST"] = $"unix://{folder}/none.sock";
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
-        {
             start.Environment[name] = value;
-        }
 
         return Start(start);
     }
@@ -92,9 +86,7 @@ internal sealed class ProgramRun : IAsyncDisposable
     public void ThrowIfEnded()
     {
         if (_process.HasExited)
-        {
             throw new InvalidOperationException($"The program ended with {_process.ExitCode}:\n{Output}");
-        }
     }
 
     /// <summary>Waits for it to end by itself; false when it does not.</summary>
@@ -119,8 +111,6 @@ internal sealed class ProgramRun : IAsyncDisposable
     private void Write(string? line)
     {
         lock (_output)
-        {
             _output.AppendLine(line);
-        }
     }
 }

@@ -66,9 +66,7 @@ public sealed class RunningCluster : IAsyncLifetime
             "the dashboard and the silos to run");
         Http = new HttpClient { BaseAddress = new Uri(resources.Single(resource => resource.Name == "dashboard").Endpoints[0]) };
         if (Variables.TryGetValue("Cluster__Dashboard__Token", out var token))
-        {
             Http.DefaultRequestHeaders.Authorization = new("Bearer", token);
-        }
 
         await HealthyAsync(Silos);
     }
@@ -84,9 +82,7 @@ public sealed class RunningCluster : IAsyncLifetime
         }
 
         if (_appHost is not null)
-        {
             await _appHost.DisposeAsync();
-        }
 
         _folder.Delete(recursive: true);
     }
@@ -131,9 +127,7 @@ public sealed class RunningCluster : IAsyncLifetime
 
         // Health covers only the silos. After they start on a busy machine, the shards may need longer than a call's deadline.
         foreach (var list in (string[])["api/registers", "api/locks", "api/sagas", "api/transactions"])
-        {
             await Polling.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
-        }
     }
 
     /// <summary>Runs the <c>cluster</c> command on it.</summary>

@@ -26,23 +26,17 @@ public sealed class Tab : IAsyncDisposable
         context.Request += (_, request) =>
         {
             if (new Uri(request.Url) is { Scheme: "http" or "https" or "ws" or "wss" } url && url.Authority != authority)
-            {
                 _sins.Enqueue($"loaded from outside: {url}");
-            }
         };
         page.RequestFailed += (_, request) =>
         {
             if (request.Failure == "net::ERR_NETWORK_CHANGED")
-            {
                 _networkChanged?.TrySetResult();
-            }
         };
         page.Console += (_, message) =>
         {
             if (message.Type == "error" && message.Text.Contains("Content Security Policy", StringComparison.Ordinal))
-            {
                 _sins.Enqueue(message.Text);
-            }
         };
     }
 

@@ -26,9 +26,7 @@ public sealed class PostgresCluster(RunningCluster cluster) : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         if (LongFactAttribute.WhySkipped is not null)
-        {
             return;
-        }
 
         await Cluster.HealthyAsync();
         await IssueCertificateAsync();

@@ -14,9 +14,7 @@ internal sealed class ContainerHealth(IReadOnlyDictionary<string, string?> clien
     public void Watch(string name, Uri url)
     {
         if (_watched.Add(url))
-        {
             _checks.WatchHealth(name, url, GatewayPort, clientSettings, _ended.Token);
-        }
     }
 
     public async ValueTask DisposeAsync()

@@ -36,10 +36,12 @@ public sealed class ContainerTests
         var issuer = podman.Volume("issuer");
         await Podman.RunToEndAsync(command, ["--volume", $"{issuer}:/data"], "certificates", "/data", "--name", "silo", "--name", "client");
         foreach (var file in new[] { "issuer.pem", "client.pem" })
+        {
             await File.WriteAllTextAsync(
                 tls.File(file),
                 await Podman.RunToEndAsync(command, ["--volume", $"{issuer}:/data", "--entrypoint", "cat"], $"/data/{file}"),
                 TestContext.Current.CancellationToken);
+        }
 
         await podman.StartAsync(
             "redis", Image("REDIS_IMAGE") ?? "redis:7", [], [], "redis-server", "--requirepass", Password, "--appendonly", "yes",

@@ -141,9 +141,11 @@ internal sealed class LockFaultRun(
                 var gaps = concerned.Select(name => grants.FirstOrDefault(g => g.Key == name && g.EndNs > at)?.EndNs - at).OfType<long>()
                     .Order().ToList();
                 if (gaps.Count > 0)
+                {
                     text.Append(CultureInfo.InvariantCulture,
                         $": next grant {ofWhat} after {gaps[gaps.Count / 2] / 1e9:F2} s (median of {gaps.Count} names), "
                             + $"{gaps[^1] / 1e9:F2} s (longest)");
+                }
             }
         }
 

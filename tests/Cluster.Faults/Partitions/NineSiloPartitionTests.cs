@@ -35,14 +35,10 @@ public sealed class NineSiloPartitionTests(ITestOutputHelper output)
     private static async Task StartSilosAsync(NodeCluster cluster, string[] names)
     {
         foreach (var together in names.Chunk(3))
-        {
             await Task.WhenAll(together.Select(cluster.StartAsync));
-        }
 
         foreach (var silo in cluster.Nodes)
-        {
             await Eventually.GivesAsync(() => silo.GetAsync("/settled"), settled => settled.Status == 200);
-        }
     }
 
     private async Task RunAsync(string word, string[] minority, Func<NodeProcess, MixedLoad, Task> meanwhile)

@@ -28,9 +28,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
     {
         using (_folder)
         using (_small)
-        {
             await _cluster.DisposeAsync();
-        }
     }
 
     [LongFact]

@@ -196,8 +196,10 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         Assert.True(await ReadAllAsync(minority, names, 1));
         var counter = minority.Counter("cut/counter");
         foreach (var name in names)
+        {
             await minority.Get<string>($"{name}/eventual")
                 .WriteAsync("from the minority", ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken);
+        }
         await counter.AddAsync(5, TestContext.Current.CancellationToken);
         await majority.Counter("cut/counter").AddAsync(7, TestContext.Current.CancellationToken);
         Assert.Equal((5, 7), (await counter.ReadAsync(TestContext.Current.CancellationToken), await majority.Counter("cut/counter")

@@ -21,9 +21,7 @@ public sealed partial class SagaFaultTests
         await Task.WhenAll(canceled.Select(saga => IsAcceptedAsync(() => saga.CancelAsync("not wanted", cancellationToken: Token))));
         var starting = await StartAsync("starting");
         foreach (var node in cluster.Nodes)
-        {
             node.Kill();
-        }
 
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.StartAsync(node.Name)));
         await Task.WhenAll((await ChildrenAsync([.. waiting, .. starting])).Select(ApproveAsync));

@@ -29,9 +29,7 @@ internal sealed class CallHistory : IAsyncDisposable
         get
         {
             lock (_calls)
-            {
                 return [.. _calls];
-            }
         }
     }
 

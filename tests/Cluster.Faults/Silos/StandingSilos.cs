@@ -47,9 +47,7 @@ public abstract class StandingSilos : IAsyncLifetime
     internal async ValueTask LeaveAsync()
     {
         if (_cluster is null)
-        {
             return;
-        }
 
         await (_cluster.Network?.HealAsync() ?? Task.CompletedTask);
         await _cluster.DisconnectAsync();

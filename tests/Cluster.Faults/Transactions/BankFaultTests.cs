@@ -100,8 +100,10 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
         await Eventually.TrueAsync(
             async () => (await clients[0].Transactions.UndecidedAsync(TimeSpan.Zero, Token)).Count == 0, "nothing is left undecided");
         if (ledger is not null)
+        {
             await Eventually.TrueAsync(
                 async () => await ledger.CountPreparedAsync(TimeSpan.Zero) == 0, "nothing is left prepared in the database");
+        }
         Assert.True(load.Count("audits") > 0, "No audit was made.");
         await Eventually.TrueAsync(
             async () => (await load.CheckNoticesAsync()).Count == 0, "all notices of committed transfers are pinned up");

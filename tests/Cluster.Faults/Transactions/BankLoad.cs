@@ -76,7 +76,9 @@ internal sealed class BankLoad : IAsyncDisposable
                 .ReadAsync())
                 .Value
                 ?? [])
+            {
                 pinned.Add(notice, times);
+            }
         }
 
         _counts["notices pinned"] = pinned.Count;
@@ -167,9 +169,11 @@ internal sealed class BankLoad : IAsyncDisposable
             if (notice is not null)
                 transaction.Send(new Notice { Board = (_bank * Notice.Boards) + (from % Notice.Boards) }, notice);
             foreach (var (account, change) in parts)
+            {
                 await (account < _accounts - _inLedger
                     ? Account(client, account).AddAsync(change)
                     : _ledger!.AddAsync(transaction, account, change));
+            }
         }));
         if (notice is not null)
             _notices[notice] = outcome;

@@ -67,8 +67,10 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         {
             var off = Math.Abs(balances[account] - Opening - _sure[account]);
             if (off > _unsure[account])
+            {
                 yield return $"Account {account} holds {balances[account]}; answered transfers make it {Opening + _sure[account]}, and "
                     + $"those without an answer moved at most {_unsure[account]}.";
+            }
         }
     }
 

@@ -87,8 +87,10 @@ public sealed class LinearClassifierTests
         var errors = model.PredictProbabilities(table)[1].Zip(target, (probability, truth) => probability - truth).ToArray();
         Assert.Equal(0, errors.Sum(), 1e-7);
         for (var column = 0; column < width; column++)
+        {
             Assert.Equal(
                 -model.Functions[0].Coefficients[column], errors.Zip(columns[column], (error, value) => error * value).Sum(), 1e-6);
+        }
 
         var blocks = Tables.Cut(table, 7);
         var other = Tables.Train(new LogisticRegressionTrainer().Start(), [.. blocks.Reverse()]);
@@ -189,11 +191,15 @@ public sealed class LinearClassifierTests
         // A tiny number would need a huge coefficient, which the penalty forbids; that of a huge one costs nothing and grows
         // until the losses no longer change, since this column alone tells the first species from the others.
         if (unit < 1)
+        {
             Assert.All(
                 model.Functions.Zip(without.Functions),
                 pair => Assert.Equal(pair.Second.Coefficients[0], pair.First.Coefficients[0], 1e-9));
+        }
         else
+        {
             Assert.All(model.Functions, function => Assert.InRange(Math.Abs(function.Coefficients[3] * unit), 1, 1000));
+        }
     }
 
     [Theory]

@@ -18,8 +18,10 @@ public sealed class ScoresTests
             .Merge(ConfusionMatrix.Of(truth.AsSpan(..cut), predicted.AsSpan(..cut), classes));
 
         for (var row = 0; row < classes; row++)
+        {
             Assert.Equal(expected.GetProperty("confusion")[row].Numbers(), Enumerable.Range(0, classes)
                 .Select(column => (double)matrix[row, column]));
+        }
         Assert.Equal(expected.GetProperty("accuracy").GetDouble(), matrix.Accuracy, 1e-12);
         Same(expected.GetProperty("None"), [.. Enumerable.Range(0, classes).Select(matrix.Score)]);
         Same(expected.GetProperty("macro"), matrix.Score(Average.Macro));

@@ -40,8 +40,10 @@ public sealed class CsvTests
         var random = new MersenneTwister(3);
         var text = new StringBuilder("name,n\n");
         for (var row = 0; row < 500; row++)
+        {
             text.Append('"').Append('x', (int)random.NextBelow(90)).Append(random.NextBelow(2) == 0 ? "\n" : "\"\"").Append(row % 7)
                 .Append("\",").Append(row).Append('\n');
+        }
         var whole = Read(text.ToString());
         Assert.Equal(Enumerable.Range(0, 500).Select(row => (double)row), whole.Values[1]);
         foreach (var bytes in new[] { 1, 100, 5000 })

@@ -160,11 +160,13 @@ public sealed class TreesTests
     public void Natural_AnyShare_IsTheLogarithm()
     {
         for (var all = 1; all < 200; all++)
+        {
             for (var part = 1; part <= all; part++)
             {
                 var share = part / (double)all;
                 Assert.InRange(Logarithm.Natural(share), Math.BitDecrement(Math.Log(share)), Math.BitIncrement(Math.Log(share)));
             }
+        }
     }
 
     private static void AssertAnswers(JsonElement golden, TreeClassifier trained, FeatureBlock test)

@@ -35,9 +35,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
         // Aspire asks for a container engine when it starts. Tests leave that of the machine alone.
         info.Environment["DOCKER_HOST"] = $"unix://{folder}/none.sock";
         foreach (var (name, value) in Variables)
-        {
             info.Environment[name] = value;
-        }
 
         return Process.Start(info)!;
     }

@@ -23,9 +23,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (ClusterCommand.ProcessesOf(_folder).Count > 0)
-        {
             await _cluster.RunAsync("down");
-        }
 
         Directory.Delete(_folder, recursive: true);
     }
@@ -136,9 +134,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         {
             var resource = JsonDocument.Parse(line).RootElement;
             if (resource.GetProperty("name").GetString() == "dashboard" && resource.GetProperty("state").GetString() == "Running")
-            {
                 break;
-            }
         }
 
         Assert.SkipWhen(signal == "INT" && Interrupt.IsIgnoredBy(up.Id), Interrupt.WhyIgnored);
@@ -188,9 +184,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     {
         var elsewhere = new ClusterCommand(Path.GetTempPath());
         foreach (var variable in (await _cluster.DocumentAsync("env")).EnumerateObject())
-        {
             elsewhere.Variables[variable.Name] = variable.Value.GetString()!;
-        }
 
         var status = await elsewhere.DocumentAsync("status");
 
@@ -207,9 +201,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             WorkingDirectory = _folder,
         };
         foreach (var variable in (await _cluster.DocumentAsync("env")).EnumerateObject())
-        {
             start.Environment[variable.Name] = variable.Value.GetString();
-        }
 
         using var silo = Process.Start(start)!;
         try
@@ -246,9 +238,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         }
 
         using (var killed = await StartUnderLockAsync("one", "echo started; sleep 600"))
-        {
             killed.Kill(entireProcessTree: true);
-        }
 
         var (next, token, _) = await _cluster.RunAsync(
             "lock", "run", "one", "--timeout", "100", "--", "sh", "-c", "echo $CLUSTER_FENCING_TOKEN");

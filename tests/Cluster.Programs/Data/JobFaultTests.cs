@@ -47,13 +47,9 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var (victim, before) = await SiloWithAsync(
             "map", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
         if (strike == Strike.StopDriver)
-        {
             victim.Stop();
-        }
         else
-        {
             victim.Kill();
-        }
 
         await WaitAsync(job, status => status.Partitions.Count > 0 && status.Partitions.All(partition => partition.Silo != victim.Name));
         OpenGate();
@@ -154,9 +150,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         (await SiloOfAsync(cluster, job)).Kill();
         OpenGate();
         while (!File.Exists(output))
-        {
             await Task.Delay(50, Ended);
-        }
 
         Assert.Equal(shared.ExpectedFile, await File.ReadAllBytesAsync(output, Ended));
     }
@@ -217,9 +211,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         {
             Assert.False(status.IsFinal, $"The job ended too early: {status.Error}");
             if (condition(status))
-            {
                 return status;
-            }
         }
 
         throw new InvalidOperationException("A job's watch ends with its final status.");
@@ -229,9 +221,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
     {
         JobStatus? last = null;
         await foreach (var status in job.WatchAsync(Ended))
-        {
             last = status;
-        }
 
         return last!;
     }

@@ -23,9 +23,7 @@ public sealed class JobSilos : IAsyncLifetime
         await using var writer = new StreamWriter(Input);
         var random = new Random(1);
         for (var i = 0; i < Lines; i++)
-        {
             await writer.WriteLineAsync($"line {i % 1000} of word{random.Next(20_000)} and é{random.Next(5)}");
-        }
 
         await writer.WriteLineAsync(SlowWordMapper.Held);
     }
@@ -33,9 +31,7 @@ public sealed class JobSilos : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_silos is not null)
-        {
             await _silos.DisposeAsync();
-        }
 
         _folder.Delete(recursive: true);
     }

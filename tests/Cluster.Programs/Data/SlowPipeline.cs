@@ -34,9 +34,7 @@ public static class SlowPipeline
     private static string Pass(string word, string gate)
     {
         while (word == SlowWordMapper.Held && !File.Exists(gate))
-        {
             Thread.Sleep(Look);
-        }
 
         return word;
     }

@@ -26,16 +26,12 @@ public sealed class SlowWordMapper : Mapper
     {
         Thread.Sleep(_pause);
         while (lines.IndexOf("held"u8) >= 0 && !File.Exists(_gate))
-        {
             Thread.Sleep(Look);
-        }
 
         foreach (var range in lines.SplitAny(" \n"u8))
         {
             if (!lines[range].IsEmpty)
-            {
                 output.Emit(lines[range], 1);
-            }
         }
     }
 }

@@ -35,9 +35,7 @@ public sealed class TrainingFaultTests
 
             // A short phase may pass between two reports.
             for (var victim = silos.Silos[0]; !victim.HasExited;)
-            {
                 Assert.Equal(expected, (await pipeline.FitAsync(table, "target", new Killer(phase, victim), Token)).Bytes);
-            }
         }
     }
 
@@ -46,9 +44,7 @@ public sealed class TrainingFaultTests
         public void Report(TrainingProgress value)
         {
             if (value.Step.StartsWith(phase, StringComparison.Ordinal) && !victim.HasExited)
-            {
                 victim.Kill();
-            }
         }
     }
 }

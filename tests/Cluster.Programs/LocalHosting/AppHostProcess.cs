@@ -49,9 +49,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         get
         {
             lock (_output)
-            {
                 return [.. _output];
-            }
         }
     }
 
@@ -147,9 +145,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
             var family = ProcessFamily.DescendantsOf(Id);
             Signal(Kill);
             foreach (var id in family)
-            {
                 Send(id, Kill);
-            }
 
             await _process.WaitForExitAsync(CancellationToken.None);
         }
@@ -173,9 +169,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         if (line.Data is { } text)
         {
             lock (_output)
-            {
                 _output.Add(text);
-            }
         }
     }
 }

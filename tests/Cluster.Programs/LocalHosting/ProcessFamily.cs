@@ -67,18 +67,14 @@ internal static class ProcessFamily
         foreach (var folder in Directory.EnumerateDirectories("/proc"))
         {
             if (!int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id))
-            {
                 continue;
-            }
 
             try
             {
                 var status = File.ReadAllText(Path.Combine(folder, "stat"));
                 var fields = status[(status.LastIndexOf(')') + 2)..].Split(' ');
                 if (fields[0] is not ("Z" or "X"))
-                {
                     table.Add((id, int.Parse(fields[1], CultureInfo.InvariantCulture)));
-                }
             }
             catch (IOException)
             {

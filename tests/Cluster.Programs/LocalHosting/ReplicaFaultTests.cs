@@ -26,9 +26,7 @@ public sealed class ReplicaFaultTests : IDisposable
         Assert.Equal(four[0].ProcessId, Assert.Single(await SilosAsync(appHost)).ProcessId);
         await appHost.GoneAsync([.. four.Skip(1).Select(s => s.ProcessId!.Value)]);
         foreach (var gone in four.Skip(1))
-        {
             Assert.Contains("ended in order", await File.ReadAllTextAsync(gone.LogFile!, Cancelled), StringComparison.Ordinal);
-        }
     }
 
     [Fact]
@@ -83,9 +81,7 @@ public sealed class ReplicaFaultTests : IDisposable
         await foreach (var statuses in appHost.Client.WatchAsync(Cancelled))
         {
             if (condition([.. statuses.Where(s => s.Group == "silo")]))
-            {
                 return;
-            }
         }
 
         Assert.Fail("The AppHost ended: " + string.Join('\n', appHost.Output));

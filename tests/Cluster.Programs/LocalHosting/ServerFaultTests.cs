@@ -58,9 +58,7 @@ public sealed class ServerFaultTests : IDisposable
         {
             after = statuses.Single(s => s.Name == server);
             if (after is { Restarts: > 0, State: ResourceState.Running })
-            {
                 break;
-            }
         }
 
         Assert.Equal(before.Endpoints, after!.Endpoints);

@@ -190,18 +190,14 @@ public sealed partial class AspireSolutionTests : IAsyncLifetime
         void Keep(object sender, DataReceivedEventArgs line)
         {
             lock (_output)
-            {
                 _output.Add(line.Data ?? "");
-            }
         }
     }
 
     private string Output()
     {
         lock (_output)
-        {
             return string.Join('\n', _output);
-        }
     }
 
     private async Task<bool> IsHealthyAsync()

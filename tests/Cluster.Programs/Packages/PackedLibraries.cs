@@ -23,9 +23,7 @@ internal sealed class PackedLibraries(string folder)
         }
 
         foreach (var package in Directory.GetFiles(Path.Combine(folder, "feed"), "*.nupkg"))
-        {
             PackageContents.Check(package, GlobalPackages());
-        }
 
         await File.WriteAllTextAsync(
             Path.Combine(folder, "nuget.config"),
@@ -98,9 +96,7 @@ internal sealed class PackedLibraries(string folder)
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["UseSharedCompilation"] = "false";
         foreach (var (name, value) in variables)
-        {
             start.Environment[name] = value;
-        }
 
         using var process = Process.Start(start)!;
         var output = process.StandardOutput.ReadToEndAsync(CancellationToken.None);
@@ -112,9 +108,7 @@ internal sealed class PackedLibraries(string folder)
         finally
         {
             if (!process.HasExited)
-            {
                 process.Kill(entireProcessTree: true);
-            }
         }
 
         var text = await output + await error;

@@ -25,9 +25,7 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (File.Exists(Path.Combine(_folder, "empty", ".cluster", "apphost.json")))
-        {
             await _cluster.RunAsync("down");
-        }
 
         Directory.Delete(_folder, recursive: true);
     }
@@ -86,9 +84,7 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         var styles = Style().Matches(page).Select(match => match.Groups[1].Value).ToList();
         Assert.NotEmpty(styles);
         foreach (var style in styles)
-        {
             Assert.NotEmpty(await http.GetStringAsync(style, Cancelled));
-        }
 
         using var refused = await http.PostAsJsonAsync("api/jobs/wordcount", new { paths = Array.Empty<string>() }, Cancelled);
         Assert.Equal(

@@ -24,9 +24,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (File.Exists(Path.Combine(_folder, ".cluster", "apphost.json")))
-        {
             await _cluster.RunAsync("down");
-        }
 
         Directory.Delete(_folder, recursive: true);
     }

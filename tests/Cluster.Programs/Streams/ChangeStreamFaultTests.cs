@@ -99,9 +99,7 @@ public sealed class ChangeStreamFaultTests
             {
                 key.State += sale.Amount;
                 if (key.IsNew)
-                {
                     key.SetClockTimer(TimeSpan.FromSeconds(1));
-                }
             },
             onTimer: key =>
             {

@@ -197,9 +197,7 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
     {
         var command = new ClusterCommand(_folder);
         foreach (var (key, value) in _silos.Settings)
-        {
             command.Variables[key.Replace(":", "__", StringComparison.Ordinal)] = value!;
-        }
 
         Assert.Contains($"{name}: running", (await command.RunAsync("streams", "show", name)).Output, StringComparison.Ordinal);
         Assert.Contains("nothing to skip", (await command.RunAsync("streams", "skip", name)).Error, StringComparison.Ordinal);

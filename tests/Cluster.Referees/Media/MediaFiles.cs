@@ -10,9 +10,7 @@ public sealed class MediaFiles : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         if (Python.IsInstalled)
-        {
             await RunAsync();
-        }
     }
 
     /// <summary>Runs <c>media.py</c>, and returns the differences that it found.</summary>

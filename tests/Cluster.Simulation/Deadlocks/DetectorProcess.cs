@@ -121,8 +121,10 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
     {
         var graph = DeadlockFinder.Confirmed(_asked, _standing, _running);
         if (world.Scenario.Fault == DeadlockFault.WaitsForWhatIsOver)
+        {
             graph = new WaitGraph(
                 graph.Entries.Select(entry => entry is ClaimEntry claim ? claim with { IsTransactionOver = false } : entry));
+        }
         var waiting = graph.Deadlocked()?.Entries.OfType<ClaimEntry>().Where(claim => !claim.Holds).ToList() ?? [];
         var victims = graph.BreakAll();
         if (world.Scenario.Fault == DeadlockFault.RefusesAll)

@@ -73,11 +73,15 @@ internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedN
         _attempt = _main.RunsIn = null;
         var id = attempt.Transaction!.Id;
         if (retry)
+        {
             node.After(
                 Random.Between(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(20)),
                 () => Attempt(id with { Attempt = id.Attempt + 1 }));
+        }
         else
+        {
             End();
+        }
     }
 
     private void End()

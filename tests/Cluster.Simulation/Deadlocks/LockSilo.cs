@@ -35,7 +35,9 @@ internal sealed class LockSilo : ISimulatedProcess
                 {
                     if (shard.RefuseDeadlocked(
                         victim.Contender.Session, victim.Contender.Claim, victim.Contender.UpgradeAttempt, cycle, now))
+                    {
                         _world.Refused++;
+                    }
                 });
                 break;
         }

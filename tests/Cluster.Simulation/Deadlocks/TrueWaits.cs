@@ -74,8 +74,10 @@ internal sealed class TrueWaits
         {
             var contender = deadlock.Victim.Contender;
             if (!_byClaim.TryGetValue((contender.Session, contender.Claim), out var victim) || !IsInCircle(victim, gone))
+            {
                 throw new SimulationFailedException(
                     $"{deadlock.Victim} is refused and was {(gone.Count > 0 ? "no longer " : string.Empty)}in no circle: {deadlock.Cycle}");
+            }
             gone.Add(victim);
         }
 

@@ -31,7 +31,9 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
             // What did not happen was not tested.
             foreach (var fault in Enum.GetValues<LockFaults>()
                 .Where(f => f is not (LockFaults.None or LockFaults.All or LockFaults.Storage)))
+            {
                 Assert.True(summary[fault.ToString()] > 0, $"No {fault} happened.");
+            }
             Assert.True(summary["lost"] > 0 && summary["doubled"] > 0 && summary["refused at resource"] > 0, summary.ToString());
         }
     }

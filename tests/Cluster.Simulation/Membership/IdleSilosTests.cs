@@ -111,9 +111,7 @@ public sealed class IdleSilosTests
         var all = typeof(Schedule).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (Schedule)field.GetValue(null)!);
 
         for (var end = _time.Now + TimeSpan.FromSeconds(10); _time.Now < end; _time.Now += TimeSpan.FromMilliseconds(37))
-        {
             timers.UnionWith(all.Select(work => clock.NextTick(work.Interval)));
-        }
 
         Assert.InRange(timers.Count, 20, 25);
     }
@@ -139,9 +137,7 @@ public sealed class IdleSilosTests
     {
         var (runs, ranAt, span) = (0, _time.GetTimestamp(), TimeSpan.FromHours(3));
         for (var end = _time.Now + span; _time.Now <= end; _time.Now += work.Interval)
-        {
             (runs, ranAt) = clock.IsDue(work, ranAt) ? (runs + 1, _time.GetTimestamp()) : (runs, ranAt);
-        }
 
         return runs / span.TotalMinutes;
     }

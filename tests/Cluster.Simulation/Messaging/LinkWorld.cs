@@ -72,8 +72,10 @@ internal sealed class LinkWorld
         if (_failure is not null)
             throw new SimulationFailedException(_failure);
         if (_unanswered.Count > 0)
+        {
             throw new SimulationFailedException(
                 $"{_unanswered.Count} of {_items} items were never answered, though they were sent again and again.");
+        }
         return new SeedSummary().With("items", _items).With("links", _links).With("stalls", _stalls).With("lost messages", _lost)
             .With("handled again", _repeated);
     }

@@ -52,9 +52,7 @@ internal sealed class PushedWorld
     public SeedSummary Run()
     {
         foreach (var silo in _silos)
-        {
             silo.Start(node => new SiloProcess(this, node));
-        }
 
         _client.Start(_ => new ClientProcess(_acknowledged));
         for (var i = 0; i < Events; i++)
@@ -65,15 +63,11 @@ internal sealed class PushedWorld
         }
 
         for (var i = 0; i < 4; i++)
-        {
             _world.Schedule(_world.Random.Between(TimeSpan.Zero, End / 2), Crash);
-        }
 
         _world.Schedule(_world.Random.Between(End / 2, End * 0.6), () => LoseDisk(_world.Random.Next(_silos.Count)));
         for (var at = TimeSpan.Zero; at < End; at += TimeSpan.FromMilliseconds(7))
-        {
             _world.Schedule(at, () => Read());
-        }
 
         _world.RunUntil(End);
         _silos.Where(silo => !silo.IsUp).ToList().ForEach(silo => silo.Restart());
@@ -91,9 +85,7 @@ internal sealed class PushedWorld
     {
         var index = _world.Random.Next(_silos.Count);
         if (!_silos.TrueForAll(silo => silo.IsUp))
-        {
             return;
-        }
 
         _crashes++;
         _silos[index].Crash();
@@ -105,9 +97,7 @@ internal sealed class PushedWorld
     {
         _world.Trace($"{_silos[index]} loses its disk");
         if (_silos[index].IsUp)
-        {
             _silos[index].Crash();
-        }
 
         _disks[index].LoseDisk();
         Restart(index);
@@ -116,9 +106,7 @@ internal sealed class PushedWorld
     private void Restart(int index)
     {
         if (!_silos[index].IsUp)
-        {
             _silos[index].Restart();
-        }
     }
 
     /// <summary>
@@ -163,14 +151,10 @@ internal sealed class PushedWorld
     {
         var read = _savedEvents.Concat(_events).ToList();
         if (_acknowledged.Except(read).Order().ToList() is [_, ..] lost)
-        {
             throw new SimulationFailedException($"Events {string.Join(", ", lost)} were acknowledged and never read.");
-        }
 
         if (read.GroupBy(number => number).FirstOrDefault(same => same.Count() > 1) is { } twice)
-        {
             throw new SimulationFailedException($"Event {twice.Key} was read {twice.Count()} times.");
-        }
     }
 
     private sealed record Acknowledged(int Number);
@@ -201,9 +185,7 @@ internal sealed class PushedWorld
             _disk = owner._disks[node.Index];
             _intake = new Intake(owner._fault == PushedFault.KeepsItsLog ? node.Name : $"{node.Name}@{node.Life}");
             foreach (var pushed in _disk.Durable)
-            {
                 Kept.Add(pushed);
-            }
 
             _disk.Synced = () =>
             {
@@ -222,9 +204,7 @@ internal sealed class PushedWorld
             Kept.Add(taken.Event);
             Save([taken.Event], () => _intake.Keep(taken));
             if (_owner._fault == PushedFault.AcknowledgesAlone)
-            {
                 _intake.Confirm([taken]);
-            }
 
             Send();
         }
@@ -250,15 +230,11 @@ internal sealed class PushedWorld
         private void Send()
         {
             if (_sent.Count > 0)
-            {
                 return;
-            }
 
             _sent = _intake.Unconfirmed(200);
             if (_sent.Count == 0)
-            {
                 return;
-            }
 
             var ticket = ++_ticket;
             var others = _owner._silos.Where(silo => silo != _node && silo.IsUp).ToList();

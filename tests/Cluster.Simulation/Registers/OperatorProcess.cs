@@ -36,7 +36,9 @@ internal sealed class OperatorProcess : ISimulatedProcess
             _outdated = Math.Max(_outdated, outdated.Epoch);
         if (message is not JoinedMessage joined || _configuration is not { IsActive: false } configuration
             || joined.Epoch != configuration.Epoch)
+        {
             return;
+        }
         _joined.Add(joined.Replica);
         if (_joined.Count >= configuration.Quorum)
             Write(configuration.Activate());
@@ -78,13 +80,19 @@ internal sealed class OperatorProcess : ISimulatedProcess
         var isEverySiloHere = _standings.Count == _registers.Silos.Count;
         if (_registers.Fault == PlantedFault.FoundsWithWhoAnswers && _standings.Count > 0
             && _standings.Values.All(standing => standing.Replica.Epoch == 0))
+        {
             Write(ReplicaConfiguration.First([.. _standings.Values.Select(standing => standing.Replica.Member)]) with { Epoch = 10_000 });
+        }
         else if (kept is not null
             && ConfigurationRecovery.TryContinue(
                 kept, [.. _standings.Values.Select(standing => standing.Replica)], isEverySiloHere, isInMemory: false) is { } continued)
+        {
             Write(continued);
+        }
         else if (kept is null && isEverySiloHere)
+        {
             Write(ReplicaConfiguration.First(_registers.ChooseMembers(3)));
+        }
         foreach (var silo in _registers.Silos)
             World.Network.Send(_node, silo, new AskStandingMessage(_question));
     }

@@ -196,10 +196,14 @@ internal sealed class SiloProcess : ISimulatedProcess
             foreach (var call in calls)
             {
                 if (_registers.Fault == PlantedFault.SkipsWriteBack && _readers.Contains(proposer.Id) && call.Request is not ReadRequest)
+                {
                     proposer.Receive(
                         call.Replica, call.Attempt, new ReplicaResponse(ReplicaAnswer.Done, call.Request.Epoch, RegisterState.Initial));
+                }
                 else
+                {
                     World.Network.Send(_node, _registers.Silo(call.Replica), new CallMessage(proposer.Id, call));
+                }
             }
         }
     }

@@ -29,8 +29,10 @@ internal sealed class VersionBounds
         {
             var missed = _writes.Count(write => write.Register == read.Register && write.End < read.Start && write.Version > read.Version);
             if (missed > Math.Min(read.Bound, read.Claimed))
+            {
                 return $"A read of {read.Register} at {read.Start} gave version {read.Version} and missed {missed} versions, though it "
                     + $"might miss {read.Bound} and told of {read.Claimed}.";
+            }
         }
 
         return null;

@@ -51,12 +51,16 @@ internal sealed class Effects(SagaWorld world)
                 ? IsInEffect(request.Saga, other)
                 : world.Stored(saga)?.Steps[other].State == SagaStepState.Done;
             if (change > 0 && planned.Stage < stage && !isDone && !saga.Skipped.Contains(other))
+            {
                 throw new SimulationFailedException(
                     $"step {request.Step} of saga {request.Saga} took effect before step {other} of an earlier stage");
+            }
             if (change < 0 && planned.Stage > stage && planned.CanCompensate && IsInEffect(request.Saga, other)
                 && !saga.Skipped.Contains(other))
+            {
                 throw new SimulationFailedException(
                     $"step {request.Step} of saga {request.Saga} was undone before step {other} of a later stage");
+            }
         }
     }
 

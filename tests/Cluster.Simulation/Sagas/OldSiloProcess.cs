@@ -18,13 +18,13 @@ internal sealed class OldSiloProcess(SagaWorld world, SimulatedNode node) : ISim
         {
             // Release 0.3.0 removes one extra step before it compares the names.
             if (value is SagaRecord { Parent: not null, IsSettled: false } child && child.Steps.Count <= saga.Plan.Steps.Count + 1)
-            {
                 throw new SimulationFailedException($"an old silo would drop the parent of saga {saga.Number}");
-            }
 
             if (value is not SagaRecord { State: not (SagaState.Completed or SagaState.Compensated) } record
                 || !record.Steps.Select(step => step.Name).SequenceEqual(saga.Plan.Steps.Select(step => step.Name)))
+            {
                 return;
+            }
             if (record.State == SagaState.Terminated)
                 throw new SimulationFailedException($"an old silo drives saga {saga.Number}, which is terminated");
             var claim = record with

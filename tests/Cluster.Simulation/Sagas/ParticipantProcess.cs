@@ -26,7 +26,9 @@ internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : 
                     world.Fault == SagaFault.MessagesWithoutKey ? $"{request.Key}/{world.World.Steps}" : request.Key,
                     SagaOperation.Run,
                     default) == LedgerVerdict.Proceed)
+                {
                     world.Effects.Received(request);
+                }
                 world.World.Network.Send(node, from, new MessageReply(request));
                 break;
         }
@@ -46,9 +48,11 @@ internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : 
         if (isFresh && random.Chance(world.RefusalRate))
         {
             if (random.Chance(0.5) && !world.Sagas[request.Saga].Plan.IsForwardOnly(request.Step))
+            {
                 return _ledger.Enter(key, SagaOperation.Compensate, default) is LedgerVerdict.NothingToUndo or LedgerVerdict.AlreadyDone
                     ? StepAnswer.Closed
                     : StepAnswer.Error;
+            }
             _refused.Add(request.Attempt);
             return StepAnswer.Refused;
         }

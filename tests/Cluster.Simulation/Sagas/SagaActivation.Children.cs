@@ -9,17 +9,13 @@ internal sealed partial class SagaActivation
     public void Receive(SagaRequest request, Action acknowledge) => Decide(driver => Apply(driver, request), refusal =>
     {
         if (refusal is null)
-        {
             acknowledge();
-        }
     });
 
     private string? Apply(SagaDriver driver, SagaRequest request)
     {
         if (driver.IsPaused)
-        {
             return "paused";
-        }
 
         if (request.Purpose == MessagePurpose.CancelChild)
         {

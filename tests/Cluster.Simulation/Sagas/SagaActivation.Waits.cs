@@ -27,9 +27,7 @@ internal sealed partial class SagaActivation
     private SagaPlan PlanFor(SagaRecord? record)
     {
         if (record is null || !world.IsTroubled || !world.World.Random.Chance(0.1))
-        {
             return saga.Plan;
-        }
 
         StopSoon();
         var changed = saga.Plan with { Steps = [.. saga.Plan.Steps.Select(step => step with { CanCompensate = false })] };

@@ -68,7 +68,9 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
                 && (stuck.AwaitsChild || (stuck.State == SagaStepState.Compensating && saga.CannotUndo(step)))
                 && random.Chance(0.5)
                 && _driver.Skip(saga.Plan.Steps[step].Name, "operator", "cannot be undone", Now) is null)
+            {
                 saga.Skipped.Add(step);
+            }
         }
 
         _ = random.Next(20) switch
@@ -260,13 +262,9 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             return;
         var request = new MessageRequest(message.Key, saga.Number, message.Content.FirstOrDefault());
         if (message.Purpose == MessagePurpose.User)
-        {
             world.World.Network.Send(node, world.ParticipantOf(saga.Number, request.Step), request);
-        }
         else
-        {
             world.World.Network.Send(node, world.AnySilo(), new SagaRequest(request, message.Purpose, _driver.Desired.State));
-        }
 
         node.After(AttemptTimeout, () => Deliver(message));
     }

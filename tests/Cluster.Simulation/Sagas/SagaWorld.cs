@@ -196,8 +196,10 @@ internal sealed class SagaWorld
                     _ => throw new SimulationFailedException($"step {step} of saga {saga.Number}, which is {record.State}, is {state}"),
                 };
                 if (inEffect != expected)
+                {
                     throw new SimulationFailedException(
                         $"step {step} of saga {saga.Number} is {state} and {(inEffect ? "" : "not ")}in effect");
+                }
                 if (record.State == SagaState.Compensated && state == SagaStepState.Done)
                     throw new SimulationFailedException($"saga {saga.Number} is compensated and step {step} is done");
                 if (record.State == SagaState.Completed && state != SagaStepState.Done)
@@ -218,9 +220,7 @@ internal sealed class SagaWorld
     private SeedSummary CheckChild(SimulatedSaga saga, SagaRecord record, SeedSummary summary)
     {
         if (saga.ChildStep is not { } index)
-        {
             return summary;
-        }
 
         var (step, child) = (record.Steps[index], Stored(Sagas[saga.Number + 1]));
         var results = record.Data.Chunk(2).Count(pair => pair[0] == index);
@@ -246,7 +246,9 @@ internal sealed class SagaWorld
         if (record.Steps[step].State == SagaStepState.Done && saga.Sends(step) && received != 1 && !mayBeDropped)
             throw new SimulationFailedException($"step {step} of saga {saga.Number} is done and its message took effect {received} times");
         if (record.Steps[step].State is SagaStepState.Waiting or SagaStepState.Refused && received != 0)
+        {
             throw new SimulationFailedException(
                 $"step {step} of saga {saga.Number} is {record.Steps[step].State} and its message took effect");
+        }
     }
 }

@@ -38,9 +38,7 @@ internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimula
             var receiver = request.Message.Saga + (request.Purpose == MessagePurpose.ReportToParent ? -1 : 1);
             world.Sagas[receiver].WasStarted |= request.Purpose == MessagePurpose.StartChild;
             if (!world.Exists(receiver))
-            {
                 throw new SimulationFailedException($"saga {receiver} was canceled before it was started");
-            }
 
             Call(receiver).Receive(request, () => world.World.Network.Send(node, from, new MessageReply(request.Message)));
             return;

@@ -43,9 +43,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
         };
         simulation.Run(random.Next(4));
         foreach (var (number, end) in ends.Index())
-        {
             StreamScenario.Compare(end.Name, end.Rows.Select(row => row.Cell), events.ResultsOf<Cell>(number));
-        }
 
         return new SeedSummary().With("recoveries", simulation.Recoveries).With("rows", ends.Sum(end => end.Rows.Length));
 
@@ -173,9 +171,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
             foreach (var (index, row) in Rows.OrderBy(row => row.Time).GroupBy(row => key(row.Cell)).SelectMany(rows => rows.Index()))
             {
                 if (index == 0 || (HasTime && row.Time >= runs[^1][since].Time + Size))
-                {
                     runs.Add([]);
-                }
 
                 runs[^1].Add(row);
             }

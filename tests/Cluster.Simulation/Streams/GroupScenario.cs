@@ -85,9 +85,7 @@ internal static class GroupScenario
             {
                 var input = world.Random.Next(25);
                 if (input < inputs.Length)
-                {
                     arrived[input].AddRange(inputs[input].Skip(arrived[input].Count).Take(1));
-                }
 
                 var view = world.Random.Next(80);
                 if (view < queries.Length && simulation.ReadView(view) is var (record, rows))
@@ -103,9 +101,7 @@ internal static class GroupScenario
         }
 
         foreach (var (output, query) in queries.Index())
-        {
             Check(query, inputs, simulation.Record with { Watermark = long.MaxValue }, events.ResultsOf<string>(output));
-        }
 
         return new SeedSummary().With("views", views).With("deaths", simulation.Deaths).With("epochs", simulation.Record.Epoch);
     }
@@ -117,9 +113,7 @@ internal static class GroupScenario
         var expected = string.Join("; ", query.Expected(committed, record.Watermark).Order(StringComparer.Ordinal));
         var found = string.Join("; ", rows.Order(StringComparer.Ordinal));
         if (expected != found)
-        {
             throw new SimulationFailedException($"{query.Name}, epoch {record.Epoch}: expected [{expected}], found [{found}].");
-        }
     }
 
     private static Trade[] Input(SeededRandom random)

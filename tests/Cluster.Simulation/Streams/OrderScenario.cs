@@ -67,9 +67,7 @@ internal sealed class OrderScenario
         }
 
         if (!TimedEnds.Contains(_steps[^1]))
-        {
             Compare("the source table", Upsert(Source), Upsert(log));
-        }
 
         return new SeedSummary().With("deaths", deaths).With("results", log.Count);
     }
@@ -179,9 +177,7 @@ internal sealed class OrderScenario
         simulation.Run(troubles, () =>
         {
             if (_random.Next(20 * silos) is var part && part < arrived.Length)
-            {
                 arrived[part].AddRange(_parts[part].Skip(arrived[part].Count).Take(1));
-            }
         });
         var log = events.LogOf<Row>(0);
         return (_steps[^1] == "counts" ? [.. log.OrderBy(row => (row.Revision, row.Copy))] : log, simulation.Deaths);

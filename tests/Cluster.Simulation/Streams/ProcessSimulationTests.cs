@@ -95,9 +95,7 @@ public sealed class ProcessSimulationTests
         foreach (var sale in sales)
         {
             if (runs.FindLast(run => run[0].Shop == sale.Shop) is not { } open || sale.Time >= open[since].Time + Gap)
-            {
                 runs.Add(open = []);
-            }
 
             open.Add(sale);
         }

@@ -90,9 +90,7 @@ internal static class StreamScenario
     private static bool CheckView(StreamSimulation simulation, Sale[][] inputs)
     {
         if (simulation.ReadView(0) is not var (record, rows))
-        {
             return false;
-        }
 
         var committed = inputs.SelectMany(
             (input, i) => input.Take(int.Parse(record.Parts.GetValueOrDefault($"0:{i}")?.Position ?? "0", CultureInfo.InvariantCulture)));

@@ -72,13 +72,19 @@ internal sealed class SequencerProcess : ISimulatedProcess
         {
             if (_world.CrashesAt(
                 _node, $"sequencer's {(effect is SendEffect { Request: var request } ? request.GetType().Name : effect.GetType().Name)}"))
+            {
                 return false;
+            }
             if (effect is SendEffect { Request: PrepareRequest { Values: { } values, Writers.Count: 1 } }
                 && values.ContainsKey(BatchLoans.Item))
+            {
                 _world.Count("batches at the home alone");
+            }
             if (effect is SendEffect send)
+            {
                 _world.World.Network.Send(
                     _node, _world.Directory.Locate(send.Participant), new RequestMessage(send.Participant, send.Request, null));
+            }
         }
 
         foreach (var answer in _sequencer.TakeAnswers())

@@ -158,13 +158,17 @@ internal sealed class SiloProcess : ISimulatedProcess
         }
 
         if (_world.Fault.ChecksStamps)
+        {
             _world.Store.Write(_node, name, sync.Record, _eTags[participant], Written, Look, () => Tell(null));
+        }
         else
+        {
             _world.Store.Read(
                 _node,
                 name,
                 (_, eTag) => _world.Store.Write(_node, name, sync.Record, eTag, Written, () => Tell(null), () => Tell(null)),
                 () => Tell(null));
+        }
 
         void Written(long eTag)
         {

@@ -50,9 +50,11 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         var summary = Seeds.Run(UsualSeeds / 2, world => TransactionWorld.Run(world, new TransactionFault { Borrows = true }), oneIn: 2);
         output.WriteLine(summary.ToString());
         if (summary["declared answers"] > 2_000)
+        {
             Assert.All(
                 ["recalls", "batches at the home alone", "audits", "snapshots"],
                 what => Assert.True(summary[what] > 0, $"There were no {what}."));
+        }
     }
 
     [Theory]

@@ -137,8 +137,10 @@ internal sealed class TransactionWorld : IPromiseWorld
     {
         Count("audits");
         if (balances.Sum() != Opening * balances.Count)
+        {
             throw new SimulationFailedException(
                 $"The total of {balances.Count} accounts was {balances.Sum()}: [{string.Join(' ', balances)}].");
+        }
     }
 
     /// <summary>Crashes the node now and then, between any two things it does, and says whether it did.</summary>
@@ -209,7 +211,9 @@ internal sealed class TransactionWorld : IPromiseWorld
             var participant = Find(name) ?? throw new SimulationFailedException($"{name} is not active.");
             if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0
                 || participant.Record.HasLoans)
+            {
                 throw new SimulationFailedException($"After everything was mended there is still something left: {participant}");
+            }
         }
     }
 

@@ -52,9 +52,11 @@ internal static class BankHistoryChecker
         {
             var accounts = group.SelectMany(steps => steps).Select(step => step.Key).Distinct().ToList();
             if (!CanExplain(accounts.ToDictionary(account => account, account => differences[account]), group, 0))
+            {
                 found.Add(
                     $"No choice among {group.Count} transfer(s) of unknown outcome explains "
                     + $"{string.Join(", ", accounts.Select(account => $"{account} {differences[account]:+0;-0;0}"))}.");
+            }
             accounts.ForEach(account => differences.Remove(account));
         }
 

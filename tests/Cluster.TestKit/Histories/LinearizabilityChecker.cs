@@ -23,8 +23,10 @@ internal static class LinearizabilityChecker
         foreach (var register in history.GroupBy(e => e.Register, StringComparer.Ordinal))
         {
             if (CheckOne([.. register]) is var (why, concerned))
+            {
                 return $"The history of {register.Key} is not linearizable: "
                     + $"{why}:{Environment.NewLine}{string.Join(Environment.NewLine, concerned.Select(e => "  " + e))}";
+            }
         }
 
         return null;
@@ -64,9 +66,11 @@ internal static class LinearizabilityChecker
         }
 
         if (blocks.Sum(block => block.Values.Count) < values.Values.Count(value => value.IsMet))
+        {
             return (
                 "values replace each other in a circle",
                 values.Values.Except(blocks.SelectMany(block => block.Values)).Where(value => value.IsMet).Select(value => value.Write!));
+        }
         return FirstConflict(blocks) is var (one, two)
             ? ("each of two values has to come before the other", one.Operations.Concat(two.Operations).OrderBy(e => e.Start))
             : null;

@@ -106,8 +106,10 @@ internal sealed class ListAppendChecker
             {
                 var appended = writer.Appends.Where(append => append.Key == key).Select(append => append.Element).ToArray();
                 if (!version.Where(appended.Contains).SequenceEqual(appended))
+                {
                     return $"Torn append: [{string.Join(' ', version)}] is what became of {key}, to which {writer} appended "
                         + $"[{string.Join(' ', appended)}].";
+                }
             }
         }
 
@@ -153,7 +155,9 @@ internal sealed class ListAppendChecker
         var seen = version.ToHashSet();
         foreach (var transaction in _transactions.Where(
             t => t.Appends.Exists(append => append.Key == key && !seen.Contains(append.Element))))
+        {
             Add(last, transaction, Dependency.WriteWrite);
+        }
     }
 
     private void AddRead(ListAppendTransaction reader, string key, int[] list)

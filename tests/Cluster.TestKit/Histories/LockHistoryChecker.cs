@@ -71,8 +71,10 @@ internal static class LockHistoryChecker
         foreach (var grant in exclusive)
         {
             if (last is not null && grant.EndNs < heldUntil)
+            {
                 found.Add(
                     $"{name}: client {grant.Client} was given token {grant.Token} while client {last.Client} held token {last.Token}");
+            }
             var release = releases[(grant.Client, grant.Token)].FirstOrDefault();
             if (release is not null && release.StartNs > heldUntil)
                 (last, heldUntil) = (grant, release.StartNs);

@@ -34,9 +34,7 @@ internal sealed class HealthProbe(Uri url, IPEndPoint gateway, IReadOnlyDictiona
                 }
 
                 if (failures == 0)
-                {
                     outage.Restart();
-                }
 
                 var healthyFor = outage.Elapsed;
                 try
@@ -68,9 +66,7 @@ internal sealed class HealthProbe(Uri url, IPEndPoint gateway, IReadOnlyDictiona
     private static async Task DisconnectAsync(IHost? client)
     {
         if (client is null)
-        {
             return;
-        }
 
         // The only gateway is gone, so an orderly stop can fail. Leave the thread of the test that cancelled the probe.
         using var timeout = new CancellationTokenSource(Interval);

@@ -14,9 +14,7 @@ internal static class NodeAssembly
         {
             var node = System.IO.Path.Combine(at.FullName, folder, project, "bin", configuration, output.Name, $"{project}.dll");
             if (File.Exists(node))
-            {
                 return node;
-            }
         }
 
         throw new InvalidOperationException(

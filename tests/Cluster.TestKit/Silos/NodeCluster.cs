@@ -74,9 +74,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         var cluster = Embedded();
         (cluster._shipped, cluster.Network) = (shipped, network);
         foreach (var (key, value) in shipped.Settings)
-        {
             cluster.With(key, value);
-        }
 
         return cluster;
     }
@@ -129,9 +127,7 @@ internal sealed class NodeCluster : IAsyncDisposable
     public NodeProcess Launch(string name)
     {
         if (_nodes.Remove(name, out var former))
-        {
             former.Dispose();
-        }
 
         var ports = _ports.TryGetValue(name, out var known) ? known : _ports[name] = FreePorts.Take(3);
         var address = Network?.AddressOf(name) ?? "127.0.0.1";
@@ -142,9 +138,7 @@ internal sealed class NodeCluster : IAsyncDisposable
             ["Orleans:Endpoints:GatewayPort"] = $"{ports[1]}",
         };
         if (_shipped is not null)
-        {
             settings[ShippedConfiguration.CertificateKey] = _shipped.SiloCertificate;
-        }
 
         var url = $"http://{address}:{ports[2]}";
         var node = NodeProcess.Start(name, settings, url, _folder.File($"{name}.log"), _checks, Network?.NamespaceOf(name), _program);
@@ -193,16 +187,12 @@ internal sealed class NodeCluster : IAsyncDisposable
     {
         await DisconnectAsync();
         foreach (var node in _nodes.Values)
-        {
             node.Dispose();
-        }
 
         using (_folder)
         using (Network)
         await using (_shipped)
-        {
             await _checks.DrainAsync();
-        }
 
         Verify();
     }

@@ -57,9 +57,7 @@ internal sealed class NodeProcess : IDisposable
             WorkingDirectory = Path.GetDirectoryName(logFile)!,
         };
         foreach (var (key, value) in settings)
-        {
             start.Environment[key.Replace(":", "__", StringComparison.Ordinal)] = value;
-        }
 
         start.Environment["Orleans__Name"] = name;
         start.Environment["ASPNETCORE_URLS"] = url;
@@ -122,9 +120,7 @@ internal sealed class NodeProcess : IDisposable
     public void Signal(string signal)
     {
         if (signal == "STOP")
-        {
             Exit.Allow(SiloExit.Evicted);
-        }
 
         using var kill = Process.Start("kill", [$"-{signal}", $"{_process.Id}"]);
         kill.WaitForExit();
@@ -135,9 +131,7 @@ internal sealed class NodeProcess : IDisposable
     {
         Exit.Request();
         using (var kill = Process.Start("kill", ["-TERM", $"{_process.Id}"]))
-        {
             await kill.WaitForExitAsync();
-        }
 
         await _process.WaitForExitAsync();
     }

@@ -37,9 +37,7 @@ internal sealed class SiloChecks
     {
         var found = _exits.Select(exit => exit.TakeViolation()).OfType<string>().ToList();
         while (_violations.TryDequeue(out var violation))
-        {
             found.Add(violation);
-        }
 
         Assert.True(found.Count == 0, string.Join("\n\n", found));
     }

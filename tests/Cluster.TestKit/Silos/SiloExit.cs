@@ -56,9 +56,7 @@ internal sealed class SiloExit : IDisposable
     private void Judge()
     {
         if (_isJudged || !_process.HasExited)
-        {
             return;
-        }
 
         // Waits for the rest of the output.
         _process.WaitForExit();
@@ -66,9 +64,7 @@ internal sealed class SiloExit : IDisposable
         _ended.Cancel();
         var isAllowed = _isRequested || _allowed.Any(reason => _output.Any(line => line.Contains(reason, StringComparison.Ordinal)));
         if (!isAllowed || _output.Any(line => line.StartsWith("Unhandled exception.", StringComparison.Ordinal)))
-        {
             _violation = $"{Name} ended unexpectedly with exit code {_process.ExitCode}:\n{string.Join('\n', _output.TakeLast(60))}";
-        }
 
         _output.Clear();
     }

@@ -49,9 +49,7 @@ internal sealed class SiloProcess : IDisposable
             RedirectStandardError = true,
         };
         foreach (var (key, value) in environment)
-        {
             start.Environment[key] = value;
-        }
 
         start.Environment["Orleans__Name"] = name;
         start.Environment["Orleans__Endpoints__SiloPort"] = ports[0].ToString();
@@ -81,9 +79,7 @@ internal sealed class SiloProcess : IDisposable
             {
                 using var answer = await http.GetAsync(new Uri(Url, "health"), cancellationToken);
                 if (answer.IsSuccessStatusCode)
-                {
                     return;
-                }
             }
             catch (HttpRequestException)
             {
@@ -117,9 +113,7 @@ internal sealed class SiloProcess : IDisposable
     public void Dispose()
     {
         if (!_process.HasExited)
-        {
             Kill();
-        }
 
         _exit?.Dispose();
         _process.Dispose();
@@ -128,8 +122,6 @@ internal sealed class SiloProcess : IDisposable
     private void Keep(string? line)
     {
         if (line is not null)
-        {
             _output.Enqueue(line);
-        }
     }
 }

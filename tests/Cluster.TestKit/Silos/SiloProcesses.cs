@@ -157,9 +157,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
             ["ConnectionStrings:cluster"] = _environment["ConnectionStrings__cluster"],
         });
         foreach (var (key, value) in _shipped?.Settings ?? [])
-        {
             builder.Configuration[key] = value;
-        }
 
         builder.Services.AddCluster(builder.Configuration);
         var host = builder.Build();
@@ -174,9 +172,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         _silos.ForEach(silo => silo.Dispose());
         _http.Dispose();
         await using (_shipped)
-        {
             await (_checks?.DrainAsync() ?? Task.CompletedTask);
-        }
 
         _folder.Delete(recursive: true);
         Verify();

@@ -33,9 +33,7 @@ public sealed class CatalogRestoreTests
         async Task RunAsync(params string[] statements)
         {
             foreach (var statement in statements)
-            {
                 await cluster.Client.Sql.ExecuteAsync(SqlQuery.FromText(statement), Token);
-            }
         }
     }
 }

@@ -21,9 +21,7 @@ public sealed class CertificatesCommandTests : IDisposable
         {
             const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.OtherRead | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
             foreach (var file in Files())
-            {
                 Assert.Equal(file != "issuer.pem", (File.GetUnixFileMode(_folder.File($"tls/{file}")) & Others) == 0);
-            }
         }
     }
 

@@ -111,17 +111,13 @@ internal sealed class FakeAppHost : IAsyncDisposable
         await WriteLineAsync(context, Resources);
         _watched.TrySetResult();
         await foreach (var resources in _changes.Reader.ReadAllAsync(context.RequestAborted))
-        {
             await WriteLineAsync(context, resources);
-        }
     }
 
     private async Task WriteLogsAsync(HttpContext context)
     {
         foreach (var line in Logs)
-        {
             await WriteLineAsync(context, line);
-        }
 
         if (context.Request.Query["follow"] == "true")
         {

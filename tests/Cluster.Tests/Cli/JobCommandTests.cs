@@ -122,9 +122,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
         await using (var file = File.Create(big))
         {
             for (var i = 0; i < 30; i++)
-            {
                 await file.WriteAsync(book, TestContext.Current.CancellationToken);
-            }
         }
 
         var error = new LineWriter();

@@ -29,9 +29,7 @@ internal sealed class LineWriter : StringWriter
             lock (_lock)
             {
                 if (_lines.Find(line => line.StartsWith(start, StringComparison.Ordinal)) is { } found)
-                {
                     return found;
-                }
 
                 written = _written.Task;
             }

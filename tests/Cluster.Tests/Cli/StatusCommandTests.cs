@@ -94,9 +94,7 @@ public sealed class StatusCommandTests
             {
                 // The second question: one document has been written by then.
                 if (++asked == 2)
-                {
                     cancel.Cancel();
-                }
 
                 throw new CommandFailedException(ExitCode.NoCluster, "none");
             },

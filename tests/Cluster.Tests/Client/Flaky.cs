@@ -19,9 +19,7 @@ public sealed class Flaky : Grain, IFlaky
     {
         var call = ++_calls;
         if (call < answerFrom)
-        {
             await _end.Task;
-        }
 
         return call;
     }
@@ -33,9 +31,7 @@ public sealed class Flaky : Grain, IFlaky
     public Task<int> MeetAsync(int calls)
     {
         if (++_calls == calls)
-        {
             _met.SetResult(_calls);
-        }
 
         return _met.Task;
     }

@@ -49,9 +49,7 @@ public sealed class LostGatewayTests
         public void NotifyGatewayCountChanged(int currentNumberOfGateways, int previousNumberOfGateways, bool connectionRecovered)
         {
             if (currentNumberOfGateways < previousNumberOfGateways)
-            {
                 Left.TrySetResult();
-            }
         }
 
         public void NotifyClusterConnectionLost()

@@ -15,9 +15,7 @@ public sealed class GatedMapper : Mapper
     public override void Map(ReadOnlySpan<byte> lines, MapOutput output)
     {
         while (File.Exists(_gate))
-        {
             Thread.Sleep(10);
-        }
 
         _words.Map(lines, output);
     }

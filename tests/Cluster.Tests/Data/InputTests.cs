@@ -125,9 +125,7 @@ public sealed class InputTests : IDisposable
                     }
 
                     if (range.EndsFile)
-                    {
                         Assert.Equal(content.Length == 0 || content[^1] == '\n', reader.LastLineIsEmpty());
-                    }
                 }
 
                 Assert.Equal(content, read.ToString());
@@ -221,9 +219,7 @@ public sealed class InputTests : IDisposable
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Hard links are recognised on Linux only.");
         Write("a.log");
         using (var link = System.Diagnostics.Process.Start("ln", [Path.Combine(_folder, "a.log"), Path.Combine(_folder, "b.log")]))
-        {
             link.WaitForExit();
-        }
 
         Assert.Equal(["a.log"], List(_folder));
     }
@@ -233,9 +229,7 @@ public sealed class InputTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "Pipes have names on Linux.");
         using (var pipe = System.Diagnostics.Process.Start("mkfifo", [Path.Combine(_folder, "pipe")]))
-        {
             pipe.WaitForExit();
-        }
 
         var error = Assert.Throws<InputException>(() => List(_folder));
 

@@ -97,13 +97,9 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         var job = await RunWhileAsync(input, output, () =>
         {
             if (vanishes)
-            {
                 File.Delete(input);
-            }
             else
-            {
                 File.WriteAllText(input, "less\n");
-            }
         });
         var error = await Assert.ThrowsAsync<JobFailedException>(() => job.WaitAsync(Ended));
 
@@ -146,9 +142,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     public async Task Warnings_OfManyFiles_AreCutShort()
     {
         for (var i = 0; i < 25; i++)
-        {
             await File.WriteAllBytesAsync(PathOf($"{i}.txt"), [0xE9, 0x0A], Ended);
-        }
 
         var warnings = (await CountAsync(new WordCountOptions { Paths = [_folder] })).Warnings;
 
@@ -344,9 +338,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         await foreach (var status in job.WatchAsync(Ended))
         {
             if (status.Partitions.Any(partition => partition.State == "running"))
-            {
                 break;
-            }
         }
 
         change();
@@ -371,9 +363,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     private async Task AssertNoTemporariesAsync()
     {
         while (Directory.GetFiles(_folder).Any(file => file.EndsWith(".tmp", StringComparison.Ordinal)))
-        {
             await Task.Delay(20, Ended);
-        }
     }
 
     private sealed class SynchronousProgress(Action<JobStatus> report) : IProgress<JobStatus>

@@ -46,9 +46,7 @@ public sealed class JobTrackerTests
                 cluster.Join();
                 cluster.Join();
                 for (var i = 0; i < 60 && cluster.Tracker.Completed is null; i++)
-                {
                     cluster.Disturb();
-                }
 
                 cluster.RunToEnd();
 
@@ -64,9 +62,7 @@ public sealed class JobTrackerTests
         cluster.Join();
         cluster.Join();
         while (cluster.Tracker.Stages()[0].Done < 8)
-        {
             cluster.Step();
-        }
 
         cluster.TakeOver();
         cluster.RunToEnd();

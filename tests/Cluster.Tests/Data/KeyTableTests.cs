@@ -67,9 +67,7 @@ public sealed class KeyTableTests
         {
             var table = new KeyTable();
             foreach (var (key, value) in pairs)
-            {
                 table.GetOrAdd(Key.Of(key), out _) = value;
-            }
 
             var byKey = PairOrder.ByKey(table);
             var entries = Entries(table, byKey);
@@ -86,9 +84,7 @@ public sealed class KeyTableTests
         const int partitions = 7;
         var counts = new int[partitions];
         for (var i = 0; i < 70_000; i++)
-        {
             counts[Key.PartitionOf(Key.Of(BitConverter.GetBytes(i)).Hash, partitions)]++;
-        }
 
         Assert.All(counts, count => Assert.InRange(count, 9_000, 11_000));
     }

@@ -38,9 +38,7 @@ public sealed class PairBlockTests
             {
                 var reader = new PairReader(block.AsSpan(0, length));
                 while (reader.Read())
-                {
                     read++;
-                }
 
                 // A cut between two pairs shows as fewer pairs.
                 Assert.True(read < pairs.Length);
@@ -64,13 +62,9 @@ public sealed class PairBlockTests
                 while (merge.Run((key, value) => merged.Add((key.ToArray(), value))) is { } starved)
                 {
                     if (feeds[starved].TryDequeue(out var block))
-                    {
                         starved.Add(block);
-                    }
                     else
-                    {
                         starved.Complete();
-                    }
                 }
 
                 // Pairs that the ordering does not tell apart may come in any order: brought into one, both sides are the same.
@@ -94,9 +88,7 @@ public sealed class PairBlockTests
         var blocks = new List<byte[]>();
         var writer = new PairWriter(block => blocks.Add(block.ToArray()));
         foreach (var (key, value) in pairs)
-        {
             writer.Write(key, value);
-        }
 
         writer.Flush();
         return blocks;

@@ -17,14 +17,10 @@ public sealed class PriceMapper : Mapper
         {
             var line = lines[range];
             if (line.IsEmpty)
-            {
                 continue;
-            }
 
             if (!Utf8Parser.TryParse(line, out long price, out var length))
-            {
                 throw new FormatException("A line must begin with a price.");
-            }
 
             output.Emit(line[(length + 1)..], price * _factor);
         }

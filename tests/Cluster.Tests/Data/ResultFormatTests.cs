@@ -61,9 +61,7 @@ public sealed class ResultFormatTests
         var writer = new ByteWriter(stream.Write);
         format.Begin(writer);
         foreach (var (key, value) in pairs)
-        {
             format.Write(writer, key, value);
-        }
 
         format.End(writer);
         writer.Flush();

@@ -20,9 +20,7 @@ internal sealed class SimulatedSilo(string name)
     public void Carry(Orders orders)
     {
         foreach (var output in orders.Outputs)
-        {
             Known[output.Attempt.Task] = output;
-        }
 
         foreach (var attempt in orders.Stop)
         {
@@ -31,9 +29,7 @@ internal sealed class SimulatedSilo(string name)
         }
 
         foreach (var attempt in orders.Start)
-        {
             Reports.TryAdd(attempt, new TaskReport { Attempt = attempt, State = TaskState.Running });
-        }
 
         Committed = orders.Commit ?? Committed;
     }

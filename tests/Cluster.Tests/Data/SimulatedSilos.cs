@@ -61,9 +61,7 @@ internal sealed class SimulatedSilos
     public void RunToEnd()
     {
         if (_silos.Count == 0)
-        {
             Join();
-        }
 
         for (var steps = 0; Tracker.Completed is null && Tracker.Error is null; steps++)
         {
@@ -107,14 +105,10 @@ internal sealed class SimulatedSilos
         var committed = Tracker.Ready is null && _silos.Values.Any(silo => silo.Committed is not null);
         Tracker = NewTracker(_splits, _partitions, ++_epoch, _shuffles);
         foreach (var silo in _silos.Values)
-        {
             Tracker.AddHost(silo.Name, silo.Name, 2, silo.Reports.Values.ToList());
-        }
 
         if (committed)
-        {
             Tracker.Commit();
-        }
 
         Tracker.Start();
     }
@@ -123,9 +117,7 @@ internal sealed class SimulatedSilos
     public void Step()
     {
         if (_silos.Count == 0)
-        {
             return;
-        }
 
         foreach (var host in Tracker.Hosts.ToList())
         {
@@ -146,9 +138,7 @@ internal sealed class SimulatedSilos
 
         Tracker.Apply(silo.Name, silo.Reports.Values.ToList());
         if (Tracker.Ready is not null)
-        {
             Tracker.Commit();
-        }
     }
 
     private SimulatedSilo Any() => _silos.Values.ElementAt(_random.Next(_silos.Count));
@@ -181,24 +171,16 @@ internal sealed class SimulatedSilos
         foreach (var source in sources)
         {
             if (folded.ContainsKey(source.Index) || !silo.Known.TryGetValue(source, out var output) || lost.Contains(output.Attempt))
-            {
                 continue;
-            }
 
             if (ValueOf(output) is { } value)
-            {
                 folded.Add(source.Index, value);
-            }
             else
-            {
                 lost.Add(output.Attempt);
-            }
         }
 
         if (folded.Count < sources.Count())
-        {
             return report with { Lost = lost };
-        }
 
         silo.Outputs[attempt] = folded.Values.Sum();
         return report with { State = TaskState.Done, Lost = lost };
@@ -211,9 +193,7 @@ internal sealed class SimulatedSilos
         {
             var output = silo.Known[TaskId.Reduce(((_shuffles - 1) * _partitions) + partition)];
             if (ValueOf(output) is not { } value)
-            {
                 return report with { State = TaskState.Failed, Lost = [output.Attempt] };
-            }
 
             total += value;
         }

@@ -224,9 +224,7 @@ public sealed class TextFormatTests : IDisposable
     {
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Optimal))
-        {
             gzip.Write(content);
-        }
 
         return compressed.ToArray();
     }

@@ -129,9 +129,7 @@ public sealed partial class ConfigurationTests
     private static object? CreateWithDefaults(Type options)
     {
         if (options != typeof(TlsSettings))
-        {
             return Activator.CreateInstance(options);
-        }
 
         // TLS settings exist only with their two required keys.
         var settings = new Dictionary<string, string?> { ["Cluster:Tls:CertificateFile"] = "a", ["Cluster:Tls:TrustedIssuers"] = "b" };

@@ -29,9 +29,7 @@ public sealed class StoreJobTests(StoreSilos silos)
         silos.Folder.Write("words/.hidden.txt", "hidden");
         File.WriteAllText(silos.Folder.Write("words/deep/wide.txt"), Words, Encoding.Unicode);
         using (var gzip = new GZipStream(File.Create(silos.Folder.File("words/packed.gz")), CompressionLevel.Fastest))
-        {
             gzip.Write(Encoding.UTF8.GetBytes(Words));
-        }
 
         var cached = silos.CachedBytes;
         var local = await CountAsync(silos.Folder.File(key), silos.Folder.File("local.tsv"));
@@ -49,9 +47,7 @@ public sealed class StoreJobTests(StoreSilos silos)
         using var reader = new LineReader(new FileRange(file, 1000, 500_000), 4096, 4096);
 
         while (reader.TryRead(out var lines))
-        {
             Assert.True(lines.IndexOf("caf"u8) == 0);
-        }
 
         Assert.Equal(-2, silos.Failures["seek split.txt"]);
     }

@@ -76,9 +76,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
     {
         // Clients were started last and go first.
         foreach (var host in Enumerable.Reverse(_hosts).ToArray())
-        {
             await StopAsync(host);
-        }
 
         _folder.Dispose();
     }

@@ -64,17 +64,13 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         var training = new RandomForestClassifier { NEstimators = 1_000_000 }
             .FitAsync(table, "target", cancellationToken: cancelling.Token);
         while (shared.Cluster.Driver is null)
-        {
             await Task.Delay(20, Token);
-        }
 
         await cancelling.CancelAsync();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => training);
         while (shared.Cluster.Driver is not null)
-        {
             await Task.Delay(20, Token);
-        }
     }
 
     [LongestFact]

@@ -107,9 +107,7 @@ public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
         var (train, _) = (await ReadAsync("x,y", ["1,ok", "2,ok", "3,bad"])).TrainTestSplit(1, shuffle: false);
 
         foreach (var estimator in new Estimator[] { new LogisticRegression(), new LinearSVC(), new SVC() })
-        {
             Assert.Contains("All training rows have 'ok' in column 'y'", await FailureAsync(estimator.FitAsync(train, "y", null, Token)));
-        }
     }
 
     [Theory]

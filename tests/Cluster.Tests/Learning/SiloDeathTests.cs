@@ -39,15 +39,11 @@ public sealed class SiloDeathTests
         var progress = new SynchronousProgress(now =>
         {
             if (killed)
-            {
                 rounds.Add(now.Round);
-            }
 
             // In the middle: preparation takes five rounds, and the training some ten.
             if (now.Round < 8 || killed)
-            {
                 return;
-            }
 
             killed = true;
             var driver = cluster.Driver;

@@ -127,16 +127,12 @@ public sealed class ChildProcessTests
     private void Collect(bool isError, string line)
     {
         lock (_output)
-        {
             _output.Add((isError, line));
-        }
     }
 
     private List<string> Lines()
     {
         lock (_output)
-        {
             return [.. _output.Select(o => o.Line)];
-        }
     }
 }

@@ -19,9 +19,7 @@ public sealed class ControlServerTests
         await using var running = await RunningEngine.PrepareAsync();
         using var http = new HttpClient();
         if (authorization is not null)
-        {
             http.DefaultRequestHeaders.Authorization = AuthenticationHeaderValue.Parse(authorization);
-        }
 
         using var answer = await http.GetAsync(new Uri(running.Engine.Control!.Url + "/api/resources"), Cancelled);
 
@@ -88,9 +86,7 @@ public sealed class ControlServerTests
         async Task ToldAsync(ResourceState state)
         {
             do
-            {
                 Assert.True(await watch.MoveNextAsync(), $"The watch ended before silo-1 was {state}.");
-            }
             while (watch.Current.Single(status => status.Name == "silo-1").State != state);
         }
     }
@@ -107,14 +103,10 @@ public sealed class ControlServerTests
         await foreach (var line in running.Client.GetLogsAsync("silo", tail: 100, follow: true, Cancelled))
         {
             if (line.Text == "ended in order")
-            {
                 ended.Add(line.Resource);
-            }
 
             if (ended.Count == 2)
-            {
                 break;
-            }
         }
 
         await stopping;

@@ -159,9 +159,7 @@ public sealed class LocalEngineTests
 
         Assert.Equal(first, running.Status("silo-1").ProcessId);
         foreach (var gone in (string[])["silo-2", "silo-3", "silo-4"])
-        {
             Assert.Contains(running.Engine.Logs.Tail(n => n == gone, 100), l => l.Text == "ended in order");
-        }
     }
 
     [LongFact]

@@ -53,9 +53,7 @@ public sealed class LogStoreTests : IDisposable
     public void Append_BeyondWhatIsKept_DropsTheOldestInMemory()
     {
         for (var i = 0; i < LogStore.Kept + 5; i++)
-        {
             _logs.Append("redis", false, $"{i}");
-        }
 
         Assert.Equal(LogStore.Kept, _logs.Tail(_ => true, int.MaxValue).Count);
         Assert.Equal("5", _logs.Tail(_ => true, int.MaxValue)[0].Text);
@@ -108,9 +106,7 @@ public sealed class LogStoreTests : IDisposable
     {
         var line = new string('x', 1024 * 1024);
         for (var i = 0; i < 20; i++)
-        {
             _logs.Append("redis", false, line);
-        }
 
         Assert.InRange(new FileInfo(_logs.FileOf("redis")).Length, 1, 5 * 1024 * 1024);
         Assert.InRange(new FileInfo(Path.Combine(_folder.FolderPath, "redis.1.log")).Length, 16 * 1024 * 1024, 18 * 1024 * 1024);

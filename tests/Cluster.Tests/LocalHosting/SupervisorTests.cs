@@ -26,9 +26,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     {
         await _impatience.CancelAsync();
         foreach (var supervisor in _supervisors)
-        {
             await supervisor.DisposeAsync();
-        }
 
         _logs.Dispose();
         _folder.Dispose();
@@ -256,9 +254,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         () =>
         {
             if (condition())
-            {
                 return true;
-            }
 
             _time.Advance(TimeSpan.FromMilliseconds(250));
             return condition();

@@ -60,7 +60,9 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         Activity? hold;
         while ((hold = ended.FirstOrDefault(
             a => a.OperationName == "lock hold" && a.GetTagItem("cluster.lock.name") is "broken-hold")) is null)
+        {
             await Task.Delay(10, Token);
+        }
         Assert.Equal("broken", hold.GetTagItem("cluster.lock.end"));
         Assert.Equal(ActivityStatusCode.Error, hold.Status);
     }

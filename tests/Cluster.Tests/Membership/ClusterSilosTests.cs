@@ -71,9 +71,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
             if (change.IsDeath)
             {
                 lock (deaths)
-                {
                     deaths.Add(change);
-                }
 
                 throw new InvalidOperationException("A listener that fails must not keep the others from being told.");
             }

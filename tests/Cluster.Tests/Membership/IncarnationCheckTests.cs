@@ -67,9 +67,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
         var failures = await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ => await Record.ExceptionAsync(async () =>
         {
             while (!end.IsCompleted)
-            {
                 await Ping.PingAsync(successor);
-            }
         })));
 
         Assert.All(failures, Assert.Null);

@@ -69,9 +69,7 @@ public sealed class QuietClusterTests(ITestOutputHelper output) : IAsyncDisposab
     {
         _traffic.Calls.Clear();
         for (var round = 0; round < Rounds; round++)
-        {
             await Task.WhenAll(work(), _silos[0].GetRequiredService<BackgroundClock>().NextTick(Schedule.Gossip.Interval));
-        }
 
         var calls = _traffic.Calls.ToDictionary(call => call.Key, call => (double)call.Value / Silos / Rounds);
         output.WriteLine(string.Join(", ", calls.Select(call => $"{call.Key} {call.Value:0.00}")));

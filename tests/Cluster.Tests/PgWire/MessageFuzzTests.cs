@@ -36,9 +36,7 @@ public sealed class MessageFuzzTests
 
             Assert.True(failure is null or PgException or EndOfStreamException, $"Seed {seed}: {failure}");
             for (output.Position = 0; output.Position < output.Length;)
-            {
                 answers.Append(await ReadAsync(output));
-            }
         }
 
         // The damage must leave enough intact to reach every layer.

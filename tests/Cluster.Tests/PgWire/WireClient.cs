@@ -68,9 +68,7 @@ internal sealed class WireClient : IDisposable
             var type = (char)head[0];
             types.Append(type switch { 'S' => "", 'E' => $"({Encoding.UTF8.GetString(body).Split('\0')[2][1..]})", _ => $"{type}" });
             if (type == 'K')
-            {
                 onKey?.Invoke(body);
-            }
         }
 
         return types.ToString();

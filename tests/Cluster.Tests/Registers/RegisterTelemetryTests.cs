@@ -57,7 +57,9 @@ public sealed class RegisterTelemetryTests(RegisterCluster cluster)
             {
                 if (instrument.Meter.Name == "Cluster.Registers"
                     && instrument.Name is "cluster.registers.operation.duration" or "cluster.registers.staleness")
+                {
                     listening.EnableMeasurementEvents(instrument);
+                }
             },
         };
         listener.SetMeasurementEventCallback<double>(

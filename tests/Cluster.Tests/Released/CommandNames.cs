@@ -100,20 +100,14 @@ internal static class CommandNames
         {
             var takesValue = option.Arity.MaximumNumberOfValues > 0 && option.ValueType != typeof(bool) && option.ValueType != typeof(void);
             foreach (var name in option.Aliases.Prepend(option.Name))
-            {
                 yield return ReleasedNames.Line(path, $"{name}{(takesValue ? " VALUE" : "")}{(option.Required ? "!" : "")}");
-            }
 
             foreach (var value in takesValue ? option.GetCompletions(CompletionContext.Empty) : [])
-            {
                 yield return ReleasedNames.Line(path, $"{option.Name} {value.Label}");
-            }
         }
 
         foreach (var line in command.Subcommands.SelectMany(child => OfLine(child, $"{path} {child.Name}")))
-        {
             yield return line;
-        }
     }
 
     /// <summary>Fails when what a command wrote lacks a field that was released.</summary>
@@ -121,20 +115,14 @@ internal static class CommandNames
     {
         args = [.. args.TakeWhile(arg => arg != "--")];
         if (!args.Contains(GlobalOptions.JsonName))
-        {
             return;
-        }
 
         var place = Documents.Keys.Where(key => key.Split(' ').All(args.Contains)).MaxBy(key => key.Length);
         foreach (var document in All(output))
-        {
             Assert.Empty(JsonNames.Missing(document, Json.Value.Of(place!)).Select(name => $"{place}: {name} is not in {document}"));
-        }
 
         foreach (var document in error.StartsWith('{') ? All(error) : [])
-        {
             Assert.Empty(JsonNames.Missing(document, Json.Value.Of(Failure)).Select(name => $"{name} is not in {document}"));
-        }
     }
 
     private static List<JsonElement> All(string text)
@@ -142,9 +130,7 @@ internal static class CommandNames
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), new JsonReaderOptions { AllowMultipleValues = true });
         var documents = new List<JsonElement>();
         while (reader.Read())
-        {
             documents.Add(JsonElement.ParseValue(ref reader));
-        }
 
         return documents;
     }

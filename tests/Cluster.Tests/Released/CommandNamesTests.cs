@@ -26,9 +26,7 @@ public sealed class CommandNamesTests
         Assert.True(before is null || now.Remove(before));
         now.Add("lock break: --reason VALUE!");
         if (after is not null)
-        {
             now.Add(after);
-        }
 
         Assert.Contains(released.Broken(now), line => line.StartsWith(expected, StringComparison.Ordinal));
     }

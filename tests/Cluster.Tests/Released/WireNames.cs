@@ -55,9 +55,7 @@ internal static class WireNames
     private static IEnumerable<string> Fields(Type type)
     {
         if (type.IsEnum)
-        {
             return Enum.GetNames(type).Select(name => $"{Enum.Format(type, Enum.Parse(type, name), "D")} {name}");
-        }
 
         var numbered = type.GetMembers(Declared).Where(member => member.IsDefined(typeof(IdAttribute))).ToList();
         var fields = numbered.Select(member =>

@@ -91,9 +91,7 @@ public sealed class SagaIndexTests
         await cluster.StartSiloAsync("silo-1", settings: new() { ["Cluster:Registers:Timeout"] = "00:01:00" });
         var shard = (await cluster.StartClientAsync()).Grains.GetGrain<ISagaShardGrain>(SagaShards.Count);
         foreach (var page in Enumerable.Range(0, SagaIndex.Pages * SagaIndex.PageEntries).Chunk(SagaIndex.PageEntries))
-        {
             await Task.WhenAll(page.Select(number => RecordAsync($"{number}", isSettled: false)));
-        }
 
         var calls = Enumerable.Range(0, 50).Select(number => (
             Settlement: RecordAsync($"{number}", isSettled: true),

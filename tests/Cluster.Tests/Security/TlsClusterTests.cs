@@ -178,9 +178,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
             {
                 var rounds = 0;
                 for (; !end.IsCancellationRequested; rounds++)
-                {
                     await WorkAsync(clear);
-                }
 
                 return rounds;
             },

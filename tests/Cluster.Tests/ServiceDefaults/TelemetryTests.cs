@@ -25,9 +25,7 @@ public sealed class TelemetryTests
             using var meter = new Meter("Cluster.Tests.Telemetry");
             app.Logger.LogInformation("a line of the test");
             using (source.StartActivity("a span of the test"))
-            {
                 meter.CreateCounter<int>("a.counter.of.the.test").Add(1);
-            }
         });
 
         Assert.Contains(

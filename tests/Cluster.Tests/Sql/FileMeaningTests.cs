@@ -178,9 +178,7 @@ public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
     public async Task Files_WithColumnsInAnotherOrder_AreOneTable_WithPartitionsAndNames(string amount)
     {
         for (var day = 1; day <= 12; day++)
-        {
             Write($"t/year=2023/{day:D2}.csv", $"name,amount,day\ntea,1,{day:D2}/01/2023\n");
-        }
 
         Write("t/year=2024/a.csv", $"day,amount,name\r\n13/01/2024,{amount},jam\r\n14/01/2024,0.5,jam\r\n");
 

@@ -84,9 +84,7 @@ public sealed class QueryWorkersTests : IDisposable
         File.WriteAllText(In("data/a.csv"), "n\n1\n2\n");
         File.WriteAllText(In("data/b.csv"), "n\n3\n");
         if (query.Contains("deep", StringComparison.Ordinal))
-        {
             File.WriteAllText(In("data/deep/c.jsonl"), "{\"n\":4}\n");
-        }
 
         Assert.Equal(rows, (await TableAsync(query)).Rows.Count);
     }
@@ -212,9 +210,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.NotNull((await AskAsync(workers, "FROM 'open/a.csv'")).Table);
         Assert.NotNull((await AskAsync(workers, "FROM 'open'")).Table);
         foreach (var closed in new[] { "closed.csv", "open/../closed.csv", "clos*.csv" })
-        {
             Assert.Contains("Cluster:Sql:Folders", (await AskAsync(workers, $"FROM '{closed}'")).Error, StringComparison.Ordinal);
-        }
     }
 
     [LongFact]

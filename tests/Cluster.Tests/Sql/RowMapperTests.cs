@@ -80,9 +80,7 @@ public sealed class RowMapperTests
         writer.Write(1);
         writer.Write(false);
         foreach (var value in row)
-        {
             SqlValues.Write(writer, value);
-        }
 
         return SqlTable.Read(stream.ToArray());
     }

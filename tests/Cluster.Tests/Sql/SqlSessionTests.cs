@@ -68,9 +68,7 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
 
         var history = Path.Combine(_user.Path, "cluster", "sql-history");
         if (!OperatingSystem.IsWindows())
-        {
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(history));
-        }
 
         // The next run finds the query by its beginning.
         console = new TypedConsole();

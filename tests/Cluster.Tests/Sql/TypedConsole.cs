@@ -28,9 +28,7 @@ internal sealed class TypedConsole : IConsole
     public void Type(string text)
     {
         foreach (var letter in text)
-        {
             Press(letter == '\n' ? ConsoleKey.Enter : default, letter);
-        }
     }
 
     public void Press(ConsoleKey key, char letter = '\0', bool control = false) =>

@@ -43,22 +43,16 @@ public sealed class PostgresGrainStorageTests(PostgresGrainStorageTests.Fixture 
         {
             Server = await PostgresServer.TryStartAsync();
             if (Server is not null)
-            {
                 Silo = await StorageSilo.StartAsync("PostgresDatabase", Server.ConnectionString);
-            }
         }
 
         public async ValueTask DisposeAsync()
         {
             if (Silo is not null)
-            {
                 await Silo.DisposeAsync();
-            }
 
             if (Server is not null)
-            {
                 await Server.DisposeAsync();
-            }
         }
     }
 }

@@ -62,9 +62,7 @@ public sealed class SqliteReminderTableTests : IDisposable
         var table = Open();
         var entries = Enumerable.Range(0, 50).Select(number => NewEntry($"grain-{number}", "wake")).ToArray();
         foreach (var entry in entries)
-        {
             await table.UpsertRow(entry);
-        }
 
         var marks = new uint[] { 0x1000_0000, 0x7000_0000, 0xD000_0000 };
         var shares = new List<string>();

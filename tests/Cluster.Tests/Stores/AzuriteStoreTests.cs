@@ -76,9 +76,7 @@ public sealed class AzuriteStoreTests(StoreFixture stores) : ServerStoreContract
         await store.PutAsync("tables/b/notes/mine", Bytes(1), Ended);
         var marker = new BlobUploadOptions { Metadata = new Dictionary<string, string> { ["hdi_isfolder"] = "true" } };
         foreach (var folder in "a,a/_delta_log,a/Shop=Acme Inc%2E,ab,b,b/_delta_log,b/notes".Split(','))
-        {
             await Blob(store, $"tables/{folder}").UploadAsync(new MemoryStream(), marker, Ended);
-        }
 
         await silos.Catalog.DropAsync("a", isView: false, TableSilos.NewId(), Ended);
         await silos.Catalog.DropAsync("b", isView: false, TableSilos.NewId(), Ended);

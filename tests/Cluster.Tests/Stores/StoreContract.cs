@@ -139,9 +139,7 @@ public abstract class StoreContract(StoreFixture stores, string? program) : ICla
         var store = await FilledAsync("f");
         await store.BeginAsync("f", Ended);
         await using (var upload = new StoreUpload(store, "f", Ended))
-        {
             upload.Write(Bytes(FileStore.PartBytes + 1));
-        }
 
         var open = await store.ListUploadsAsync("f", Ended);
         await Task.WhenAll(open.Select(id => store.AbortAsync("f", id, Ended)));

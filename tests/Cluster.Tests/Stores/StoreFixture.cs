@@ -43,9 +43,7 @@ public sealed class StoreFixture : IAsyncDisposable
         }
 
         if (program == ObjectServer.Azurite)
-        {
             await AzureDriver.Connect(new StoreSettings("main", options)).CreateIfNotExistsAsync();
-        }
 
         change?.Invoke(options);
         return Open(options);

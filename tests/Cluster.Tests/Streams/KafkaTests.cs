@@ -15,9 +15,7 @@ public sealed class KafkaTests(StreamSilos cluster)
     {
         using var kafka = new MockKafka(("sales", 2), ("shops", 2));
         foreach (var silo in cluster.Silos)
-        {
             silo.Services.GetRequiredService<IConfiguration>()["ConnectionStrings:kafka"] = kafka.Address;
-        }
 
         await kafka.ProduceAsync("sales", 0, """{"shop":"a","price":1}""");
         await kafka.ProduceAsync("sales", 1, null);

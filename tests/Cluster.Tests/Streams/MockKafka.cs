@@ -63,9 +63,7 @@ internal sealed class MockKafka : IDisposable
         consumer.Assign(partitions.Select(one => new TopicPartitionOffset(topic, one.PartitionId, Offset.Beginning)));
         var read = new List<ConsumeResult<string, string>>();
         while (read.Count(one => one.IsPartitionEOF) < partitions.Count)
-        {
             read.Add(consumer.Consume(Limit));
-        }
 
         return read.FindAll(one => !one.IsPartitionEOF);
     }

@@ -155,9 +155,7 @@ internal static partial class Nexmark
     {
         var (random, people, auctions) = (new Random(1), 0, 0);
         for (var key = 0; key < 8; key++)
-        {
             yield return new Event("side", 0, key, 0, random.Next(100), 0);
-        }
 
         for (var number = 0; number < count; number++)
         {

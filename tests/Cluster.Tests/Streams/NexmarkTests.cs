@@ -24,9 +24,7 @@ public sealed class NexmarkTests(DataCluster cluster)
         Assert.NotEmpty(expected);
         Assert.Equal(expected, Sorted(PipelineTest.Run(all => query.Stream(Nexmark.Timed(all)), events, seeds: 6)));
         if (query.Batch?.Invoke(cluster.Data.ReadJson<Nexmark.Event>(file)) is { } batch)
-        {
             Assert.Equal(expected, Sorted(await batch.ToListAsync(TestContext.Current.CancellationToken)));
-        }
     }
 
     internal static List<Nexmark.Row> Sorted(IEnumerable<Nexmark.Row> rows) => [.. rows.OrderBy(row => (row.A, row.B, row.C, row.Rest))];

@@ -71,9 +71,7 @@ public abstract class PostgresTestBase : IClassFixture<PostgresForStreams>
         await using var reader = await command.ExecuteReaderAsync();
         var rows = new List<string>();
         while (await reader.ReadAsync())
-        {
             rows.Add(reader.GetString(0));
-        }
 
         return rows;
     }

@@ -59,9 +59,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         var before = _plan ?? new("stepped", "", null) { Pieces = StreamPieces.Of(_code) };
         var change = new PlanChange(before, ClusterStreams.PlanOf(before.Name, outputs, out var assemblies));
         if (change.Dropped.Count > 0)
-        {
             return string.Join(' ', change.Differences);
-        }
 
         (_plan, var record) = change.Apply(JsonSerializer.Deserialize<StreamRecord>(_stored)!);
         _code = StreamCode.Read(PipelinePlan.Read(_plan.Unguarded()), assemblies, _plan);
@@ -76,9 +74,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         {
             _now += TimeSpan.FromSeconds(seconds).Ticks;
             for (var part = 0; part < _member.PartCount; part++)
-            {
                 await _member.ReadAsync(part, int.MaxValue, default);
-            }
 
             _interval.SetResult();
         }
@@ -106,9 +102,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     {
         Refusal? refusal = null;
         foreach (var output in _sinks.Outputs(letters))
-        {
             refusal ??= await _sinks.PublishAsync(output, record, [.. record.Results.Select(name => _documents[name])], default);
-        }
 
         return (false, refusal);
     }

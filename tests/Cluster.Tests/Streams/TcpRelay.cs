@@ -50,9 +50,7 @@ internal sealed class TcpRelay : IAsyncDisposable
         try
         {
             while (true)
-            {
                 connections.Add(ForwardAsync(await listener.AcceptTcpClientAsync(stop), stop));
-            }
         }
         catch (OperationCanceledException)
         {

@@ -34,9 +34,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         await Python.SkipWithoutAsync("deltalake");
         await silos.WriteAsync<Sample>(Name, WriteMode.Create, []);
         foreach (var rows in new[] { Samples[..2], Samples[2..3], Samples[3..4], Samples[4..] })
-        {
             await silos.WriteAsync(Name, WriteMode.Append, rows);
-        }
 
         await silos.Get<TableMaintenance>().CompactAsync(Name, DataFileWriter.MergeAsync, Token);
         await silos.WriteAsync(Name, WriteMode.Replace, Samples, "Text", "Flag", "Small", "Money", "Day", "Local", "Moment");
@@ -132,9 +130,7 @@ public sealed class DeltaLakeTests(TableSilos silos) : TableTest
         var table = await cluster.ReadAsync(Name);
         await cluster.Get<DeltaTables>().CheckpointAsync(table, Token);
         for (var version = 0; version <= table.Version; version++)
-        {
             await table.Store.DeleteAsync($"{table.Log.Root}_delta_log/{version:D20}.json", Token);
-        }
     }
 
     private async Task<JsonElement> RefereeAsync(TableSilos cluster, string function, object? argument = null) => await Python.RunAsync(

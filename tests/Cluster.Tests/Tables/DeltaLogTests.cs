@@ -46,9 +46,7 @@ public sealed class DeltaLogTests(TableSilos silos) : TableTest
         var first = await silos.PrepareAsync(Name, WriteMode.Create, [1]);
         await silos.CommitAsync(first, silo: 1);
         for (var version = 1; version < 1000; version++)
-        {
             await File.WriteAllTextAsync(CommitPath(version), """{"commitInfo":{}}""", Token);
-        }
 
         await silos.WriteAsync(Name, WriteMode.Append, [2]);
         await silos.WriteAsync(Name, WriteMode.Append, [3]);

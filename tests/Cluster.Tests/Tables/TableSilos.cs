@@ -63,9 +63,7 @@ public sealed class TableSilos : IAsyncLifetime
         return await Task.Run(() =>
         {
             foreach (var row in rows)
-            {
                 writer.Add(row);
-            }
 
             return new Prepared(write, schema, writer.Complete());
         });

@@ -66,11 +66,13 @@ public sealed class BatchLoansTests
                 if (to == Y.Participant || (to == X.Participant && now < TimeSpan.FromMilliseconds(100)))
                     continue;
                 if (request is OperationRequest read)
+                {
                     sequencer.Receive(
                         new OperationReply(read.Transaction, to, new SessionId(1, 1), read.Number, to == X.Participant
                             ? Loan.Mark
                             : home.GetValueOrDefault(read.Item)),
                         now);
+                }
                 if (request is not PrepareRequest { Values: { } values } prepare)
                     continue;
                 if (to == X.Participant)

@@ -59,8 +59,10 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         var failure = default(TransactionAbortedException);
         for (var timeout = TimeSpan.FromMilliseconds(300); failure?.Cause is null or TransactionAbortCause.Deadline
             && timeout < TimeSpan.FromMinutes(1); timeout *= 3)
+        {
             failure = await Assert.ThrowsAsync<TransactionAbortedException>(
                 () => RunAsync("no", new TransactionOptions { Timeout = timeout }, yes, no));
+        }
 
         Assert.Equal(TransactionAbortCause.Refused, failure!.Cause);
         await Eventually.TrueAsync(() => yes.Calls.Contains("abort"), "it is told");

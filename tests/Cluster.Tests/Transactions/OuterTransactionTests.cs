@@ -205,8 +205,10 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
                 tx.Write(register, ++attempts);
                 var hasty = new RecordingParticipant("hasty", () => TransactionVote.Yes);
                 if (attempts == 1)
+                {
                     hasty.BeforeItVotes = async () =>
                         Assert.Equal(TransactionDecision.Aborted, await cluster.Other.Transactions.ResolveAsync(hasty.Transaction!, Token));
+                }
                 tx.Enlist(hasty);
                 return Task.CompletedTask;
             },

@@ -17,9 +17,7 @@ internal static class LocalTraining
             throw new ArgumentException("The table has no blocks.", nameof(blocks));
         var options = new ParallelOptions { MaxDegreeOfParallelism = threads, CancellationToken = cancellationToken };
         while (step is Pass<TModel> pass)
-        {
             step = pass.Complete(Run(pass, blocks, options));
-        }
         return ((Trained<TModel>)step).Model;
     }
 

@@ -50,9 +50,7 @@ internal static class JobEndpoints
         CancellationToken cancellationToken = default)
     {
         if (limit is < 1 or > MaxListed)
-        {
             throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-        }
 
         var filter = new JobFilter { Text = search, State = state, Kind = kind, From = from, To = to };
         return TypedResults.Ok((await view.FindJobsAsync(cluster.Client.Data, filter, limit, cancellationToken)).Jobs);
@@ -70,9 +68,7 @@ internal static class JobEndpoints
         JobOptions options, ClusterConnection cluster, JobWatch watch, CancellationToken cancellationToken)
     {
         if (await cluster.Client.Data.CheckAsync(options, cancellationToken) is { } problem)
-        {
             throw new ArgumentException(problem.Message);
-        }
 
         return await AcceptAsync(options, cluster, watch, cancellationToken);
     }

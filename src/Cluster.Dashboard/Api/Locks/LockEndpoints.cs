@@ -94,9 +94,7 @@ internal static class LockEndpoints
         CancellationToken cancellationToken = default)
     {
         if (limit is < 1 or > MaxListed)
-        {
             throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-        }
 
         var locks = (search, semaphore, contended) == default
             ? await cluster.Client.Locks.ListAsync(prefix, limit, cancellationToken)
@@ -135,9 +133,7 @@ internal static class LockEndpoints
         CancellationToken cancellationToken = default)
     {
         if (string.IsNullOrWhiteSpace(request.Reason))
-        {
             throw new ArgumentException("reason is empty; the audit trail requires one.");
-        }
 
         name = NameOf(context, name);
         var by = AccessUsers.NameOf(context.User, request.By, $"HTTP API, {context.Connection.RemoteIpAddress}");

@@ -33,17 +33,11 @@ internal static partial class RegisterEndpoints
         name = NameOf(context, name);
         var lease = cluster.Client.Registers.CreateManualLease(request.Duration);
         if (Expected(context) is not { } expected)
-        {
             await lease.WriteAsync(name, request.Value, cancel);
-        }
         else if (expected != RegisterVersion.None)
-        {
             throw new ArgumentException("A lease takes no If-Match. Leave it out, or send If-None-Match: * to expect an absent register.");
-        }
         else if (!await lease.TryWriteAsync(name, request.Value, cancel))
-        {
             return TypedResults.Problem($"Nothing was written: {name} exists.", statusCode: StatusCodes.Status412PreconditionFailed);
-        }
 
         return TypedResults.Ok(RegisterLeased.From(name, lease));
     }
@@ -93,9 +87,7 @@ internal static partial class RegisterEndpoints
         async IAsyncEnumerable<SseItem<RegisterEvent>> EventsAsync()
         {
             for (; hasNext; hasNext = await NextAsync(changes, cancellationToken))
-            {
                 yield return new SseItem<RegisterEvent>(RegisterEvent.From(changes.Current));
-            }
         }
     }
 }

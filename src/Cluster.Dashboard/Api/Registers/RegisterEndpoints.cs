@@ -70,9 +70,7 @@ internal static partial class RegisterEndpoints
         CancellationToken cancellationToken = default)
     {
         if (limit is < 1 or > MaxListed)
-        {
             throw new ArgumentException($"limit is {limit}; it must be from 1 to {MaxListed}.");
-        }
 
         var registers = await cluster.Client.Registers.ListAsync(prefix, limit, cancellationToken);
         return TypedResults.Ok<IReadOnlyList<RegisterInUse>>([.. registers.Select(RegisterInUse.From)]);
@@ -275,14 +273,10 @@ internal static partial class RegisterEndpoints
     private static void Answer(HttpContext context, RegisterVersion version, RegisterSession? session)
     {
         if (version != RegisterVersion.None)
-        {
             context.Response.Headers.ETag = ETag(version);
-        }
 
         if (session is not null)
-        {
             context.Response.Headers[SessionHeader] = session.ToString();
-        }
     }
 
     private static StringValues ETag(RegisterVersion version) => $"\"{version}\"";

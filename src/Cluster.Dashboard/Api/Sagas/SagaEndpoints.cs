@@ -59,9 +59,7 @@ internal static class SagaEndpoints
         var found = await cluster.Client.Sagas.FindAsync(filter, limit, cancellationToken);
         response.Headers[ListParameters.TotalCount] = ListParameters.Text(found.Total);
         if (found.EndedSince is { } endedSince)
-        {
             response.Headers["Ended-Since"] = endedSince.UtcDateTime.ToString("O");
-        }
 
         return TypedResults.Ok(found.Sagas);
     }
@@ -73,9 +71,7 @@ internal static class SagaEndpoints
         StartSaga request, ClusterConnection cluster, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(request.Kind))
-        {
             throw new ArgumentException("kind is missing: it names the saga, see /api/sagas/kinds.");
-        }
 
         var state = request.State.ValueKind == JsonValueKind.Undefined ? "{}" : request.State.GetRawText();
         var saga = await cluster.Client.Sagas.StartFromJsonAsync(
@@ -135,9 +131,7 @@ internal static class SagaEndpoints
         CancellationToken cancellationToken)
     {
         if (request.Step is not null)
-        {
             throw new ArgumentException("terminate ends the whole saga and takes no step. To end one step, skip it.");
-        }
 
         var saga = cluster.Client.Sagas.Get(id);
         await saga.TerminateAsync(request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), cancellationToken);

@@ -26,14 +26,10 @@ internal sealed record RunSql
     public SqlQuery ToQuery(string? folder)
     {
         if (string.IsNullOrWhiteSpace(Query))
-        {
             throw new ArgumentException("query is empty. Give one such as SELECT * FROM '/data/sales.csv'.");
-        }
 
         if (MaxRows < 0)
-        {
             throw new ArgumentException($"maxRows is {MaxRows}; it must be 0 or more.");
-        }
 
         var query = SqlQuery.FromText(
             Query, Parameters.ToDictionary(parameter => parameter.Key, parameter => Value(parameter.Key, parameter.Value)));

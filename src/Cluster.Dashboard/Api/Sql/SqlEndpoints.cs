@@ -40,15 +40,11 @@ internal static class SqlEndpoints
         };
         var csv = type == SqlRowsResult.Csv ? new SqlCsv(spreadsheet) : null;
         if (spreadsheet && csv is null)
-        {
             throw new ArgumentException("spreadsheet applies to CSV only. Add format=csv.");
-        }
 
         var query = request.ToQuery(engine.Folder);
         if (query.Writes)
-        {
             return TypedResults.Ok(await cluster.Client.Sql.ExecuteAsync(query, cancellationToken));
-        }
 
         return type == SqlArrowResult.ContentType
             ? new SqlArrowResult(await cluster.Client.Sql.QueryArrowAsync(query, cancellationToken))

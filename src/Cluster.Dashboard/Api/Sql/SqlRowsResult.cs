@@ -30,9 +30,7 @@ internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
     {
         response.Headers[MoreRows] = isCut ? "true" : "false";
         if (warnings.Count > 0)
-        {
             response.Headers[Warnings] = JsonSerializer.Serialize(warnings);
-        }
 
         if (plan is not null)
         {
@@ -55,9 +53,7 @@ internal sealed class SqlRowsResult(SqlTable table, SqlCsv? csv) : IResult
                 Encoding.UTF8.GetBytes(line, body);
                 body.Write("\n"u8);
                 if (body.UnflushedBytes >= FlushBytes && (await body.FlushAsync(cancellationToken)).IsCompleted)
-                {
                     return;
-                }
             }
 
             await body.FlushAsync(cancellationToken);

@@ -47,9 +47,7 @@ internal static class TransactionEndpoints
         var found = await cluster.Client.Transactions.FindAsync(filter, limit, cancellationToken);
         response.Headers[ListParameters.TotalCount] = ListParameters.Text(found.Total);
         if (found.SilentSilos.Count > 0)
-        {
             response.Headers["Silent-Silos"] = string.Join(", ", found.SilentSilos.Select(Uri.EscapeDataString));
-        }
 
         return TypedResults.Ok<IReadOnlyList<TransactionSeen>>([.. found.Transactions.Select(TransactionSeen.From)]);
     }

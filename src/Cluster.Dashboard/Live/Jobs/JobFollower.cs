@@ -43,9 +43,7 @@ internal sealed partial class JobFollower : IDisposable
             try
             {
                 await foreach (var status in _cluster.Client.Data.Get(JobId).WatchAsync(cancellationToken))
-                {
                     _status.Set(status);
-                }
             }
             catch (JobNotFoundException e)
             {

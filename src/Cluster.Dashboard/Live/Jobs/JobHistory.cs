@@ -26,9 +26,7 @@ internal sealed class JobHistory
         }
 
         foreach (var id in _samples.Keys.Except(jobs.Select(job => job.Id), StringComparer.Ordinal))
-        {
             _samples.TryRemove(id, out _);
-        }
     }
 
     /// <summary>Bytes a second between consecutive samples of a job, oldest first; empty for a job that was never seen running.</summary>

@@ -42,9 +42,7 @@ internal sealed class JobSubscriptions(ClusterConnection cluster, TimeProvider t
         lock (_gate)
         {
             foreach (var follower in _followers.Values)
-            {
                 follower.Dispose();
-            }
 
             _followers.Clear();
         }

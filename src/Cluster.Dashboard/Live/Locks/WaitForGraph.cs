@@ -60,9 +60,7 @@ public sealed record WaitForGraph(IReadOnlyList<WaitForGraph.Party> Parties, IRe
                     if (reached.Add(at))
                     {
                         foreach (var further in next[at])
-                        {
                             open.Push(further);
-                        }
                     }
                 }
 

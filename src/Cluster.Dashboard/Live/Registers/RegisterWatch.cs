@@ -24,9 +24,7 @@ internal sealed class RegisterWatch(ClusterConnection cluster, LiveState live, T
     {
         var registers = client.Registers;
         if (_probers.Any && _probing.IsCompleted)
-        {
             _probing = _probe.RunAsync(registers, cancellationToken);
-        }
 
         var listed = registers.ListAsync(limit: MaxListed, cancellationToken: cancellationToken);
         var counted = registers.StatisticsAsync(cancellationToken);

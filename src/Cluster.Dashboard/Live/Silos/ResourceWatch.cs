@@ -11,9 +11,7 @@ internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (engine.Control is not { } control)
-        {
             return;
-        }
 
         while (!stoppingToken.IsCancellationRequested)
         {
@@ -39,9 +37,7 @@ internal sealed partial class ResourceWatch(LocalEngine engine, LiveState live, 
     private void Lost(string problem)
     {
         if (live.Resources.Current.Problem is null)
-        {
             LogLost(problem);
-        }
 
         live.Resources.Fail(problem);
     }

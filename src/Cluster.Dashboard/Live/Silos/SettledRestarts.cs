@@ -13,9 +13,7 @@ internal sealed class SettledRestarts
     public void Add(IReadOnlyList<ResourceStatus> resources)
     {
         foreach (var resource in resources.Where(resource => resource.State is ResourceState.Running or ResourceState.Exited))
-        {
             _counts[resource.Name] = resource.Restarts;
-        }
     }
 
     public bool IsRestarting(ResourceStatus resource) =>

@@ -26,8 +26,6 @@ internal sealed class SiloHistory
         }
 
         foreach (var name in _samples.Keys.Except(silos.Select(silo => silo.Name), StringComparer.Ordinal))
-        {
             _samples.TryRemove(name, out _);
-        }
     }
 }

@@ -23,9 +23,7 @@ internal sealed partial class SiloScaler : BackgroundService
     {
         (_engine, _cluster, _time, _logger) = (engine, cluster, time, logger);
         if (configuration[Key] is not { Length: > 0 } text)
-        {
             return;
-        }
 
         _range = text.Split("..") is [var from, var to] && int.TryParse(from, out var min) && int.TryParse(to, out var max)
             && min >= 1 && min <= max
@@ -42,9 +40,7 @@ internal sealed partial class SiloScaler : BackgroundService
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (_range is not var (min, max))
-        {
             return;
-        }
 
         await _cluster.WaitAsync(stoppingToken);
         using var timer = new PeriodicTimer(Period, _time);

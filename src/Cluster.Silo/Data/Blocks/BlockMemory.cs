@@ -15,9 +15,7 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
     public bool TryReserve(long bytes)
     {
         if (Interlocked.Add(ref _used, bytes) <= _limit)
-        {
             return true;
-        }
 
         Interlocked.Add(ref _used, -bytes);
         return false;
@@ -30,9 +28,7 @@ internal sealed class BlockMemory(IOptions<ClusterDataOptions> options)
     public void LimitGarbage()
     {
         if (Used < MaxGarbage)
-        {
             return;
-        }
 
         var (heap, least) = (GC.GetTotalMemory(forceFullCollection: false), Interlocked.Read(ref _leastHeap));
         if ((heap < least || heap > least + MaxGarbage) && Interlocked.CompareExchange(ref _leastHeap, heap, least) == least

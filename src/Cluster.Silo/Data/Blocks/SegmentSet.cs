@@ -23,9 +23,7 @@ internal sealed class SegmentSet : IDisposable
         _folder = folder;
         _segments = new List<Block>[segments];
         for (var i = 0; i < segments; i++)
-        {
             _segments[i] = [];
-        }
     }
 
     /// <summary>Bytes in all segments.</summary>
@@ -66,15 +64,11 @@ internal sealed class SegmentSet : IDisposable
         _memory.LimitGarbage();
         var (memory, offset, length) = _segments[segment][block];
         if (memory is not null)
-        {
             return memory;
-        }
 
         var bytes = new byte[length];
         for (var read = 0; read < length;)
-        {
             read += OrThrow(RandomAccess.Read(_file!, bytes.AsSpan(read), offset + read));
-        }
 
         return bytes;
     }
@@ -86,15 +80,11 @@ internal sealed class SegmentSet : IDisposable
         _memory.LimitGarbage();
         var (memory, offset, length) = _segments[segment][block];
         if (memory is not null)
-        {
             return memory;
-        }
 
         var bytes = new byte[length];
         for (var read = 0; read < length;)
-        {
             read += OrThrow(await RandomAccess.ReadAsync(_file!, bytes.AsMemory(read), offset + read, cancellationToken));
-        }
 
         return bytes;
     }

@@ -24,22 +24,16 @@ internal sealed class ArrivingSegment(BlockStore store) : IDisposable
 
         _kept ??= store.Create(1);
         foreach (var block in blocks)
-        {
             _kept.Append(0, block);
-        }
     }
 
     public void ForEachBlock(Action<byte[]> act)
     {
         foreach (var block in _whole)
-        {
             act(block);
-        }
 
         for (var i = 0; i < BlockCount; i++)
-        {
             act(_kept!.Read(0, i));
-        }
     }
 
     public void Clear()

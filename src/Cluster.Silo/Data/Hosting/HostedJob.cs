@@ -82,9 +82,7 @@ internal sealed class HostedJob : IDisposable
     public void Carry(Orders orders)
     {
         foreach (var output in orders.Outputs)
-        {
             _outputs[output.Attempt.Task] = output;
-        }
 
         if (orders.Outputs.Count > 0)
         {
@@ -95,9 +93,7 @@ internal sealed class HostedJob : IDisposable
         foreach (var attempt in orders.Stop)
         {
             if (_tasks.Remove(attempt, out var stopped))
-            {
                 stopped.Dispose();
-            }
         }
 
         foreach (var attempt in orders.Start)
@@ -112,18 +108,14 @@ internal sealed class HostedJob : IDisposable
         }
 
         if (orders.Commit is { } commit)
-        {
             Find(commit)?.Committed.TrySetResult();
-        }
     }
 
     /// <summary>Reports the tasks that are running or have changed since a version. Waits for a change if there is none.</summary>
     public async Task<HostReport> ReportAsync(long seen, TimeSpan wait)
     {
         if (_version <= seen && wait > TimeSpan.Zero)
-        {
             await Task.WhenAny(_changed.Task, Task.Delay(wait, Services.Time, Stopping));
-        }
 
         var reports = _tasks.Values
             .Where(task => task.Version > seen || task.State == TaskState.Running)
@@ -136,14 +128,10 @@ internal sealed class HostedJob : IDisposable
     {
         _stopping.Cancel();
         foreach (var task in _tasks.Values)
-        {
             task.Dispose();
-        }
 
         if (_code.IsValueCreated)
-        {
             _code.Value.Dispose();
-        }
     }
 
     private async Task WriteAsync(HostedTask task)

@@ -17,9 +17,7 @@ internal sealed class JobAssemblyContext(string path) : AssemblyLoadContext(Path
     protected override Assembly? Load(AssemblyName assemblyName)
     {
         if (Default.Assemblies.Any(loaded => loaded.GetName().Name == assemblyName.Name))
-        {
             return null;
-        }
 
         return _resolver.ResolveAssemblyToPath(assemblyName) is { } file ? LoadFile(file) : null;
     }

@@ -25,9 +25,7 @@ internal sealed class MapReduceCode(JobSpec spec, AssemblyLoadContext? context, 
         AssemblyLoadContext? context = null;
         Assembly? assembly = null;
         if (spec.Assembly is not null)
-        {
             (context, assembly) = build?.Load() ?? LoadAssembly(AllowedPath(spec.Assembly, options));
-        }
 
         var mapper = Find<Mapper>(spec.Mapper, assembly, spec.Assembly);
         var reducer = Find<Reducer>(spec.Reducer, assembly, spec.Assembly);

@@ -24,9 +24,7 @@ internal sealed class PairWriteTask(HostedJob job, HostedTask task) : WriteTask(
         if (file is null)
         {
             if (Job.Plan.Spec.Top > 0)
-            {
                 await MergeAsync(ReduceMerge.ByValue, PairOrdering.ByValue, top.Add);
-            }
 
             return;
         }
@@ -40,9 +38,7 @@ internal sealed class PairWriteTask(HostedJob job, HostedTask task) : WriteTask(
             (key, value) =>
             {
                 if (key.IsEmpty)
-                {
                     return;
-                }
 
                 top.Add(key, value);
                 format.Write(file.Writer, key, value);

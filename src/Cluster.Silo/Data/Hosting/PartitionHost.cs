@@ -36,9 +36,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
     public override Task Stop()
     {
         foreach (var job in _jobs.Values)
-        {
             job.Dispose();
-        }
 
         _jobs.Clear();
         return base.Stop();
@@ -53,9 +51,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
         }
 
         if (epoch < job.Epoch)
-        {
             return Task.FromResult(Refusal(Standing.Fenced));
-        }
 
         job.Epoch = epoch;
         job.Touch();
@@ -83,9 +79,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
         foreach (var item in items)
         {
             if (bytes >= FetchBytes)
-            {
                 break;
-            }
 
             try
             {
@@ -111,9 +105,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
             _jobs.Remove(jobId);
             job.Dispose();
             if (job.Plan.Spec.Output is { } output && !StorePaths.IsStorePath(output))
-            {
                 await DeleteTemporariesAsync(jobId, output);
-            }
         }
     }
 
@@ -140,9 +132,7 @@ internal sealed class PartitionHost(GrainId id, Orleans.Runtime.Silo silo, ILogg
     private Standing Find(string jobId, long epoch, out HostedJob? job)
     {
         if (!_jobs.TryGetValue(jobId, out job))
-        {
             return Standing.Unknown;
-        }
 
         if (epoch == job.Epoch)
         {

@@ -67,9 +67,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
             foreach (var (host, attempts) in ToFetch())
             {
                 if (!_fetching.ContainsKey(host))
-                {
                     _fetching.Add(host, FetchFromAsync(host, attempts));
-                }
             }
 
             await Task.WhenAny([.. _fetching.Values, outputsChanged]).WaitAsync(Stopping);
@@ -92,9 +90,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
             if (!_taken.Contains(source) && job.OutputOf(source) is { } output && !task.HasLost(output.Attempt))
             {
                 if (!byHost.TryGetValue(output.Host, out var attempts))
-                {
                     byHost.Add(output.Host, attempts = []);
-                }
 
                 attempts.Add(output.Attempt);
             }
@@ -119,14 +115,10 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
             // Prefetch the next message while folding this one.
             var (after, fromBlock) = PlaceAfter(fetched, next, segment.BlockCount);
             if (after < attempts.Count)
-            {
                 arriving = FetchAsync(host, attempts, after, fromBlock);
-            }
 
             foreach (var item in fetched)
-            {
                 next = await TakeAsync(item, attempts, next, segment);
-            }
         }
     }
 
@@ -143,9 +135,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
         task.AddBytes(item.Blocks.Sum(block => (long)block.Length));
         segment.Add(item.Blocks, item.IsEnd);
         if (!item.IsEnd)
-        {
             return next;
-        }
 
         await FoldAsync(attempts[next].Task, segment);
         segment.Clear();
@@ -155,9 +145,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
     private static (int Next, int FromBlock) PlaceAfter(IReadOnlyList<FetchedItem> fetched, int next, int fromBlock)
     {
         foreach (var item in fetched)
-        {
             (next, fromBlock) = item.IsEnd || item.IsMissing ? (next + 1, 0) : (next, fromBlock + item.Blocks.Count);
-        }
 
         return (next, fromBlock);
     }
@@ -175,9 +163,7 @@ internal sealed class ReduceTask(HostedJob job, HostedTask task) : IDisposable
     {
         // Another silo may have delivered the same output after this one was presumed lost.
         if (!_taken.Add(source))
-        {
             return;
-        }
 
         await _folding.WaitAsync(Stopping);
         try

@@ -35,19 +35,13 @@ internal sealed class SegmentFeed
         }
 
         foreach (var block in item.Blocks)
-        {
             Cursor.Add(block);
-        }
 
         _next = _next with { FromBlock = _next.FromBlock + item.Blocks.Count };
         if (item.IsEnd)
-        {
             Cursor.Complete();
-        }
         else
-        {
             _ahead = FetchAsync();
-        }
     }
 
     private Task<IReadOnlyList<FetchedItem>?> FetchAsync() => OutputFetcher.FetchAsync(_job, _host, new[] { _next }, _cancellationToken);

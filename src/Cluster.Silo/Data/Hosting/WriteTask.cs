@@ -35,9 +35,7 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
     protected virtual async Task CommitAsync(ResultFile? file)
     {
         if (file is not null)
-        {
             await Workers.RunAsync(file.Commit, Stopping);
-        }
 
         task.SetDone(null, file?.Bytes ?? 0);
     }
@@ -58,8 +56,6 @@ internal abstract class WriteTask(HostedJob job, HostedTask task)
 
         var merge = new PairMerge(ordering, feeds.Keys);
         while (await Workers.RunAsync(() => merge.Run(take), Stopping) is { } starved)
-        {
             await feeds[starved].RefillAsync();
-        }
     }
 }

@@ -65,9 +65,7 @@ internal sealed class HostPoller : IDisposable
                     var seen = report.Version;
                     report = await AskAsync(host => host.PollAsync(_driver.Plan.JobId, _driver.Epoch, seen, PollWait), gone);
                     if (report.Standing == Standing.Current)
-                    {
                         _driver.Reported(this, report);
-                    }
                 }
 
                 if (report.Standing == Standing.Fenced)
@@ -94,9 +92,7 @@ internal sealed class HostPoller : IDisposable
         try
         {
             await foreach (var orders in _orders.Reader.ReadAllAsync(gone))
-            {
                 await AskAsync(host => host.OrderAsync(_driver.Plan.JobId, _driver.Epoch, orders), gone);
-            }
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)
         {
@@ -111,9 +107,7 @@ internal sealed class HostPoller : IDisposable
     private async Task<T> AskAsync<T>(Func<IPartitionHost, Task<T>> call, CancellationToken gone)
     {
         if (await _hosts.AskAsync(_silo, call, _retries, gone) is { } reply)
-        {
             return reply.Value;
-        }
 
         // The driver sees the same change of membership, and disposes this poller.
         await Task.Delay(Timeout.InfiniteTimeSpan, _driver.Time, gone);

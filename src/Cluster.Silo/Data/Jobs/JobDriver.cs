@@ -36,9 +36,7 @@ internal sealed class JobDriver
         _membership = membership;
         _tracker = new JobTracker(plan, epoch, time) { FirstHost = (int)(StableHash.ComputeHash(plan.JobId) >> 1) };
         if (earlier is not null)
-        {
             _tracker.MergeProgress(earlier);
-        }
     }
 
     public JobPlan Plan { get; }
@@ -71,9 +69,7 @@ internal sealed class JobDriver
         {
             await GatherAsync(cancellationToken);
             if (isCommitting)
-            {
                 _tracker.Commit();
-            }
 
             _tracker.Start();
             while (true)
@@ -82,19 +78,13 @@ internal sealed class JobDriver
                 var changed = _changed.Task;
                 _failure?.Throw();
                 if (_isFenced)
-                {
                     throw new DriverFencedException($"Job {Plan.JobId} has a later driver than epoch {Epoch}.");
-                }
 
                 if (_tracker.Error is { } error)
-                {
                     throw new JobErrorException(error);
-                }
 
                 if (_tracker.Completed is { } completed)
-                {
                     return completed;
-                }
 
                 if (_needsAllSilos)
                 {
@@ -232,9 +222,7 @@ internal sealed class JobDriver
     private void OpenSpareSilos(CancellationToken stopping)
     {
         while (_pollers.Count < MaxSilos && _spare.TryDequeue(out var silo))
-        {
             _pollers.Add(silo.Key, new HostPoller(this, _hosts, silo.Key, silo.Value, stopping));
-        }
     }
 
     private void SendOrders()
@@ -242,9 +230,7 @@ internal sealed class JobDriver
         foreach (var host in _tracker.Hosts)
         {
             if (_pollers.TryGetValue(host.Key, out var poller) && host.TakeOrders() is { } orders)
-            {
                 poller.Send(orders);
-            }
         }
     }
 

@@ -42,9 +42,7 @@ internal sealed partial class JobGrain
             await Task.Delay(NotePeriod, time, stop)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             if (stop.IsCancellationRequested)
-            {
                 return;
-            }
 
             await NoteAsync(tracker);
         }
@@ -54,9 +52,7 @@ internal sealed partial class JobGrain
     {
         var wanted = JsonSerializer.Serialize(tracker.Progress());
         if (wanted == _noted)
-        {
             return;
-        }
 
         try
         {
@@ -81,8 +77,6 @@ internal sealed partial class JobGrain
     private async Task MergeProgressAsync(JobTracker tracker)
     {
         if (await EarlierProgressAsync() is { } found && found.Epoch < tracker.Epoch)
-        {
             tracker.MergeProgress(found);
-        }
     }
 }

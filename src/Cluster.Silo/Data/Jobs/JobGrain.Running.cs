@@ -43,9 +43,7 @@ internal sealed partial class JobGrain
             logger.DrivingFailed(e, Id);
             await RecordDriverFailureAsync(e);
             if (!IsFinal)
-            {
                 DeactivateOnIdle();
-            }
         }
     }
 
@@ -77,9 +75,7 @@ internal sealed partial class JobGrain
     private async Task DriveAsync(bool claim)
     {
         if (claim)
-        {
             await SaveAsync(_job! with { Epoch = _job!.Epoch + 1 });
-        }
 
         logger.Driving(Id, _job!.Spec.Kind, _job.Epoch);
         ActivityContext.TryParse(_job.TraceParent, null, out var parent);
@@ -124,9 +120,7 @@ internal sealed partial class JobGrain
         {
             // A silo may have committed and died, and a task that was rerun because of that may then have failed.
             if (await Task.Run(() => tables.FindCommitAsync(write, cancellationToken), cancellationToken) is { } committed)
-            {
                 return committed;
-            }
 
             throw;
         }
@@ -135,18 +129,14 @@ internal sealed partial class JobGrain
             await ended.CancelAsync();
             await noting;
             if (driver.Tracker is { Completed: null, Error: null })
-            {
                 await NoteAsync(driver.Tracker);
-            }
         }
     }
 
     private async Task PlanAsync(int attempt, CancellationToken cancellationToken)
     {
         if (_job!.Files is not null)
-        {
             return;
-        }
 
         var job = _job;
         var silos = membership.CurrentSnapshot.Members.Values.Count(member => member.Status == SiloStatus.Active);
@@ -211,9 +201,7 @@ internal sealed partial class JobGrain
             FinalPartitions = partitions?.Count <= JobRecord.RememberedPartitions ? partitions : null,
         });
         foreach (var warning in _job!.Result?.Warnings ?? [])
-        {
             logger.Warned(Id, warning);
-        }
 
         logger.Ended(Id, state.ToString(), elapsed.TotalSeconds, error);
         telemetry.JobEnded(job.Spec.Kind, state.ToString(), elapsed);

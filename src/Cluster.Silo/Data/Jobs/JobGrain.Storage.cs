@@ -23,14 +23,10 @@ internal sealed partial class JobGrain
     private async Task<JobRecord?> ReadOwnAsync(CancellationToken cancellationToken)
     {
         if (JobRecord.Read(storage.State) is not { } found)
-        {
             return null;
-        }
 
         if (found.Id is not null)
-        {
             return found.Id == Id ? found : null;
-        }
 
         var listed = await GrainFactory.GetGrain<IJobIndexGrain>(0).ListAsync(int.MaxValue, cancellationToken);
         return listed.Any(job => job.Id == Id) ? await AdoptAsync(found) : null;
@@ -50,9 +46,7 @@ internal sealed partial class JobGrain
     private async Task ForgetProgressAsync(CancellationToken cancellationToken)
     {
         if (progress.RecordExists)
-        {
             await progress.ClearStateAsync(cancellationToken);
-        }
     }
 
     /// <summary>
@@ -79,9 +73,7 @@ internal sealed partial class JobGrain
                 {
                     await storage.ReadStateAsync();
                     if (storage.State.Json == wanted)
-                    {
                         break;
-                    }
 
                     throw;
                 }

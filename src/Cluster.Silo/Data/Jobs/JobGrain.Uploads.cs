@@ -10,9 +10,7 @@ internal sealed partial class JobGrain
     private void CheckAccess(string? output)
     {
         if (output is not null)
-        {
             outputs.CheckCaller(output);
-        }
     }
 
     /// <summary>
@@ -23,9 +21,7 @@ internal sealed partial class JobGrain
     {
         var mayBeLost = _job!.Epoch > 1 || _driver?.Tracker.WriteAttempts > (state == JobState.Succeeded ? 1 : 0);
         if (!mayBeLost || _job.Spec.Output is not { } output || !StorePaths.IsStorePath(output))
-        {
             return [];
-        }
 
         try
         {

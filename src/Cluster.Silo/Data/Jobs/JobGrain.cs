@@ -145,9 +145,7 @@ internal sealed partial class JobGrain(
         }
 
         if (!IsFinal && wait > TimeSpan.Zero)
-        {
             await Task.WhenAny(_running, Task.Delay(wait < MaxWait ? wait : MaxWait, time, cancellationToken));
-        }
 
         return Status();
     }
@@ -155,9 +153,7 @@ internal sealed partial class JobGrain(
     public Task<JobOptions?> GetOptionsAsync(CancellationToken cancellationToken)
     {
         if (_job is null)
-        {
             DeactivateIfUnknown();
-        }
 
         return Task.FromResult(_job is null ? null : JobSpecs.OptionsOf(_job.Spec));
     }
@@ -165,9 +161,7 @@ internal sealed partial class JobGrain(
     public async Task CancelAsync(CancellationToken cancellationToken)
     {
         if (_job is null || IsFinal || _isCommitting)
-        {
             return;
-        }
 
         await _cancelling.CancelAsync();
         await _running.WaitAsync(cancellationToken);

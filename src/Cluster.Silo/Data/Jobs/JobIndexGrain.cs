@@ -33,9 +33,7 @@ internal sealed class JobIndexGrain(
             var deleted = _deleted.ToArray();
             var index = _index with { Forgotten = [.. _index.Forgotten.Except(deleted)] };
             if (index.With(summary, options.Value.RememberedJobs) is not { } changed)
-            {
                 return;
-            }
 
             try
             {
@@ -70,9 +68,7 @@ internal sealed class JobIndexGrain(
     private void Forget(IEnumerable<string> jobIds)
     {
         foreach (var jobId in jobIds)
-        {
             _ = ForgetAsync(jobId);
-        }
     }
 
     private async Task ForgetAsync(string jobId)

@@ -25,9 +25,7 @@ internal sealed record JobIndexRecord
         if (at >= 0)
         {
             if (jobs[at].IsFinal || jobs[at].State == job.State)
-            {
                 return null;
-            }
 
             jobs[at] = job;
             return this with { Jobs = jobs };

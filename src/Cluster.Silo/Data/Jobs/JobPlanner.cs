@@ -29,9 +29,7 @@ internal sealed class JobPlanner(
         guard.CheckInputs(spec.Paths, cancellationToken);
         var (files, planned) = code.ListInputs(new StoreInputs(stores, cancellationToken), tables, cancellationToken);
         if (files.Any(file => file.Path == output))
-        {
             throw new ResultException($"The output {spec.Output} is among the inputs. Give it another name or another folder.");
-        }
 
         silos = Math.Min(silos, UsefulSilos(spec, files));
         return job with

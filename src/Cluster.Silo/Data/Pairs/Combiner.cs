@@ -85,18 +85,14 @@ internal sealed class Combiner : MapOutput
         var count = _count;
         (_count, _used) = (0, 0);
         foreach (ref readonly var pair in _waiting.AsSpan(0, count))
-        {
             Fold(_table, Key.Known(_keys.AsSpan(pair.Start, pair.Length), pair.Prefix, pair.Hash), pair.Value, _reducer);
-        }
     }
 
     /// <summary>Called by a mapper that adds to <see cref="Table"/> itself, after each chunk.</summary>
     public void FlushWhenFull()
     {
         if (_table.Bytes > _limit)
-        {
             Flush();
-        }
     }
 
     public void Flush()

@@ -49,15 +49,11 @@ internal readonly ref struct Key
     {
         var bytes = text.Slice(start, length);
         if (text.Length - start < sizeof(ulong))
-        {
             return new Key(bytes, ShortBytes.Load(bytes));
-        }
 
         var prefix = Load(ref MemoryMarshal.GetReference(bytes));
         if (length < sizeof(ulong))
-        {
             prefix &= (1UL << (length * 8)) - 1;
-        }
 
         return new Key(bytes, prefix);
     }
@@ -74,9 +70,7 @@ internal readonly ref struct Key
         ref var first = ref MemoryMarshal.GetReference(bytes);
         var last = bytes.Length - sizeof(ulong);
         for (var i = 0; i < last; i += sizeof(ulong))
-        {
             hash = Mix(hash ^ Load(ref Unsafe.Add(ref first, i)), Odd1);
-        }
 
         return Fold(Mix(hash ^ Load(ref Unsafe.Add(ref first, last)), Odd2));
     }

@@ -87,9 +87,7 @@ internal sealed class KeyTable
     public unsafe void PrefetchAhead(ReadOnlySpan<int> slots, int next)
     {
         if (!Sse.IsSupported || next + (2 * Ahead) >= slots.Length)
-        {
             return;
-        }
 
         // Prefetch a distant slot, and the key of a nearer slot that is already cached.
         Sse.Prefetch0(Unsafe.AsPointer(ref Unsafe.Add(ref MemoryMarshal.GetArrayDataReference(_slots), slots[next + (2 * Ahead)])));
@@ -104,14 +102,10 @@ internal sealed class KeyTable
         {
             ref readonly var slot = ref _slots[i];
             if (slot.LengthPlusOne == 0)
-            {
                 return false;
-            }
 
             if (slot.Hash == key.Hash && BytesOf(slot).SequenceEqual(key.Bytes))
-            {
                 return true;
-            }
         }
     }
 
@@ -164,9 +158,7 @@ internal sealed class KeyTable
         if (needed > _arena.Length)
         {
             if (needed > Array.MaxLength)
-            {
                 throw new InvalidOperationException("A key table holds at most 2 GiB of keys; its owner must empty it sooner.");
-            }
 
             Array.Resize(ref _arena, (int)Math.Min(Array.MaxLength, Math.Max(needed, _arena.Length * 2L)));
         }
@@ -183,9 +175,7 @@ internal sealed class KeyTable
         foreach (ref readonly var slot in _slots.AsSpan())
         {
             if (slot.LengthPlusOne != 0)
-            {
                 slots[FreeSlot(slots, slot.Hash)] = slot;
-            }
         }
 
         _slots = slots;
@@ -196,9 +186,7 @@ internal sealed class KeyTable
         var mask = (uint)slots.Length - 1;
         var i = hash & mask;
         while (slots[i].LengthPlusOne != 0)
-        {
             i = (i + 1) & mask;
-        }
 
         return i;
     }

@@ -34,15 +34,11 @@ internal static class MapWriter
         }
 
         for (var i = 0; i < partitions; i++)
-        {
             starts[i + 1] += starts[i];
-        }
 
         var next = starts.AsSpan(0, partitions).ToArray();
         for (var i = 0; i < count; i++)
-        {
             slots[next[partitionOf[i]]++] = used[i];
-        }
 
         var partition = 0;
         var writer = new PairWriter(block => output.Append(first + partition, block));

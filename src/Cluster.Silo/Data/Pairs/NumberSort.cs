@@ -26,9 +26,7 @@ internal static class NumberSort
             var count = counts.AsSpan(digit * DigitValues, DigitValues);
             var shift = digit * 8;
             if (count[(byte)(numbers[0] >> shift)] == numbers.Length)
-            {
                 continue;
-            }
 
             var start = 0;
             for (var value = 0; value < DigitValues; value++)
@@ -57,9 +55,7 @@ internal static class NumberSort
         foreach (var number in numbers)
         {
             for (var digit = 0; digit < Digits; digit++)
-            {
                 counts[(digit * DigitValues) + (byte)(number >> (digit * 8))]++;
-            }
         }
 
         return counts;

@@ -32,21 +32,15 @@ internal sealed class PairMerge
             while (_starved.TryPeek(out var starved))
             {
                 if (_cursors[starved].MoveNext())
-                {
                     Push(HeadOf(starved));
-                }
                 else if (!_cursors[starved].IsComplete)
-                {
                     return _cursors[starved];
-                }
 
                 _starved.Dequeue();
             }
 
             if (_count == 0)
-            {
                 return null;
-            }
 
             var number = _heap[0].Cursor;
             var first = _cursors[number];
@@ -69,9 +63,7 @@ internal sealed class PairMerge
     {
         var at = _count++;
         for (; at > 0 && Before(head, _heap[(at - 1) / 2]); at = (at - 1) / 2)
-        {
             _heap[at] = _heap[(at - 1) / 2];
-        }
 
         _heap[at] = head;
     }
@@ -83,9 +75,7 @@ internal sealed class PairMerge
         {
             child += child + 1 < count && Before(heap[child + 1], heap[child]) ? 1 : 0;
             if (!Before(heap[child], head))
-            {
                 break;
-            }
 
             heap[at] = heap[child];
             at = child;

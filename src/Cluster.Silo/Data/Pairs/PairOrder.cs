@@ -40,15 +40,11 @@ internal static class PairOrder
     public static ulong WordOf(ReadOnlySpan<byte> key, int from)
     {
         if (key.Length - from >= sizeof(ulong))
-        {
             return BinaryPrimitives.ReadUInt64BigEndian(key[from..]);
-        }
 
         ulong word = 0;
         for (var i = from; i < from + sizeof(ulong); i++)
-        {
             word = (word << 8) | (i < key.Length ? key[i] : 0u);
-        }
 
         return word;
     }
@@ -78,22 +74,16 @@ internal static class PairOrder
         {
             var end = start + 1;
             while (end < words.Length && words[end] == words[start])
-            {
                 end++;
-            }
 
             // Keys that end here differ only in trailing NULs, which are indistinguishable from padding.
             if (end - start > 1)
             {
                 var run = slots[start..end];
                 if (longest <= from + sizeof(ulong))
-                {
                     run.Sort((left, right) => CompareKeys(table, left, right));
-                }
                 else
-                {
                     SortRun(table, run, from + sizeof(ulong));
-                }
             }
 
             start = end;
@@ -116,9 +106,7 @@ internal static class PairOrder
         }
 
         if (isSmall)
-        {
             return BySmallValue(values, byKey);
-        }
 
         NumberSort.Sort(ref values, ref ranks);
         ForEachRun(values, (start, length) => ranks.AsSpan(start, length).Sort());
@@ -131,20 +119,14 @@ internal static class PairOrder
         const ulong Greatest = ~((SmallValues - 1) ^ (1UL << 63));
         var next = new int[SmallValues + 1];
         foreach (var value in values)
-        {
             next[value - Greatest + 1]++;
-        }
 
         for (var i = 1; i < next.Length; i++)
-        {
             next[i] += next[i - 1];
-        }
 
         var slots = new int[byKey.Length];
         for (var rank = 0; rank < byKey.Length; rank++)
-        {
             slots[next[values[rank] - Greatest]++] = byKey[rank];
-        }
 
         return slots;
     }
@@ -169,14 +151,10 @@ internal static class PairOrder
         {
             var end = start + 1;
             while (end < sorted.Length && sorted[end] == sorted[start])
-            {
                 end++;
-            }
 
             if (end - start > 1)
-            {
                 act(start, end - start);
-            }
 
             start = end;
         }

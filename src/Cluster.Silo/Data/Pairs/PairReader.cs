@@ -23,15 +23,11 @@ internal ref struct PairReader(ReadOnlySpan<byte> block)
     public bool Read()
     {
         if (_rest.IsEmpty)
-        {
             return false;
-        }
 
         var length = ReadVarint();
         if (length > (ulong)_rest.Length)
-        {
             throw Damaged();
-        }
 
         KeyStart = _length - _rest.Length;
         Key = _rest[..(int)length];

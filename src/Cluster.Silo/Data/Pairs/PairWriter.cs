@@ -17,14 +17,10 @@ internal sealed class PairWriter(Action<ReadOnlySpan<byte>> store)
     {
         var room = key.Length + (2 * MaxVarintBytes);
         if (_used > 0 && _used + room > BlockBytes)
-        {
             Flush();
-        }
 
         if (_used + room > _buffer.Length)
-        {
             Array.Resize(ref _buffer, Math.Max(_used + room, Math.Min(BlockBytes, _buffer.Length * 2)));
-        }
 
         WriteVarint((uint)key.Length);
         key.CopyTo(_buffer.AsSpan(_used));

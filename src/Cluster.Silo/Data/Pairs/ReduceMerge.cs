@@ -65,9 +65,7 @@ internal sealed class ReduceMerge : IDisposable
 
         Fold(block, batch[..count]);
         if (_table.Bytes > _limit)
-        {
             EndRun();
-        }
     }
 
     /// <summary>Enumerates the folded pairs in key order. Call it instead of <see cref="Finish"/>.</summary>
@@ -102,9 +100,7 @@ internal sealed class ReduceMerge : IDisposable
                 var byKey = PairOrder.ByKey(_table);
                 SortedRuns.WriteTo(output, ByKey, _table, byKey);
                 if (_maxByValue > 0)
-                {
                     SortedRuns.WriteTo(output, ByValue, _table, FirstByValue(byKey));
-                }
             }
             else
             {
@@ -131,9 +127,7 @@ internal sealed class ReduceMerge : IDisposable
     private void Fold(ReadOnlySpan<byte> block, ReadOnlySpan<Arrived> batch)
     {
         foreach (ref readonly var pair in batch)
-        {
             Combiner.Fold(_table, Key.Known(block.Slice(pair.Start, pair.Length), pair.Prefix, pair.Hash), pair.Value, _folder);
-        }
     }
 
     private int[] FirstByValue(int[] byKey)
@@ -163,23 +157,17 @@ internal sealed class ReduceMerge : IDisposable
             }
 
             if (length >= 0)
-            {
                 take(key.AsSpan(0, length), value);
-            }
 
             if (key.Length < nextKey.Length)
-            {
                 key = new byte[nextKey.Length * 2];
-            }
 
             nextKey.CopyTo(key);
             length = nextKey.Length;
             value = nextValue;
         });
         if (length >= 0)
-        {
             take(key.AsSpan(0, length), value);
-        }
     }
 
     /// <summary>
@@ -192,9 +180,7 @@ internal sealed class ReduceMerge : IDisposable
         FoldRuns(Take);
         writer.Flush();
         if (_maxByValue == 0)
-        {
             return;
-        }
 
         EndValueRun();
         var valueWriter = new PairWriter(block => output.Append(ByValue, block));
@@ -205,15 +191,11 @@ internal sealed class ReduceMerge : IDisposable
         {
             writer.Write(key, value);
             if (_maxByValue == 0)
-            {
                 return;
-            }
 
             _table.GetOrAdd(Key.Of(key), out _) = value;
             if (_table.Bytes > _limit)
-            {
                 EndValueRun();
-            }
         }
 
         void EndValueRun()

@@ -53,9 +53,7 @@ internal sealed class ShuffleWriter : IDisposable
     public SegmentSet Complete()
     {
         foreach (var combiner in _combiners)
-        {
             combiner?.Flush();
-        }
 
         _result.Flush();
         _isComplete = true;
@@ -67,15 +65,11 @@ internal sealed class ShuffleWriter : IDisposable
         for (var i = 0; i < _combiners.Length; i++)
         {
             if (_rented[i] is { } table)
-            {
                 _tables.Return(table, _entries[i]);
-            }
         }
 
         if (!_isComplete)
-        {
             _output.Dispose();
-        }
     }
 
     private sealed class InOrder(PairWriter pairs) : MapOutput

@@ -24,9 +24,7 @@ internal sealed class SortedRuns(PairOrdering ordering, BlockStore store) : IDis
         var merge = new PairMerge(ordering, feeds.Select(feed => feed.Cursor));
         var byCursor = feeds.ToDictionary(feed => feed.Cursor);
         while (merge.Run(take) is { } starved)
-        {
             byCursor[starved].Refill();
-        }
     }
 
     public static void WriteTo(SegmentSet output, int segment, KeyTable table, int[] slots)
@@ -45,9 +43,7 @@ internal sealed class SortedRuns(PairOrdering ordering, BlockStore store) : IDis
     public void Dispose()
     {
         foreach (var run in _runs)
-        {
             run.Dispose();
-        }
 
         _runs.Clear();
     }
@@ -61,13 +57,9 @@ internal sealed class SortedRuns(PairOrdering ordering, BlockStore store) : IDis
         public void Refill()
         {
             if (_next < run.BlockCount(0))
-            {
                 Cursor.Add(run.Read(0, _next++));
-            }
             else
-            {
                 Cursor.Complete();
-            }
         }
     }
 }

@@ -29,9 +29,7 @@ internal abstract class SplitMap(int maxLineBytes)
         var combiner = output.At(0);
         WriteTo(output);
         foreach (var range in split.Ranges)
-        {
             MapRange(range, combiner, read, cancellationToken);
-        }
 
         Complete();
         return output.Complete();
@@ -122,14 +120,10 @@ internal abstract class SplitMap(int maxLineBytes)
 
         EndRange();
         if (garbled > 0)
-        {
             _garbled.Add(new GarbledText(range.File.Path, garbled));
-        }
 
         if (range.EndsFile)
-        {
             EndFile(reader.LastLineIsEmpty(), combiner);
-        }
 
         read(range.Length - before);
         reader.ThrowIfChanged();

@@ -42,9 +42,7 @@ internal sealed class PagedResult(FileStores stores, string jobId, long attempt,
     {
         _page.Write(text);
         if (_page.Length >= PageBytes)
-        {
             StoreAsync().GetAwaiter().GetResult();
-        }
     }
 
     private async Task StoreAsync()
@@ -70,9 +68,7 @@ internal sealed class PagedResult(FileStores stores, string jobId, long attempt,
     {
         using var compressed = new MemoryStream();
         using (var rows = new BrotliStream(compressed, CompressionLevel.Fastest))
-        {
             rows.Write(_page.Written);
-        }
 
         _page.Length = 0;
         return compressed.ToArray();

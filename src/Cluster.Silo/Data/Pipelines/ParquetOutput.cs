@@ -46,9 +46,7 @@ internal sealed class ParquetOutput<T, TMember, TStored>(DataField described, Fu
         var value = member(item);
         _values.Add(value);
         if (IsDecimal && store(value) is decimal number)
-        {
             _range.Add(number);
-        }
 
         return (value as string)?.Length ?? 0;
     }
@@ -91,9 +89,7 @@ internal sealed class DecimalRange
     {
         _greatest = Math.Max(_greatest, Math.Abs(value));
         while (_places < value.Scale && Math.Round(value, _places) != value)
-        {
             _places++;
-        }
     }
 
     public DataField Describe(DataField column) => new BigInteger(_greatest) < BigInteger.Pow(10, Precision - _places)

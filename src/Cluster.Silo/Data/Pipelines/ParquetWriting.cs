@@ -26,24 +26,16 @@ internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action
     public override void Take(T item)
     {
         foreach (var column in _columns)
-        {
             _textLength += column.Add(item);
-        }
 
         counted();
         if (++_rows < RowsPerGroup && _textLength <= TextPerGroup)
-        {
             return;
-        }
 
         if (_columns.Exists(column => column.IsDecimal))
-        {
             Spill();
-        }
         else
-        {
             WriteGroup();
-        }
     }
 
     public override void Complete()
@@ -76,9 +68,7 @@ internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action
     {
         using var group = Open().CreateRowGroup();
         for (var i = 0; i < _columns.Count; i++)
-        {
             _columns[i].WriteTo(group, _fields[i]);
-        }
 
         _rows = 0;
         _textLength = 0;
@@ -87,9 +77,7 @@ internal sealed class ParquetWriting<T>(Action<ReadOnlySpan<byte>> write, Action
     private void Spill()
     {
         if (_rows == 0)
-        {
             return;
-        }
 
         var group = new RowWriter();
         group.WriteCount(_rows);

@@ -25,9 +25,7 @@ internal static class PipelineAssemblies
         PipelinePlan plan, string? file, UploadedBuild? build, ClusterDataOptions options)
     {
         if (plan.Assemblies.Count == 0)
-        {
             return (null, []);
-        }
 
         if (build is not null)
         {
@@ -39,18 +37,14 @@ internal static class PipelineAssemblies
         var folder = Path.GetDirectoryName(path)!;
         CheckBuild(path, plan.Assemblies[0].Build);
         foreach (var other in plan.Assemblies.Skip(1))
-        {
             CheckBuild(Path.Combine(folder, $"{other.Name}.dll"), other.Build);
-        }
 
         // A program that hosts a silo has its assemblies loaded already.
         var own = plan.Assemblies
             .Select(named => AssemblyLoadContext.Default.Assemblies.FirstOrDefault(loaded => BuildOf(loaded) == named.Build))
             .OfType<Assembly>().ToList();
         if (own.Count == plan.Assemblies.Count)
-        {
             return (null, own);
-        }
 
         var context = new JobAssemblyContext(path);
         return LoadAll(plan, context, context.LoadJob);

@@ -83,9 +83,7 @@ internal sealed class PipelineCode
             var prefix = channels.Count > 1 ? 1 : 0;
             var node = channels[prefix == 0 ? 0 : key[0]].Node;
             if (node.IsWhole)
-            {
                 return 0;
-            }
 
             var place = prefix + node.PlaceLength(key[prefix..]);
             return Key.PartitionOf(place == key.Length ? hash : Key.Of(key[..place]).Hash, partitions);
@@ -104,9 +102,7 @@ internal sealed class PipelineCode
     {
         HashSet<int> stages = node.Parts.Inputs.Count == 0 ? [0] : [.. node.Parts.Inputs.SelectMany(StagesOf)];
         if (node.Parts.Inputs.Count > 0 && node is not IGatheringNode)
-        {
             return stages;
-        }
 
         if (_origins.Count == MaxOrigins)
         {

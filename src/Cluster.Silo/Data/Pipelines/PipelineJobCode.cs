@@ -69,9 +69,7 @@ internal sealed class PipelineJobCode(
         try
         {
             if (ResultLines.AreWanted(pipeline, job.Plan))
-            {
                 ResultLines.AddTo(output, job.Plan.SegmentOf(Shuffles, 0, task.Attempt.Task), pipeline, task.Stopping.Token);
-            }
 
             return output;
         }
@@ -88,9 +86,7 @@ internal sealed class PipelineJobCode(
     private SegmentSet RunStage(ReduceMerge merge, HostedJob job, HostedTask task)
     {
         if (pipeline.IsCarried)
-        {
             return merge.Finish();
-        }
 
         var stage = job.Plan.ShuffleOf(task.Attempt.Task) + 1;
         using var writer = new ShuffleWriter(

@@ -52,9 +52,7 @@ internal sealed class PipelineMap : SplitMap
     protected override void Complete()
     {
         foreach (var reading in _readings)
-        {
             reading.Reader.Complete();
-        }
     }
 
     private void ForEachReader(Action<RecordReader> act)

@@ -83,9 +83,7 @@ internal sealed class FileResult(string? format, ResultFile file, BlockStore blo
     public override void Dispose()
     {
         if (_scratch.IsValueCreated)
-        {
             _scratch.Value.Dispose();
-        }
 
         base.Dispose();
     }

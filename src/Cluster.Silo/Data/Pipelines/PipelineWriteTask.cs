@@ -59,9 +59,7 @@ internal sealed class PipelineWriteTask(HostedJob job, HostedTask task, Pipeline
         protected override void Write(ReadOnlySpan<byte> text)
         {
             if (!text.IsEmpty)
-            {
                 files.Add(JsonSerializer.Deserialize<TableFile>(_codec.Read(RowReader.Over(text.ToArray()))!)!);
-            }
         }
     }
 }

@@ -21,9 +21,7 @@ internal sealed class ResultLines(string? format) : ResultSink
     public static void AddTo(SegmentSet output, int items, PipelineCode pipeline, CancellationToken cancellationToken)
     {
         if (output.BlockCount(items) == 0)
-        {
             return;
-        }
 
         var lines = new ResultLines(pipeline.Format);
         var run = StageRun.Last(pipeline, lines, cancellationToken);
@@ -48,13 +46,9 @@ internal sealed class ResultLines(string? format) : ResultSink
     public static PairMerge.TakePair Into(PipelineResult result, StageRun last) => (key, value) =>
     {
         if (value < 0)
-        {
             result.AddItem(key[(int)-value..]);
-        }
         else
-        {
             last.Take(key, value);
-        }
     };
 
     public override Receiver<T> Open<T>() => new Formatting<T>(ItemFormats.Of<T>(format), _key);

@@ -33,21 +33,15 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
     public void WriteTo(ShuffleWriter writer)
     {
         foreach (var (_, output, target) in _outputs)
-        {
             output.Target = target is { } shuffle ? writer.At(shuffle) : writer.Result();
-        }
     }
 
     public override void Connect<T>(Node<T> node, Receiver<T> next)
     {
         if (node is not GatheringNode<T> gathering)
-        {
             node.Connect(this, next);
-        }
         else if (code.StageOf(node) == stage)
-        {
             Drainings.Add(code.OriginOf(node), (gathering, gathering.Drain(this, next)));
-        }
     }
 
     public override Receiver<T> WriteTable<T>(MapOutput files) => new TableWriting<T>(() => tables!.CreateWriter<T>(), files);
@@ -57,9 +51,7 @@ internal sealed class StageFlow(PipelineCode code, int stage, TaskTables? tables
     public override void Read<T>(SourceNode<T> source, Receiver<T> next)
     {
         if (stage > 0)
-        {
             return;
-        }
 
         Readers.Add(code.IndexOf(source), (code.OriginOf(source), source switch
         {

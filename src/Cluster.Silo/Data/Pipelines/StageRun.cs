@@ -45,16 +45,12 @@ internal sealed class StageRun
     public void Take(ReadOnlySpan<byte> key, long value)
     {
         if (++_taken % PairsPerCheck == 0)
-        {
             _cancellationToken.ThrowIfCancellationRequested();
-        }
 
         if (_flow.Drainings.Count > 1)
         {
             while (_channel < key[0])
-            {
                 EndChannel();
-            }
 
             key = key[1..];
         }
@@ -66,9 +62,7 @@ internal sealed class StageRun
     public void Complete()
     {
         while (_channel < _flow.Drainings.Count)
-        {
             EndChannel();
-        }
     }
 
     private void EndChannel()
@@ -81,8 +75,6 @@ internal sealed class StageRun
         }
 
         if (_channel < _flow.Drainings.Count)
-        {
             _flow.Origin = _flow.Drainings.GetKeyAtIndex(_channel);
-        }
     }
 }

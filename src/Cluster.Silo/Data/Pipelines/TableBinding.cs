@@ -23,9 +23,7 @@ internal sealed class TableBinding(TableSchema schema)
                 : schema.Columns[index].IsNested ? $"its column '{names[index]}' holds lists or records. Flatten them with ReadSql."
                 : null;
             if (problem is not null)
-            {
                 throw new InputException($"The table {table} does not fit {TypeNames.Of(record)}: {problem}");
-            }
         }
     }
 

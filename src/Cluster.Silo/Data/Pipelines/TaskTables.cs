@@ -38,9 +38,7 @@ internal sealed class TableWriting<T>(Func<TableWriter<T>> create, MapOutput fil
     public override void Complete()
     {
         foreach (var file in _writer?.Complete() ?? [])
-        {
             files.Emit(JsonSerializer.SerializeToUtf8Bytes(file), 1);
-        }
 
         // After Concat, the items of another input may follow.
         _writer = null;

@@ -13,9 +13,7 @@ internal sealed partial class JobTracker
         Add(_maps, earlier.Maps, _earlier?.Maps);
         Add(_reduces, earlier.Reduces, _earlier?.Reduces);
         foreach (var (times, startedAt) in Times.Zip(earlier.StartedAt))
-        {
             times.Began(startedAt);
-        }
 
         _earlier = earlier;
     }

@@ -13,9 +13,7 @@ internal sealed partial class JobTracker
     private void Schedule()
     {
         if (_started && Error is null && _write.State != TrackedTaskState.Done && _hosts.Count > 0)
-        {
             ScheduleTasks();
-        }
 
         Stamp();
     }
@@ -23,9 +21,7 @@ internal sealed partial class JobTracker
     private void ScheduleTasks()
     {
         if (NeedsMaps)
-        {
             ScheduleMaps();
-        }
 
         // A shuffle starts when all earlier tasks are done, and pauses while any of their outputs is lost.
         var before = new List<TrackedTask>(_maps);
@@ -36,9 +32,7 @@ internal sealed partial class JobTracker
         }
 
         if (!NeedsMaps && _write.State == TrackedTaskState.Waiting)
-        {
             ScheduleWrite();
-        }
     }
 
     private void ScheduleMaps()
@@ -46,14 +40,10 @@ internal sealed partial class JobTracker
         foreach (var map in _maps)
         {
             if (map.State != TrackedTaskState.Waiting)
-            {
                 continue;
-            }
 
             if (LeastLoaded(map, host => host.MapSlots - host.Maps) is not { } host)
-            {
                 return;
-            }
 
             Start(map, host);
         }
@@ -65,21 +55,15 @@ internal sealed partial class JobTracker
     {
         // Notify running reduce tasks of outputs that replace lost ones.
         foreach (var host in _hosts.Values.Where(host => host.Reduces[shuffle] > 0))
-        {
             NotifyAll(host, before);
-        }
 
         foreach (var reduce in ReducesOf(shuffle))
         {
             if (reduce.State != TrackedTaskState.Waiting)
-            {
                 continue;
-            }
 
             if (LeastLoaded(reduce, host => host.ReduceSlots - host.Reduces[shuffle]) is not { } host)
-            {
                 return;
-            }
 
             NotifyAll(host, before);
             Start(reduce, host);
@@ -114,9 +98,7 @@ internal sealed partial class JobTracker
         foreach (var host in _hosts.Values.Skip(first).Concat(_hosts.Values.Take(first)))
         {
             if (free(host) > 0 && (best is null || Rank(host) > Rank(best)))
-            {
                 best = host;
-            }
         }
 
         return best;
@@ -129,9 +111,7 @@ internal sealed partial class JobTracker
         foreach (var task in tasks)
         {
             if (task.State == TrackedTaskState.Done)
-            {
                 host.AnnounceOutput(task);
-            }
         }
     }
 }

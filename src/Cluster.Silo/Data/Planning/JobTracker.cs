@@ -75,9 +75,7 @@ internal sealed partial class JobTracker
         var host = new TrackedHost(key, name, workers, _plan.Shuffles);
         _hosts.Add(key, host);
         foreach (var report in reports)
-        {
             Adopt(host, report);
-        }
 
         Schedule();
     }
@@ -88,26 +86,18 @@ internal sealed partial class JobTracker
     public void RemoveHost(string key)
     {
         if (!_hosts.Remove(key))
-        {
             return;
-        }
 
         if (_write.IsAt(key) && _write.State != TrackedTaskState.Done)
-        {
             _write.Reset();
-        }
 
         if (_write.State != TrackedTaskState.Done)
         {
             foreach (var reduce in _reduces.Where(reduce => reduce.IsAt(key)))
-            {
                 Undo(reduce);
-            }
 
             foreach (var map in _maps.Where(map => map.IsAt(key) && (map.State == TrackedTaskState.Running || NeedsMaps)))
-            {
                 map.Reset();
-            }
         }
 
         Schedule();
@@ -116,14 +106,10 @@ internal sealed partial class JobTracker
     public void Apply(string key, IEnumerable<TaskReport> reports)
     {
         if (!_hosts.TryGetValue(key, out var host))
-        {
             return;
-        }
 
         foreach (var report in reports)
-        {
             Apply(host, report);
-        }
 
         Schedule();
     }
@@ -138,9 +124,7 @@ internal sealed partial class JobTracker
     private void CommitWhenReady()
     {
         if (_committed && _write.State == TrackedTaskState.Ready)
-        {
             _hosts[_write.Host!].Commit(_write.CurrentAttempt);
-        }
     }
 
     private bool NeedsMaps => Array.Exists(_reduces, reduce => reduce.State != TrackedTaskState.Done);
@@ -159,9 +143,7 @@ internal sealed partial class JobTracker
     {
         var task = Find(report.Attempt.Task);
         if (task is null || report.State == TaskState.Failed)
-        {
             return;
-        }
 
         if (task.State != TrackedTaskState.Waiting)
         {
@@ -186,9 +168,7 @@ internal sealed partial class JobTracker
     {
         var task = Find(report.Attempt.Task);
         if (task is null || task.Attempt != report.Attempt.Number || task.Host != host.Key || task.State == TrackedTaskState.Waiting)
-        {
             return;
-        }
 
         task.Bytes = report.Bytes;
         task.Shuffled |= report.Shuffled;
@@ -217,9 +197,7 @@ internal sealed partial class JobTracker
         }
 
         foreach (var lost in report.Lost)
-        {
             RescheduleLostOutput(lost);
-        }
     }
 
     private void Fail(TrackedTask task, TaskReport report)
@@ -240,17 +218,13 @@ internal sealed partial class JobTracker
     private void RescheduleLostOutput(TaskAttempt lost)
     {
         if (Find(lost.Task) is { State: TrackedTaskState.Done } task && task.Attempt == lost.Number && task.Id.Stage != TaskStage.Write)
-        {
             task.Reset();
-        }
     }
 
     private void Undo(TrackedTask task)
     {
         if (_hosts.TryGetValue(task.Host!, out var host) && task.State is TrackedTaskState.Running)
-        {
             Count(host, task, -1);
-        }
 
         task.Reset();
     }
@@ -258,13 +232,9 @@ internal sealed partial class JobTracker
     private void Count(TrackedHost host, TrackedTask task, int by)
     {
         if (task.Id.Stage == TaskStage.Map)
-        {
             host.Maps += by;
-        }
         else if (task.Id.Stage == TaskStage.Reduce)
-        {
             host.Reduces[_plan.ShuffleOf(task.Id)] += by;
-        }
     }
 
     private string Describe(TrackedTask task) => task.Id.Stage switch

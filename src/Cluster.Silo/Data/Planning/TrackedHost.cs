@@ -49,9 +49,7 @@ internal sealed class TrackedHost(string key, string name, int workers, int shuf
     public Orders? TakeOrders()
     {
         if (_start.Count == 0 && _outputs.Count == 0 && _stop.Count == 0 && _commit is null)
-        {
             return null;
-        }
 
         var orders = new Orders(_start, _outputs, _stop, _commit);
         _start = [];

@@ -19,8 +19,6 @@ internal sealed class TopEntries(int limit)
     public void Add(ReadOnlySpan<byte> key, long value)
     {
         if (_entries.Count < limit && !key.IsEmpty && (_keyBytes += key.Length) <= MaxKeyBytes)
-        {
             _entries.Add(new JobEntry(Encoding.UTF8.GetString(key), value));
-        }
     }
 }

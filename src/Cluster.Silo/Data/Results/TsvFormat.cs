@@ -15,13 +15,9 @@ internal sealed class TsvFormat(bool escapes) : IPairFormat
     public void Write(ByteWriter writer, ReadOnlySpan<byte> key, long value)
     {
         if (escapes && key.IndexOfAny("\\\t\n\r"u8) >= 0)
-        {
             Escape(writer, key);
-        }
         else
-        {
             writer.Write(key);
-        }
 
         writer.Write((byte)'\t');
         writer.Write(value);

@@ -63,22 +63,16 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     {
         var file = (await ReadIndexAsync()).Files.GetValueOrDefault(hash);
         if (file is { IsWhole: true })
-        {
             return;
-        }
 
         if (file is null || piece < 0 || piece >= file.Pieces || content.Length != file.LengthOf(piece))
-        {
             throw new ClusterException($"Piece {piece} of {hash} belongs to no upload that has begun. Start the program again.");
-        }
 
         while (true)
         {
             var state = await ReadPieceAsync(file, piece);
             if (content.AsSpan().SequenceEqual(state.State?.Content))
-            {
                 return;
-            }
 
             try
             {
@@ -113,9 +107,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
         }
 
         if (files.All(isOwn))
-        {
             return new UploadedBuild(files[0].Name, null);
-        }
 
         var contents = new Dictionary<string, byte[]>(StringComparer.OrdinalIgnoreCase);
         foreach (var file in files)
@@ -142,13 +134,9 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
                 foreach (var (name, build) in idle)
                 {
                     if (used.Contains(name))
-                    {
                         Use(index, name);
-                    }
                     else if (index.Builds.GetValueOrDefault(name)?.UsedAt == build.UsedAt)
-                    {
                         index.Builds.Remove(name);
-                    }
                 }
 
                 var needed = index.Builds.Values.SelectMany(build => build.Files).Select(file => file.Hash);
@@ -161,9 +149,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
             for (var piece = 0; piece < file.Pieces; piece++)
             {
                 if (await ReadPieceAsync(file, piece) is { RecordExists: true } state)
-                {
                     await Storage.ClearStateAsync(PieceState, file.IdOf(piece), state);
-                }
             }
 
             await ChangeAsync(index => index.Dropped.Remove(file));
@@ -175,9 +161,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     private void Use(BuildIndex index, string name)
     {
         if (index.Builds.TryGetValue(name, out var build) && time.GetUtcNow() - build.UsedAt > UseStep)
-        {
             index.Builds[name] = build with { UsedAt = time.GetUtcNow() };
-        }
     }
 
     /// <summary>The content of a file, or null if it has another hash. The index records which, so that a client repairs damage.</summary>
@@ -185,9 +169,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
     {
         using var pieces = new MemoryStream(file.Length);
         for (var piece = 0; piece < file.Pieces; piece++)
-        {
             pieces.Write((await ReadPieceAsync(file, piece)).State?.Content);
-        }
 
         var content = pieces.ToArray();
         var isWhole = BuildFile.HashOf(content) == hash;
@@ -196,9 +178,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
             await ChangeAsync(index =>
             {
                 if (index.Files.GetValueOrDefault(hash) == file)
-                {
                     index.Files[hash] = file with { IsWhole = isWhole };
-                }
             });
         }
 
@@ -225,9 +205,7 @@ internal sealed class BuildStore(IServiceProvider services, TimeProvider time)
             try
             {
                 if (JsonSerializer.Serialize(index) is var changed && changed != json)
-                {
                     await IndexRow.WriteAsync(changed, eTag);
-                }
 
                 return index;
             }

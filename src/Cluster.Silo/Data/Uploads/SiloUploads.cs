@@ -46,14 +46,10 @@ internal sealed class SiloUploads(
     public async Task<UploadedBuild?> FetchAsync(string? assembly)
     {
         if (!Builds.IsName(assembly))
-        {
             return null;
-        }
 
         if (Refusal is { } refusal)
-        {
             throw new JobCodeException(nameof(JobSpec.Assembly), $"The assembly {assembly} is refused. {refusal}");
-        }
 
         try
         {

@@ -28,9 +28,7 @@ internal sealed class UploadGrain(
     public async Task<UploadTerms> OfferAsync(PackageAssembly[] packages, CancellationToken cancellationToken)
     {
         if (Builds.HasOldSilo(manifest))
-        {
             return new UploadTerms(Builds.OldSilos, []);
-        }
 
         var answers = await Task.WhenAll(manifest.Current.Silos.Keys.Where(silo => !silo.Equals(local.SiloAddress))
             .Select(silo => AskAsync(silo, packages)).Prepend(Task.Run(() => uploads.Answer(packages))));

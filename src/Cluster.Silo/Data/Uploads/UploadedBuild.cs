@@ -17,18 +17,14 @@ internal sealed class UploadedBuild(string main, IReadOnlyDictionary<string, byt
     public UploadedBuild Sharing(IEnumerable<Assembly> assemblies)
     {
         if (contents is null)
-        {
             return this;
-        }
 
         var own = new Dictionary<string, byte[]>(contents, StringComparer.OrdinalIgnoreCase);
         var loaded = AssemblyLoadContext.Default.Assemblies.ToLookup(assembly => assembly.GetName().Name);
         for (var next = new Stack<Assembly>(assemblies); next.TryPop(out var shared);)
         {
             if (own.Remove(shared.GetName().Name!))
-            {
                 shared.GetReferencedAssemblies().SelectMany(name => loaded[name.Name]).ToList().ForEach(next.Push);
-            }
         }
 
         return new UploadedBuild(main, own);

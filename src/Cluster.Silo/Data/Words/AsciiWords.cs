@@ -21,9 +21,7 @@ internal static class AsciiWords
             {
                 var end = i + BitOperations.TrailingZeroCount(spaces);
                 if (end != start)
-                {
                     sink.Word(text, start, end - start);
-                }
 
                 start = end + 1;
             }
@@ -34,18 +32,14 @@ internal static class AsciiWords
             if (IsSpace(text[i]))
             {
                 if (i != start)
-                {
                     sink.Word(text, start, i - start);
-                }
 
                 start = i + 1;
             }
         }
 
         if (start < text.Length)
-        {
             sink.Word(text, start, text.Length - start);
-        }
     }
 
     public static bool IsSpace(byte value) => value == 0x20 || (uint)(value - 0x09) <= 4;

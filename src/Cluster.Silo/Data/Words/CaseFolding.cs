@@ -27,9 +27,7 @@ internal static class CaseFolding
         }
 
         for (; i < text.Length; i++)
-        {
             folded[i] = text[i] is >= (byte)'A' and <= (byte)'Z' ? (byte)(text[i] | 0x20) : text[i];
-        }
     }
 
     /// <summary>Folds a word and returns the folded length.</summary>

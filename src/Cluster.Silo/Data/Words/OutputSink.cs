@@ -15,14 +15,10 @@ internal struct OutputSink(MapOutput output, WordRewrite rewrite, KeyTable? stop
     {
         var word = text.Slice(start, length);
         if (rewrite != WordRewrite.None && !Ascii.IsValid(word))
-        {
             word = Rewrite(word);
-        }
 
         if (stopWords is null || !stopWords.Contains(Key.Of(word)))
-        {
             output.Emit(word, 1);
-        }
     }
 
     private ReadOnlySpan<byte> Rewrite(ReadOnlySpan<byte> word)
@@ -45,8 +41,6 @@ internal struct OutputSink(MapOutput output, WordRewrite rewrite, KeyTable? stop
     private static void Reserve(ref byte[] buffer, int length)
     {
         if (buffer.Length < length)
-        {
             buffer = new byte[Math.Max(length, 2 * buffer.Length)];
-        }
     }
 }

@@ -45,9 +45,7 @@ internal static class SpaceWords
         }
 
         if (text.Length > 0 && text[^1] != LineFeed)
-        {
             empty += Word(text, start, text.Length, true, ref sink);
-        }
 
         return empty;
     }
@@ -57,14 +55,10 @@ internal static class SpaceWords
         where TSink : struct, IWordSink, allows ref struct
     {
         if (endsLine && end > start && text[end - 1] == CarriageReturn)
-        {
             end--;
-        }
 
         if (end == start)
-        {
             return 1;
-        }
 
         sink.Word(text, start, end - start);
         return 0;

@@ -21,9 +21,7 @@ internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSin
         _batch[_count] = new Found(key.Prefix, key.Hash, start, length);
         table.Prefetch(key.Hash);
         if (++_count == _batch.Length)
-        {
             Flush(text);
-        }
     }
 
     /// <summary>Counts the buffered words. Must be called after the last word of a text.</summary>
@@ -34,14 +32,10 @@ internal ref struct TableSink(KeyTable table, KeyTable? stopWords, Span<TableSin
         {
             var key = Key.Known(text.Slice(found.Start, found.Length), found.Prefix, found.Hash);
             if (found.Length > Key.MaxLength)
-            {
                 KeyTooLongException.ThrowIfLong(key.Bytes);
-            }
 
             if (stopWords is null || !stopWords.Contains(key))
-            {
                 table.GetOrAdd(key, out _)++;
-            }
         }
 
         _count = 0;

@@ -30,9 +30,7 @@ internal static class UnicodeWords
             {
                 var end = i + BitOperations.TrailingZeroCount(spaces);
                 if (end != start)
-                {
                     sink.Word(text, start, end - start);
-                }
 
                 start = end + 1;
             }
@@ -54,18 +52,14 @@ internal static class UnicodeWords
             }
 
             if (i != start)
-            {
                 sink.Word(text, start, i - start);
-            }
 
             i += length;
             start = i;
         }
 
         if (start < text.Length)
-        {
             sink.Word(text, start, text.Length - start);
-        }
     }
 
     /// <summary>The length in bytes of the white-space character at a place, 0 when there is none.</summary>
@@ -73,19 +67,13 @@ internal static class UnicodeWords
     {
         var lead = text[at];
         if (lead < 0x80)
-        {
             return lead == 0x20 || (uint)(lead - 0x09) <= 4 || (uint)(lead - 0x1C) <= 3 ? 1 : 0;
-        }
 
         if (lead == 0xC2)
-        {
             return at + 1 < text.Length && text[at + 1] is 0x85 or 0xA0 ? 2 : 0;
-        }
 
         if (lead is < 0xE1 or > 0xE3 || at + 2 >= text.Length)
-        {
             return 0;
-        }
 
         return (lead, text[at + 1], text[at + 2]) switch
         {

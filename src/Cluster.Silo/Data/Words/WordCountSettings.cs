@@ -42,9 +42,7 @@ internal static class WordCountSettings
     {
         var words = StopWords(settings);
         if (words.Length == 0)
-        {
             return null;
-        }
 
         var table = new KeyTable();
         foreach (var word in words)

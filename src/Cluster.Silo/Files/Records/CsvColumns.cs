@@ -67,9 +67,7 @@ internal static class CsvColumns
     private static object ColumnOf(Type type, bool mayLack, int index)
     {
         if (type == typeof(string))
-        {
             return new TextColumn(index, mayLack);
-        }
 
         var value = Nullable.GetUnderlyingType(type);
         return typeof(CsvColumns)
@@ -179,9 +177,7 @@ internal static class CsvColumns
         var hasOrder = mark is 1 or 2 && text[mark..] is ['/' or '.' or '-', >= '0' and <= '9', ..];
         var dayFirst = hasOrder ? row.DayFirst(member) : null;
         if (DateText.Parse(text, dayFirst) is { } date)
-        {
             return date;
-        }
 
         if (dayFirst is { } isDayFirst && DateText.Parse(text, !isDayFirst) is not null)
         {
@@ -204,9 +200,7 @@ internal static class CsvColumns
     {
         var text = row.Field(index).Text.Trim();
         if (parse(text, row, index, out value))
-        {
             return true;
-        }
 
         var isDate = typeof(T) == typeof(DateTime) || typeof(T) == typeof(DateTimeOffset) || typeof(T) == typeof(DateOnly);
         var hint = isDate ? " Dates are read as 2024-12-31, 31.12.2024, 12/31/2024 and 31 Dec 2024; read others as text." : "";

@@ -34,25 +34,19 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
             {
                 var values = ValuesOf(reader.Current);
                 if (!options.HasTitles && values is [var hint] && hint.StartsWith("sep=", StringComparison.OrdinalIgnoreCase))
-                {
                     continue;
-                }
 
                 var columns = options.HasTitles
                     ? Array.ConvertAll(names, name => ColumnNames.Find(name, values, out _))
                     : InOrder(values.Length, inFolders);
                 var isComplete = columns.Index().All(column => column.Item >= 0 || inFolders[column.Index]);
                 if (isComplete && values.Length > (best?.Titles.Length ?? 0))
-                {
                     best = new CsvLayout(separator, columns, values, options.HasTitles ? row + 1 : row);
-                }
 
                 var matches = columns.Count(column => column >= 0);
                 nearest = (matches, values.Length).CompareTo((nearest.Matches, nearest.Values.Length)) > 0 ? (matches, values) : nearest;
                 if (!options.HasTitles || ReferenceEquals(best?.Titles, values))
-                {
                     break;
-                }
             }
         }
 
@@ -80,9 +74,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         for (var extra = Titles.Length; extra < row.ColCount; extra++)
         {
             if (!new CsvField(row[extra].Span).Text.IsWhiteSpace())
-            {
                 return false;
-            }
         }
 
         return row.ColCount >= MinFields;
@@ -92,9 +84,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
     {
         var values = new string[row.ColCount];
         for (var i = 0; i < values.Length; i++)
-        {
             values[i] = new CsvField(row[i].Span).Text.ToString();
-        }
 
         return values;
     }
@@ -111,9 +101,7 @@ internal sealed record CsvLayout(char Separator, int[] Columns, string[] Titles,
         foreach (var name in names)
         {
             if (ColumnNames.Find(name, Titles, out var rival) is var column && rival >= 0)
-            {
                 throw new CsvValueException(0, ColumnNames.Ambiguity(name, Titles[column], Titles[rival]));
-            }
         }
 
         return this;
@@ -150,9 +138,7 @@ internal readonly ref struct CsvField
         foreach (var letter in raw[1..])
         {
             if (letter != '"' || ++quotes % 2 == 0)
-            {
                 text[length++] = letter;
-            }
         }
 
         return text.AsSpan(0, length);

@@ -65,14 +65,10 @@ internal sealed class CsvReader<T> : RecordReader
     {
         var quotes = lines.Count(Quote);
         if (quotes > 0 && _range.File.Format is not { CanSplit: false })
-        {
             ThrowIfLineBreaks(lines);
-        }
 
         if (_text.Length - _length < lines.Length)
-        {
             Array.Resize(ref _text, Math.Max(_length + lines.Length, (int)Math.Min(_maxLineBytes, _text.Length * 2L)));
-        }
 
         lines.CopyTo(_text.AsSpan(_length));
         _length += lines.Length;
@@ -85,23 +81,17 @@ internal sealed class CsvReader<T> : RecordReader
 
         // Only the row whose quote is open waits for more text.
         if (CsvBreaks.StartOfOpenRow(lines) is >= 0 and var open && (_row is not null || _length >= HeadBytes))
-        {
             ReadRows(_length - lines.Length + open);
-        }
 
         if (_length >= Math.Min(_maxLineBytes, MaxOpenBytes))
-        {
             throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(1)));
-        }
     }
 
     public override void End()
     {
         ReadRows(_length);
         if (_totals is { } line && !_isGrowing && _range.EndsFile)
-        {
             WarnOfTotals(LineNumbers.Before(_range, _maxLineBytes) + line);
-        }
     }
 
     public override void Complete() => _next.Complete();
@@ -110,9 +100,7 @@ internal sealed class CsvReader<T> : RecordReader
     private void ReadRows(int length)
     {
         if (length == 0)
-        {
             return;
-        }
 
         var text = new ArraySegment<byte>(_text, 0, length);
         var source = _row ??= FindLayout(text);
@@ -126,9 +114,7 @@ internal sealed class CsvReader<T> : RecordReader
             var row = reader.Current;
             next = row.LineNumberToExcl;
             if (next - line > 1 || mayBeOpen)
-            {
                 ThrowIfQuotesAreWrong(row.Span, line, source.Layout.Separator);
-            }
 
             if (_toSkip > 0)
             {
@@ -179,16 +165,12 @@ internal sealed class CsvReader<T> : RecordReader
     private void NoteTotals(ReadOnlySpan<byte> text, int line)
     {
         if (line == 0)
-        {
             return;
-        }
 
         text = text.TrimEnd(" \t\r\n,;|\""u8);
         _totals = TotalsRow.Is(text[(text.LastIndexOfAny("\r\n"u8) + 1)..]) ? _line + line : null;
         if (_totals is not null && _isGrowing)
-        {
             WarnOfTotals(null);
-        }
     }
 
     private void WarnOfTotals(long? line) =>
@@ -231,9 +213,7 @@ internal sealed class CsvReader<T> : RecordReader
         var values = Array.ConvertAll(folders, folder => folder?.Value);
         var row = new CsvRow(layout, options, values, ReadHead ?? (bytes => TextStream.Head(file, bytes)));
         if (_range.Start > 0)
-        {
             row.LearnUnits();
-        }
 
         return row;
     }
@@ -262,17 +242,13 @@ internal sealed class CsvReader<T> : RecordReader
         for (var i = 0; i < row.Length; i++)
         {
             if (row[i] != '"')
-            {
                 continue;
-            }
 
             var beside = isOpen ? row[(i + 1)..].TrimStart(' ') : row[..i].TrimEnd(' ');
             if (!beside.IsEmpty && beside[isOpen ? 0 : ^1] is var letter && letter != separator && letter != '"')
             {
                 if (!hasLineBreak)
-                {
                     return;
-                }
 
                 throw isOpen
                     ? new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)))
@@ -284,9 +260,7 @@ internal sealed class CsvReader<T> : RecordReader
         }
 
         if (isOpen)
-        {
             throw new InputException(RowFaults.OpenQuote(_range.File.Path, LineOf(line)));
-        }
     }
 
     /// <summary>Converts a line number in the buffered text to a line number in the file.</summary>
@@ -306,17 +280,13 @@ internal static class CsvBreaks
     public static bool Shows(InputFile file, int maxLineBytes)
     {
         if (file.Format is { CanSplit: false } || file.Length == 0)
-        {
             return false;
-        }
 
         using var reader = new LineReader(new FileRange(file, 0, Math.Min(LookBytes, file.Length)), LookBytes, maxLineBytes);
         while (reader.TryRead(out var lines))
         {
             if (FirstIn(lines) > 0)
-            {
                 return true;
-            }
         }
 
         return false;
@@ -329,9 +299,7 @@ internal static class CsvBreaks
         {
             var start = lines[..(end - 1)].LastIndexOf((byte)'\n') + 1;
             if (lines[start..end].Count((byte)'"') % 2 == 1)
-            {
                 return start;
-            }
 
             end = start;
         }
@@ -346,9 +314,7 @@ internal static class CsvBreaks
         {
             var end = lines.IndexOf((byte)'\n');
             if ((end < 0 ? lines : lines[..end]).Count((byte)'"') % 2 == 1)
-            {
                 return line;
-            }
 
             lines = end < 0 ? [] : lines[(end + 1)..];
         }

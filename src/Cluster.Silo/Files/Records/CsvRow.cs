@@ -67,9 +67,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
         for (var step = 0; step < steps && layout.Columns[member] >= 0; step++)
         {
             if (ask(Survey(step)[layout.Columns[member]]) is { } answer)
-            {
                 return answer;
-            }
         }
 
         return null;
@@ -78,9 +76,7 @@ internal sealed class CsvRow(CsvLayout layout, CsvOptions options, string?[] fol
     private ColumnForm[] Survey(int step)
     {
         if (step < _surveys.Count)
-        {
             return _surveys[step];
-        }
 
         var columns = Array.ConvertAll(layout.Titles, _ => new ColumnSurvey());
         Span<byte> field = stackalloc byte[4 * (ColumnSurvey.MaxValueLength + 1)];

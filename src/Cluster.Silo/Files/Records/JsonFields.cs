@@ -29,9 +29,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         reader.Read();
         MatchValue(ref reader, json, ShapeOf(type), fallbacks, ref edits);
         if (edits is null)
-        {
             return json;
-        }
 
         var edited = new ArrayBufferWriter<byte>(json.Length + edits.Sum(edit => edit.Text.Length));
         var from = 0;
@@ -50,9 +48,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
     public void Configure(JsonTypeInfo info)
     {
         if (info.Kind != JsonTypeInfoKind.Object || Nullable.GetUnderlyingType(info.Type) is not null)
-        {
             return;
-        }
 
         var shape = ShapeOf(info.Type);
         foreach (var property in info.Properties)
@@ -62,9 +58,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         }
 
         foreach (var name in shape.Skipped.Distinct(StringComparer.OrdinalIgnoreCase))
-        {
             info.Properties.Add(info.CreateJsonPropertyInfo(typeof(object), name));
-        }
     }
 
     private Shape ShapeOf(Type of) =>
@@ -84,9 +78,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
                 while (reader.Read() && reader.TokenType is not (JsonTokenType.EndArray or JsonTokenType.EndObject))
                 {
                     if (reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject)
-                    {
                         MatchValue(ref reader, json, element, null, ref edits);
-                    }
                 }
 
                 break;
@@ -109,9 +101,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
             var field = new Field(match, (int)reader.TokenStartIndex + 1, reader.ValueSpan.Length);
             reader.Read();
             if (index >= 0)
-            {
                 Choose(ref chosen[index], field, ref edits);
-            }
 
             if (index >= 0 && reader.TokenType is JsonTokenType.StartArray or JsonTokenType.StartObject
                 && properties[index].CustomConverter is null && chosen[index].Start == field.Start)
@@ -161,9 +151,7 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
         }
 
         if (field.Match >= chosen.Match)
-        {
             chosen = field.Match == chosen.Match ? field with { RivalStart = chosen.Start, RivalLength = chosen.Length } : field;
-        }
     }
 
     private static string Ambiguity(string name, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) =>
@@ -217,15 +205,11 @@ internal sealed class JsonFields(Type type, JsonSerializerOptions options, bool 
             var key = raw.Length <= MaxStackLength ? stackalloc char[raw.Length] : new char[raw.Length];
             key = key[..Encoding.UTF8.GetChars(raw, key)];
             if (_lookup.TryGetValue(key, out var found))
-            {
                 return found;
-            }
 
             found = Best(key.Contains('\\') ? JsonSerializer.Deserialize<string>($"\"{key}\"")! : key.ToString());
             if (_count < MaxKnown && _lookup.TryAdd(key, found))
-            {
                 Interlocked.Increment(ref _count);
-            }
 
             return found;
         }

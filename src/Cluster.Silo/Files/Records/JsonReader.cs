@@ -43,9 +43,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         {
             _pending.Write(lines);
             if (_pending.WrittenCount >= _retryAt)
-            {
                 ReadPending(isFinal: false);
-            }
 
             return;
         }
@@ -54,9 +52,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         {
             var line = JsonLayout.Trim(NextLine(ref lines));
             if (line is [] or [(byte)'['] or [(byte)']'])
-            {
                 continue;
-            }
 
             if (line[0] == '['
                 && (CsvLine.IsValue(typeof(T)) || _record.TypeInfo.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary))
@@ -74,9 +70,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     public override void End()
     {
         if (_isDocument == true)
-        {
             ReadPending(isFinal: true);
-        }
     }
 
     public override void Complete() => next.Complete();
@@ -88,9 +82,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         _line += text[..consumed].Count(LineFeed);
         var rest = text[consumed..];
         if (rest.Length >= maxLineBytes)
-        {
             throw Unfit(_line + 1, null, $"A record is longer than {maxLineBytes:N0} bytes. Raise Cluster:Data:MaxLineBytes on the silos.");
-        }
 
         // Rescan a long record only when its buffered part has doubled.
         _retryAt = Math.Min(maxLineBytes, 2L * rest.Length);
@@ -108,9 +100,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
             consumed = (int)reader.BytesConsumed;
             _state = reader.CurrentState;
             if (start >= 0)
-            {
                 next.Take(Parse(text[start..consumed], text[..start]));
-            }
         }
 
         return consumed;
@@ -123,14 +113,10 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
         try
         {
             if (!reader.Read())
-            {
                 return false;
-            }
 
             if (reader is { CurrentDepth: 0, TokenType: JsonTokenType.StartArray or JsonTokenType.EndArray })
-            {
                 return true;
-            }
 
             start = (int)reader.TokenStartIndex;
             return reader.TrySkip();
@@ -159,9 +145,7 @@ internal sealed class JsonReader<T>(Receiver<T> next, int maxLineBytes, bool isG
     private Lazy<byte[]>?[]? PartitionsOf(string path)
     {
         if (HivePartitions.Of(path) is not { Count: > 0 } partitions)
-        {
             return null;
-        }
 
         var type = _record.TypeInfo;
         var fields = type.Properties.Select(property => FolderColumns.Find(partitions, property.Name) is { } partition

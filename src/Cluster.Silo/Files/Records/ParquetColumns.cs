@@ -110,9 +110,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
     public override void Load(ParquetRowGroupReader group, CancellationToken cancellationToken)
     {
         if (typeof(TStored) == typeof(bool))
-        {
             ThrowIfRuns(group.GetMetadata(column)!.MetaData!);
-        }
 
         var rows = checked((int)group.RowCount);
         if (_values.Length < rows)
@@ -131,9 +129,7 @@ internal sealed class ParquetColumn<TStored, T>(DataField column, Func<TStored, 
             for (var row = rows - 1; next < row + 1 && next > 0; row--)
             {
                 if (_levels[row] == column.MaxDefinitionLevel)
-                {
                     _values[row] = _values[--next];
-                }
             }
         }
     }
@@ -226,9 +222,7 @@ internal static class ParquetColumns
         }
 
         if (stored == type)
-        {
             return Make(nameof(Same), stored);
-        }
 
         if (stored == typeof(ReadOnlyMemory<char>))
         {
@@ -250,9 +244,7 @@ internal static class ParquetColumns
         }
 
         if (stored == typeof(DateOnly))
-        {
             return type == typeof(DateTime) ? (DateOnly day) => day.ToDateTime(TimeOnly.MinValue) : null;
-        }
 
         if (stored == typeof(DateTime))
         {

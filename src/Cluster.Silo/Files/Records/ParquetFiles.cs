@@ -17,9 +17,7 @@ internal static class ParquetFiles
     {
         var files = listed.Where(file => file.Path == path || !Path.GetFileName(file.Path).StartsWith('_') || IsParquet(file)).ToList();
         if (files.Count == 0)
-        {
             throw new InputException($"No file of {path} is a Parquet file: their names all begin with _.");
-        }
 
         return StoreInputs.InspectAll(files, AsParquet, CancellationToken.None);
     }

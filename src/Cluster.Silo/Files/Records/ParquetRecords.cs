@@ -59,9 +59,7 @@ internal sealed class ParquetRecords<T> : RecordReader
         {
             using var group = file.OpenRowGroupReader(i);
             if (ParquetFiles.StartOf(group.RowGroup.Columns[0].MetaData!) is var start && start >= _range.Start && start < _range.End)
-            {
                 ReadGroup(group, before, cancellationToken);
-            }
 
             before += group.RowCount;
         }
@@ -113,9 +111,7 @@ internal sealed class ParquetRecords<T> : RecordReader
         var names = schema.Fields.Select(field => field.Name).ToArray();
         var index = ColumnNames.Find(property.Name, names, out var rival);
         if (rival >= 0)
-        {
             throw Unfit(ColumnNames.Ambiguity(property.Name, names[index], names[rival]));
-        }
 
         if (index >= 0)
         {

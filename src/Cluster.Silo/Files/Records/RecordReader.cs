@@ -50,9 +50,7 @@ internal sealed class LineRecordReader(Receiver<string> next) : RecordReader
     public override void Read(ReadOnlySpan<byte> lines)
     {
         while (!lines.IsEmpty)
-        {
             _output.Add(NextLine(ref lines));
-        }
     }
 
     public override void Complete() => next.Complete();
@@ -67,16 +65,12 @@ internal static class LineNumbers
     public static long Before(FileRange range, int maxLineBytes)
     {
         if (range.Start == 0)
-        {
             return 0;
-        }
 
         long lines = 0;
         using var reader = new LineReader(range with { Start = 0, End = range.Start }, BufferBytes, maxLineBytes);
         while (reader.TryRead(out var chunk))
-        {
             lines += chunk.Count((byte)'\n');
-        }
 
         return lines;
     }

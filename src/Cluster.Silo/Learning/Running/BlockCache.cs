@@ -19,13 +19,9 @@ internal sealed class BlockCache(long capacity, TimeProvider time)
         lock (_gate)
         {
             if (_entries.TryGetValue(key, out var node))
-            {
                 _byUse.Remove(node);
-            }
             else
-            {
                 node = _entries[key] = new LinkedListNode<Entry>(new Entry(key, new Lazy<object>(() => make())));
-            }
             _byUse.AddLast(node);
             node.Value.Used = time.GetTimestamp();
             entry = node.Value;

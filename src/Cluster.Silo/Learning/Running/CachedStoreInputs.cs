@@ -34,9 +34,7 @@ internal sealed class CachedStoreInputs(FileStores stores, FileCache cache) : IS
         {
             base.Dispose(disposing);
             if (disposing)
-            {
                 copy.Dispose();
-            }
         }
     }
 }

@@ -33,11 +33,15 @@ internal sealed class LearningHost(GrainId id, Orleans.Runtime.Silo silo, ILogge
             {
                 foreach (var (training, _) in _trainings.Where(hosted => services.Time.GetElapsedTime(hosted.Value.LastCall) > IdleTimeout)
                     .ToList())
+                {
                     Forget(training);
+                }
                 foreach (var (task, _) in _notes
                     .Where(notes => notes.Value.TrueForAll(driver => services.Time.GetElapsedTime(driver.LastCall) > KeepNotes))
                     .ToList())
+                {
                     _notes.Remove(task);
+                }
                 services.Blocks.RemoveUnused(KeepBlocks);
                 return Task.CompletedTask;
             },

@@ -108,9 +108,7 @@ internal sealed record ParquetTableFile(InputFile File, string[] Names) : TableF
     private static double[]? Numbers(ParquetRowGroupReader group, Field field, CsvSettings settings)
     {
         if (IsDate(field))
-        {
             return Values(group, (DataField)field, (DateTime? time) => time is null ? double.NaN : FeatureText.Days(time.Value));
-        }
 
         if (field is not DataField { IsArray: false } column || column is TimeDataField || !ParquetColumns.IsNumber(column.ClrType))
             return null;

@@ -28,10 +28,12 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         {
             var columns = await texts.FitAsync(all, own);
             if (OfKind(columns, SourceColumnKind.Text) is [var text, ..])
+            {
                 throw new TableException(
                     $"Column '{source.Columns[text].Name}' holds neither numbers nor up to {ColumnProfile.MaxCategories:N0} different "
                     + "strings, and cannot be a feature. Drop this column. To learn from its words, "
                     + (source.Columns[text].IsFreeText ? "add a TfidfVectorizer." : "declare it as text (TableOptions.Texts, --text)."));
+            }
             if (OfKind(columns, SourceColumnKind.Number) is [_, ..] some)
                 numbers.Add(await FitNumbersAsync(new Preparation(some, []), own));
             if (own.OfType<DateEncoder>().FirstOrDefault() is { } calendar)
@@ -74,21 +76,27 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
     {
         var named = transformer.Entries.SelectMany(entry => entry.Names).Select(Find).ToList();
         if (named.GroupBy(column => column).FirstOrDefault(group => group.Count() > 1) is { } twice)
+        {
             throw new TableException(
                 $"The ColumnTransformer names column '{source.Columns[twice.Key].Name}' twice. Put its steps into one entry.");
+        }
         return [.. transformer.Entries.Select(entry =>
         {
             var columns = entry.Kind is { } kind
                 ? OfKind(offered.Except(named), kind == Columns.Numbers ? SourceColumnKind.Number : SourceColumnKind.Category)
                 : Array.ConvertAll(entry.Names, Find);
             if (entry.Steps.Any(step => step is OneHotEncoder) && OfKind(columns, SourceColumnKind.Number) is [var number, ..])
+            {
                 throw new TableException(
                     $"Column '{source.Columns[number].Name}' holds numbers. "
                     + $"To encode it, name it in TableOptions.Categories when you read the table.");
+            }
             if (entry.Steps.Any(step => step is StandardScaler) && OfKind(columns, SourceColumnKind.Category) is [var category, ..])
+            {
                 throw new TableException(
                     $"Column '{source.Columns[category].Name}' holds strings, which cannot be scaled. "
                     + $"Give it an entry without a StandardScaler.");
+            }
             return (columns, (IReadOnlyList<PipelineStep>)entry.Steps);
         })];
 
@@ -112,11 +120,13 @@ internal sealed class Preparer(TableSource source, Func<string, Preparation, Tra
         if (steps.OfType<SimpleImputer>().FirstOrDefault() is { } imputer)
             numbers = await FillAsync(numbers, imputer.Strategy);
         if (numbers.Width > 0 && steps.OfType<StandardScaler>().FirstOrDefault() is { } scaler)
+        {
             numbers = numbers with
             {
                 Scaler = await trainer("scaling", numbers)
                     .RunAsync(new ScalerTrainer { WithMean = scaler.WithMean, WithDeviation = scaler.WithStd }.Start()),
             };
+        }
         return numbers;
     }
 

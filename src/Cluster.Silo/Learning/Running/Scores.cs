@@ -17,6 +17,7 @@ internal static class Scores
     public static ModelScore Of(Comparison comparison, string[] classes)
     {
         if (comparison.Numbers is { } numbers)
+        {
             return new ModelScore
             {
                 Score = numbers.R2,
@@ -24,6 +25,7 @@ internal static class Scores
                 MeanSquaredError = numbers.MeanSquaredError,
                 MeanAbsoluteError = numbers.MeanAbsoluteError,
             };
+        }
 
         var counts = comparison.Classes!;
         var all = Enumerable.Range(0, counts.Classes).ToArray();

@@ -205,9 +205,7 @@ internal sealed record TableSource(Guid Id, TableFile[] Files, TablePart[] Parts
         if (other.Names.Length == first.Names.Length)
         {
             if (other is CsvTableFile { Dialect.HasHeader: false } || other.Names.SequenceEqual(first.Names))
-            {
                 return [.. Enumerable.Range(0, first.Names.Length)];
-            }
 
             var places = Array.ConvertAll(first.Names, name => ColumnNames.Find(name, other.Names, out var rival) is >= 0 and var place
                 && rival < 0 && ColumnNames.Match(name, other.Names[place]) > NameMatch.Letters ? place : -1);

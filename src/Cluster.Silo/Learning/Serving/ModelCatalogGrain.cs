@@ -111,8 +111,10 @@ internal sealed partial class ModelCatalogGrain(
         try
         {
             foreach (var file in files)
+            {
                 for (var piece = 0; piece < file.Pieces; piece++)
                     await GrainFactory.GetGrain<IModelPieceGrain>(file.KeyOf(piece)).DeleteAsync(cancellationToken);
+            }
             await ChangeAsync(
                 catalog =>
                     catalog with { Unpublished = [.. catalog.Unpublished.Where(other => files.All(file => file.Id != other.File.Id))] },

@@ -51,7 +51,9 @@ internal sealed class ServedMediaModel : ServedModel
         var (name, warnings) = (_format.Column, new List<string>());
         if (row.ValueKind != JsonValueKind.Object || row.EnumerateObject().ToList() is not [{ Value.ValueKind: JsonValueKind.String } field]
             || !field.Name.Equals(name, StringComparison.OrdinalIgnoreCase) || !field.Value.TryGetBytesFromBase64(out var file))
+        {
             throw new LearningFailedException($"Row {place + 1} needs only '{name}', with the content of a file as bytes or in base64.");
+        }
         try
         {
             return (_decoders.Decode(file, _format, warnings), warnings.ConvertAll(warning => $"The {name} {warning}"));

@@ -29,7 +29,9 @@ internal sealed class ServedTrainedModel : ServedModel
         // As in tables, case is ignored unless two names differ only in case.
         foreach (var group in names.Index().GroupBy(column => column.Item, StringComparer.OrdinalIgnoreCase)
             .Where(group => group.Count() == 1))
+        {
             _columns.TryAdd(group.Key.ToUpperInvariant(), group.First().Index);
+        }
         string[][] known = [.. categories.Select((category, i) =>
             Array.ConvertAll(model.Features.Encoder!.Categories[i], code => category.Categories[(int)code]))];
         _categories = Array.ConvertAll(known, some => new CategoryMatch(some));
@@ -72,9 +74,11 @@ internal sealed class ServedTrainedModel : ServedModel
         for (var row = 0; row < rows.Length; row++)
         {
             if (rows[row].ValueKind != JsonValueKind.Object)
+            {
                 throw new LearningFailedException(
                     $"Row {row + 1} is not an object with the model's columns by name: "
                     + $"{string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
+            }
             foreach (var field in rows[row].EnumerateObject())
             {
                 if (!_columns.TryGetValue(field.Name, out var column) && !_columns.TryGetValue(field.Name.ToUpperInvariant(), out column))
@@ -86,11 +90,15 @@ internal sealed class ServedTrainedModel : ServedModel
                         + $"Its columns are {string.Join(", ", Description.Inputs.Select(input => input.Name))}.");
                 }
                 if (column >= columns.Length)
+                {
                     texts[column - columns.Length][row] = Text(field);
+                }
                 else
+                {
                     columns[column][row] = column < numbers
                         ? Number(field, column)
                         : Category(field, column - numbers, ref warnings[row]);
+                }
             }
         }
 
@@ -207,8 +215,10 @@ internal sealed class ServedTrainedModel : ServedModel
         foreach (var (name, values) in _model.Names.Numbers.Zip(columns))
         {
             foreach (var (row, value) in values.Index().Where(cell => markers.Contains(cell.Item)))
+            {
                 (warnings[row] ??= []).Add($"Column '{name}' has {Scores.Text(value)}, which marked missing values in training. "
                     + "The prediction takes it for a number. Leave a missing value out, or pass null.");
+            }
         }
     }
 
@@ -221,12 +231,16 @@ internal sealed class ServedTrainedModel : ServedModel
             if ((column < numbers
                 ? _model.Features.NumberFill?.Values[column]
                 : _model.Features.CategoryFill?.Values[column - numbers]) is not (null or double.NaN))
+            {
                 continue;
+            }
             var row = Array.FindIndex(columns[column], double.IsNaN);
             if (row >= 0)
+            {
                 throw new LearningFailedException(
                     $"Row {row + 1} has no value in column '{Description.Inputs[column].Name}'. "
                     + $"Give one, or train with a SimpleImputer, which fills it.");
+            }
         }
     }
 }

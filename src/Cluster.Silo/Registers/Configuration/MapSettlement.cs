@@ -154,7 +154,9 @@ internal sealed class MapSettlement(
             var found = present.Select(silo => new FoundReplica(silo.Member(shard), silo.Epochs[shard], silo.Complete[shard])).ToList();
             if (ConfigurationRecovery.TryContinue(
                 configuration, found, isEverySiloHere: missing.Count == 0, RegisterShards.IsInMemory(shard)) is not { } continued)
+            {
                 return null;
+            }
             shards.Add(continued);
         }
 

@@ -110,9 +110,7 @@ internal sealed class RegisterConfigurations(
     public void ReportLostDisks(string? reason)
     {
         if (reason is not null && reason != _lostDisks?.Reason)
-        {
             logger.NotServed(LogLevel.Error, reason);
-        }
 
         // The silo stays ready, because 'cluster recover' has to reach it.
         _lostDisks = reason is null ? null : new RegisterProblem(reason, IsLasting: false);

@@ -104,9 +104,7 @@ internal sealed record RegisterMap(long Revision, IReadOnlyList<ReplicaConfigura
     {
         var members = Shards[shard].Members.Select(member => member.Name).Where(present.Contains).ToList();
         if (Ring?[CopysetRing.HomeIndex(shard, Ring.Length)] is { } home && members.Contains(home))
-        {
             return home;
-        }
 
         var ranked = ReplicaPlacement.Choose($"register shard {shard}", members.Select(name => new ReplicaCandidate(name)), 1);
         return ranked is [var first] ? first.Name : null;

@@ -153,8 +153,10 @@ internal sealed partial class RegisterMaster(
         var kept = (await Task.WhenAll(newest.Select(name => AskAsync(name, host => host.ReadKeptMapAsync())))).OfType<string>()
             .Select(RegisterMap.Parse).ToList();
         if (kept.Count < newest.Count)
+        {
             return MapVerdict.Wait(
                 $"One of the silos {string.Join(", ", newest)} does not report which map of registers it has kept.", isLasting: false);
+        }
         var givenUp = GivenUp(options.Value);
         return new MapSettlement(map, present, kept, FindMissing(present, givenUp), givenUp).Settle();
     }
@@ -326,7 +328,9 @@ internal sealed partial class RegisterMaster(
             _goneSince.Remove(name);
         foreach (var name in map.Shards.SelectMany(configuration => configuration.Members).Select(member => member.Name).Distinct()
             .Except(names))
+        {
             _goneSince.TryAdd(name, time.GetTimestamp());
+        }
         return _goneSince.Where(gone => time.GetElapsedTime(gone.Value) > options.Value.ReplaceAfter).Select(gone => gone.Key)
             .ToHashSet(StringComparer.Ordinal);
     }
@@ -339,10 +343,14 @@ internal sealed partial class RegisterMaster(
         foreach (var change in changed.GroupBy(configuration => configuration.IsActive))
         {
             if (change.Key)
+            {
                 logger.Activated(change.Count());
+            }
             else
+            {
                 logger.Reconfiguring(change.Count(), string.Join(", ", change.SelectMany(configuration => configuration.Members)
                     .Select(member => member.Name).Distinct().Order(StringComparer.Ordinal)));
+            }
         }
     }
 }

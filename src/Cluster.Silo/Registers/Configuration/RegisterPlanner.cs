@@ -111,9 +111,7 @@ internal sealed record RegisterPlanner(
         var waitedFor = (map?.Shards ?? []).SelectMany(configuration => configuration.Members).Select(member => member.Name)
             .Except(present.Select(host => host.Name).Concat(goneForLong)).ToList();
         if (present.Any(host => host.Voting is null) || (map?.Ring is null && waitedFor.Count > 0))
-        {
             return null;
-        }
 
         return new CopysetRing(present.Where(host => !host.IsLeaving).Select(host => new ReplicaCandidate(host.Name, host.Zone))
             .Concat(waitedFor.Select(name => new ReplicaCandidate(name, zones.GetValueOrDefault(name)))));

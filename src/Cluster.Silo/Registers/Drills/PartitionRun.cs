@@ -140,8 +140,10 @@ internal sealed class PartitionRun(
             try
             {
                 if ((await Task.WhenAll(cuts.Values)).Contains(false))
+                {
                     throw new InvalidOperationException(
                         "A silo does not allow drills: Cluster:Registers:AllowDrills has to be true for all.");
+                }
                 return;
             }
             catch (Exception failure) when (failure is TimeoutException or OrleansException)
@@ -175,8 +177,10 @@ internal sealed class PartitionRun(
         while (!Agree())
         {
             if (Now - _healedAt > ConvergenceTimeout)
+            {
                 throw new TimeoutException(
                     $"The silos did not converge within {ConvergenceTimeout.TotalSeconds:0} s after the partition healed.");
+            }
             await Task.Delay(OperationInterval / 5, time, stopping);
         }
     }
@@ -241,8 +245,10 @@ internal sealed class PartitionRun(
     private bool MayNotWrite(string silo)
     {
         lock (_gate)
+        {
             return _phase > PartitionPhase.Cut
                 || (_phase == PartitionPhase.Whole && cutOff.Contains(silo) == cutOff.Count <= hosts.Count / 2);
+        }
     }
 
     private RegisterOp Op(ConsistencyKind level, string? value) => new()

@@ -144,8 +144,10 @@ internal static class ConvergentCodec
         if (parts.HasFlag(Parts.Value))
             state = state.Merge(ConvergentState.Of(new LastWriterWins(ReadVersion(reader), ReadBytes(reader))));
         if (parts.HasFlag(Parts.Counter))
+        {
             state = state.Merge(
                 ConvergentState.Of(Counter.Of(GrowOnlyCounter.Of(ReadCounts(reader)), GrowOnlyCounter.Of(ReadCounts(reader)))));
+        }
         if (parts.HasFlag(Parts.Map))
         {
             var entries = ReadAll(reader, () => (reader.ReadString(), ReadDot(reader), ReadBytes(reader)!));

@@ -91,8 +91,10 @@ internal sealed class ConvergentReplica<T>(string name, ConvergentStore<T> store
                 foreach (var (register, state) in states.States)
                     Merge(register, state);
                 if (states.Wanted.Count > 0)
+                {
                     _out.Add((from, new StatesMessage<T>(
                         states.Wanted.ToDictionary(register => register, register => Store[register], StringComparer.Ordinal), [])));
+                }
                 break;
             default:
                 throw new ArgumentException($"A replica does not know the message {message.GetType().Name}.", nameof(message));

@@ -73,9 +73,7 @@ internal sealed class RegisterInspector(
     {
         var (names, answers) = (new FirstNames(limit), await AskEveryShardAsync(host => host.NamesAsync(prefix, limit)));
         foreach (var key in answers.SelectMany(silo => silo.Answer).Distinct(StringComparer.Ordinal))
-        {
             names.Add(key);
-        }
 
         return names.Take();
     }

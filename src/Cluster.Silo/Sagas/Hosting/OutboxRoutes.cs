@@ -18,9 +18,11 @@ internal sealed class OutboxRoutes
         foreach (var route in routes.DistinctBy(route => (route.Message, route.Handler)))
         {
             if (!_routes.TryAdd(route.Message, route))
+            {
                 throw new ClusterException(
                     $"Messages of type {route.Message.FullName} have two handlers, {_routes[route.Message].Handler.FullName} and "
                     + $"{route.Handler.FullName}; they can have one.");
+            }
         }
     }
 

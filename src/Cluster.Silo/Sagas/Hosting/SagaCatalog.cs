@@ -21,15 +21,15 @@ internal sealed class SagaCatalog
             var definition = Define(type, services);
             var versions = _sagas.TryGetValue(definition.Name, out var known) ? known : _sagas[definition.Name] = [];
             if (!versions.TryAdd(definition.Version, definition))
+            {
                 throw new ClusterException(
                     $"Two sagas are named '{definition.Name}' with version {definition.Version}; one of them is {type.FullName}. "
                     + $"Give one another Name or Version.");
+            }
         }
 
         foreach (var definition in _sagas.Values.SelectMany(versions => versions.Values))
-        {
             CheckChildren(definition, []);
-        }
 
         Kinds = [.. _sagas.OrderBy(saga => saga.Key, StringComparer.Ordinal).Select(saga => KindOf(saga.Value))];
     }
@@ -60,8 +60,10 @@ internal sealed class SagaCatalog
     public (SagaDefinition? Definition, string? Problem) Find(SagaRecord record, Serializer serializer)
     {
         if (!_sagas.TryGetValue(record.Kind, out var versions))
+        {
             return (null,
                 $"No saga '{record.Kind}' is registered at the silo that drives it. Register it with siloBuilder.AddSaga<...>().");
+        }
         if (!versions.TryGetValue(record.Version, out var definition))
         {
             return (null,
@@ -113,14 +115,10 @@ internal sealed class SagaCatalog
         var stored = string.Join(", ", record.Steps.Select(step => Label(step.Name, step.Kind)));
         var defined = string.Join(", ", definition.Steps.Select(step => Label(step.Name, step.Kind)));
         if (stored != defined)
-        {
             return $"its steps were {stored} and are now {defined}";
-        }
 
         if (record.IsFinal)
-        {
             return null;
-        }
 
         try
         {
@@ -141,9 +139,7 @@ internal sealed class SagaCatalog
     private void CheckChildren(SagaDefinition saga, List<SagaDefinition> ancestors)
     {
         if (ancestors.Contains(saga))
-        {
             throw new ClusterException($"The saga '{saga.Name}' is its own descendant, so it would start child sagas endlessly.");
-        }
 
         foreach (var child in saga.Steps.Select(step => step.Child).OfType<DefinedChild>())
         {

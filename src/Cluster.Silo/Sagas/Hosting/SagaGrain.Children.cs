@@ -24,14 +24,10 @@ internal sealed partial class SagaGrain
         record =>
         {
             if (record is not { State: SagaState.Running, Parent: { } parent })
-            {
                 return null;
-            }
 
             if (_driver is not { IsPaused: false } driver)
-            {
                 return $"The child saga {Id} cannot be canceled now: {_problem}";
-            }
 
             // A child that is past its pivot refuses. It completes, and then the parent compensates its step.
             _ = driver.Cancel(parent.Id, "The parent saga rolls back.", Now);
@@ -44,9 +40,7 @@ internal sealed partial class SagaGrain
         // Only a fresh read can show that the report is not needed: a second activation may have started the child.
         var (stored, step) = ((await Register.ReadAsync(cancellationToken: cancellationToken)).Value, report.Parent.Step);
         if (stored is null || stored.Incarnation != report.Parent.Incarnation || !stored.Steps[step].AwaitsChild)
-        {
             return;
-        }
 
         await RefreshAsync(cancellationToken);
         await DecideAsync(record => Receive(record, step, report), cancellationToken);
@@ -56,19 +50,13 @@ internal sealed partial class SagaGrain
     private string? Receive(SagaRecord record, int step, ChildReport report)
     {
         if (record.Incarnation != report.Parent.Incarnation || record.Steps[step].Child == ChildPhase.None)
-        {
             return $"The parent saga {Id} is being taken over by another silo.";
-        }
 
         if (!record.Steps[step].AwaitsChild)
-        {
             return null;
-        }
 
         if (_driver is not { IsPaused: false } driver)
-        {
             return $"The parent saga {Id} is paused: {_problem}";
-        }
 
         if (report.Outcome != SagaState.Completed)
         {
@@ -79,9 +67,7 @@ internal sealed partial class SagaGrain
 
         var child = _definition!.Steps[step].Child!;
         if (TryFinish(driver, step, new StepEnd(data => child.Complete(data, report.Data, services.Serializer), [])) is not { } error)
-        {
             return null;
-        }
 
         driver.Stuck(step, Short(error));
         return $"The parent saga {Id} cannot use the result. {error}";
@@ -91,9 +77,7 @@ internal sealed partial class SagaGrain
     private Task SendAsync(SagaRecord record, OutboxMessage message, CancellationToken cancellationToken)
     {
         if (message.Purpose == MessagePurpose.User)
-        {
             return services.Outbox.DeliverAsync(message.Content, message.Key, cancellationToken);
-        }
 
         if (message.Purpose == MessagePurpose.ReportToParent)
         {
@@ -104,9 +88,7 @@ internal sealed partial class SagaGrain
         var step = message.Step!.Value;
         var grain = services.Grains.GetGrain<ISagaGrain>(SagaChildren.IdOf(Id, record, step));
         if (message.Purpose == MessagePurpose.CancelChild)
-        {
             return grain.CancelChildAsync(cancellationToken);
-        }
 
         var child = _definition!.Steps[step].Child!;
         var start = new SagaStart(child.Kind, ClusterSagas.NewRequest(), child.Start(record.Data, services.Serializer), null);

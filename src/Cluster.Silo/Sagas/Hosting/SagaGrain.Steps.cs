@@ -188,7 +188,9 @@ internal sealed partial class SagaGrain
                 if (!isCompensationOrBeyond
                     && (!mustSucceed
                         || (driver.Desired.State == SagaState.Running && driver.IsRefusalConclusive(step, run.HadUnknown, run.IsClosed))))
+                {
                     return AttemptResult.Refused;
+                }
                 NoteFailure(driver, step, run, text);
                 return AttemptResult.Unknown;
             });

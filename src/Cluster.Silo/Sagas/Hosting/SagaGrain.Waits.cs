@@ -57,9 +57,7 @@ internal sealed partial class SagaGrain
             if (_stopping.IsCancellationRequested)
                 throw new OutcomeUnknownException($"The silo of the saga {Id} is stopping. The request may have taken effect; repeat it.");
             if (_driver is null && Known is { IsSettled: false } paused)
-            {
                 CreateDriver(SagaPlan.Missing, paused, isNew: false);
-            }
 
             Pump();
             if ((_driver?.Desired ?? Known) is not { } record)

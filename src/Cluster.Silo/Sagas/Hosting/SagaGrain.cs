@@ -84,9 +84,7 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
                 }
 
                 if (parent is not null && known.Parent != parent)
-                {
                     throw new ArgumentException($"The saga {Id} exists and is not a child of {parent.Id}.", nameof(parent));
-                }
 
                 if (!_isListed && !known.IsSettled)
                     await ListAsync(known).WaitAsync(cancellationToken);
@@ -139,9 +137,11 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         if (Known is null && _driver is null)
             throw new SagaNotFoundException($"The cluster has no saga {Id}.");
         if (_driver is not { IsPaused: false })
+        {
             throw new SagaInterventionException(_problem is null
                 ? $"The saga {Id} has ended: it is {Known!.State.ToString().ToLowerInvariant()}."
                 : $"The saga {Id} cannot continue: {_problem}");
+        }
         if (_driver.Durable is null)
             await DurableAsync(cancellationToken);
         var driver = _driver
@@ -159,8 +159,10 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
         var write = driver.NextWrite;
         Pump();
         if (!await DurableAsync(driver, write, cancellationToken))
+        {
             throw new OutcomeUnknownException(
                 $"Another silo took over the saga {Id} meanwhile. Its interventions show whether the request took effect.");
+        }
     }
 
     public async Task<DateTimeOffset?> ResumeAsync(CancellationToken cancellationToken)
@@ -193,7 +195,9 @@ internal sealed partial class SagaGrain(SagaServices services, ILogger<SagaGrain
             (_loaded, _version) = (found.Value?.Unsealed(), found.Exists ? found.Version : RegisterVersion.None);
             _isLoaded = true;
             if (_loaded is { IsSettled: false } record)
+            {
                 TakeOver(record);
+            }
             else if (_loaded is not null)
             {
                 (_definition, _problem) = (services.Catalog.Find(_loaded, services.Serializer).Definition, null);

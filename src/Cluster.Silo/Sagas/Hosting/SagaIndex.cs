@@ -47,9 +47,11 @@ internal sealed class SagaIndex
             return [];
         var page = Array.FindIndex(_pages, 0, Pages, page => page.Count < PageEntries);
         if (page < 0)
+        {
             throw new ClusterException(
                 $"{Pages * PageEntries:N0} sagas of this shard (1 of {SagaShards.Count}) are in progress, which is its limit. "
                 + $"Start this one when others have ended.");
+        }
         _pages[page].Add(entry.Id, entry);
         if (!isUsedAgain)
             return [page];
@@ -64,7 +66,9 @@ internal sealed class SagaIndex
         if (running < 0
             && (settled.ContainsKey(entry.Id)
                 || (settled.Count >= PageEntries && settled.Values.Min(known => known.EndedAt) > entry.EndedAt)))
+        {
             return [];
+        }
         settled[entry.Id] = entry;
         if (settled.Count > PageEntries)
             settled.Remove(settled.Values.MinBy(known => known.EndedAt)!.Id);

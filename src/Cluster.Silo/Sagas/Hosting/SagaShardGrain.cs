@@ -228,8 +228,10 @@ internal sealed class SagaShardGrain(SagaServices services, IClusterMembershipSe
             }
 
             if (_checkAgain)
+            {
                 await Task.Delay(Pause, services.Time, _stopping.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
     }
 

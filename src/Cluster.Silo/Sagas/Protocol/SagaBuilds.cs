@@ -17,9 +17,7 @@ internal static class SagaBuilds
     public static SagaRecord Adopt(SagaPlan plan, SagaRecord record)
     {
         if (record.Steps[0].CanCompensate is null)
-        {
             record = record with { Data = plan.DescribeState(record.Data), Steps = [.. record.Steps.Zip(plan.Steps, Describe)] };
-        }
 
         StepRecord[] steps = [.. record.Steps.Zip(plan.Steps, (step, planned) => IsOpen(record, step) ? CheckSignal(step, planned) : step)];
         return steps.SequenceEqual(record.Steps) ? record : record with { Steps = steps };
@@ -54,14 +52,10 @@ internal static class SagaBuilds
     private static StepRecord CheckSignal(StepRecord step, PlannedStep planned)
     {
         if ((step.IsSignalUnchecked ? step.Signal : step.UnreadableSignal) is not { } signal)
-        {
             return step;
-        }
 
         if (planned.CheckSignal(signal) is not { } error)
-        {
             return step.WithSignal(signal, isUnchecked: false);
-        }
 
         // The signal was acknowledged, so its wait must not time out. Pausing would leave no way out if no build can read the payload.
         return step with

@@ -21,9 +21,7 @@ internal static class SagaChildren
         for (var step = 0; step < record.Steps.Count; step++)
         {
             if (record.Steps[step].Kind == SagaStepKind.Child)
-            {
                 record = Advance(record, step);
-            }
         }
 
         return record is { IsFinal: true, Parent: not null, HasReported: false }

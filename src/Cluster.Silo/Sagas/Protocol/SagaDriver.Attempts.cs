@@ -67,7 +67,9 @@ internal sealed partial class SagaDriver
     {
         if (_desired.Steps[step].State is SagaStepState.Running or SagaStepState.Compensating
             && !(_desired.Steps[step] is { IsStuck: true } noted && noted.Error == error))
+        {
             _desired = _desired.With(step, old => old with { IsStuck = true, Error = error });
+        }
     }
 
     /// <summary>

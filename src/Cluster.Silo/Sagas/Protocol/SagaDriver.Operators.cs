@@ -17,9 +17,11 @@ internal sealed partial class SagaDriver
         if (steps.Count == 0 && _desired.Steps.FirstOrDefault(step => step.IsAsleep && (name is null || step.Name == name)) is { } asleep)
             return $"The step '{asleep.Name}' waits, so there is nothing to retry. Skip it to end the wait.";
         if (steps.Count == 0)
+        {
             return name is null
                 ? "No step is in progress: there is nothing to retry."
                 : $"The step '{name}' is {DescribeStepState(name)}: only one that is running or being compensated can be retried.";
+        }
         Note("retry", name, by, reason, now);
         foreach (var step in steps)
             _effects.Add(new SagaEffect.RetryNow(step));
@@ -54,8 +56,10 @@ internal sealed partial class SagaDriver
         for (var step = 0; step < _desired.Steps.Count; step++)
         {
             if (_plan.MustSucceed(step) && _desired.Steps[step].State != SagaStepState.Waiting)
+            {
                 return $"The saga has passed its point of no return ('{_plan.Steps[step].Name}' may have happened and cannot be undone): "
                     + $"it can only continue. Skip the steps that cannot succeed.";
+            }
         }
 
         _desired = _desired with { State = SagaState.Compensating, Failure = $"Canceled by {by}: {reason}" };

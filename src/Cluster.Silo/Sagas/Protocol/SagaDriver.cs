@@ -47,9 +47,7 @@ internal sealed partial class SagaDriver : IAttempts
         if (!_rules.KeepsDueTimes)
             _desired = record with { Steps = [.. record.Steps.Select(step => step.IsAsleep ? step with { DueAt = null } : step)] };
         if (!IsPaused && !record.IsFinal)
-        {
             _desired = SagaBuilds.Adopt(plan, _desired);
-        }
 
         _isSettled = !isNew && record.IsSettled;
     }
@@ -150,7 +148,9 @@ internal sealed partial class SagaDriver : IAttempts
     {
         foreach (var step in _inFlight.Where(attempt => !attempt.Value && _desired.Steps[attempt.Key].State == SagaStepState.Running)
             .Select(attempt => attempt.Key).ToArray())
+        {
             Withdraw(step);
+        }
     }
 
     private void Withdraw(int step)

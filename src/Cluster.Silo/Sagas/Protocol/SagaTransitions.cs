@@ -12,11 +12,13 @@ internal static class SagaTransitions
     public static SagaRecord Advance(SagaPlan plan, SagaRecord record, IAttempts attempts, DateTimeOffset now, SagaRules rules)
     {
         if (record.State == SagaState.Running && Failed(record) is { } failed)
+        {
             record = record with
             {
                 State = SagaState.Compensating,
                 Failure = record.Failure ?? $"{plan.Steps[failed].Name}: {record.Steps[failed].Error}",
             };
+        }
 
         if (record.State != SagaState.Running)
             return record.State == SagaState.Compensating ? Backward(plan, record, attempts, now, rules) : record;
@@ -84,8 +86,10 @@ internal static class SagaTransitions
         var stage = rules.CompensatesInReverse ? undone.Max(step => plan.Steps[step].Stage) : undone.Min(step => plan.Steps[step].Stage);
         foreach (var step in undone.Where(
             step => plan.Steps[step].Stage == stage && record.Steps[step].State != SagaStepState.Compensating))
+        {
             record = record.With(
                 step, old => old with { State = SagaStepState.Compensating, StartedAt = now, EndedAt = null, IsStuck = false });
+        }
         return record;
     }
 

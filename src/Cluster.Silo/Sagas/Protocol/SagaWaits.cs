@@ -39,9 +39,7 @@ internal static class SagaWaits
 
         // A paused saga stores no timeouts, but its due times still apply.
         if (waiting is { IsAsleep: true, IsOverdue: false } && waiting.DueAt <= signal.At)
-        {
             record = record.With(step, old => old with { IsOverdue = true });
-        }
 
         if ((waiting.HasTimedOut || record.Steps[step].IsOverdue) && rules.RefusesLateSignals)
             return (record, $"The signal '{signal.Name}' comes too late: its wait timed out at {Text(waiting.DueAt!.Value)}.");

@@ -17,9 +17,7 @@ internal static class FileSkipping
     private static Predicate<Ranges> Compile(RowFilter? filter, TableSchema schema)
     {
         if (filter?.Parts?.Select(part => Compile(part, schema)).ToList() is { } parts)
-        {
             return filter.Kind == FilterKind.And ? file => parts.TrueForAll(part => part(file)) : file => parts.Exists(part => part(file));
-        }
 
         if (filter is null
             || schema.Columns.FirstOrDefault(column => SqlText.IsSameName(filter.Column, column.Name)) is not { IsNested: false } tested)

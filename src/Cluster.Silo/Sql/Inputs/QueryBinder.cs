@@ -58,9 +58,7 @@ internal sealed class QueryBinder
 
         // Such a function would silently see only the files that were fetched for the rest of the query.
         if (readsStores && _opaque is not null)
-        {
             throw Opaque();
-        }
 
         return new BoundQuery(
             question with { Text = text, Inputs = readsStores || text != question.Text ? _inputs : null },
@@ -79,9 +77,7 @@ internal sealed class QueryBinder
         {
             var entry = await FindAsync(name.Table, cancellationToken).ConfigureAwait(false);
             if (name.At is not null && entry?.Location is null)
-            {
                 throw new TableException($"{name.Table ?? name.Paths[0]} is not a table, and only tables have versions. Remove AT.");
-            }
 
             if (entry?.ViewSql is not null)
             {
@@ -115,15 +111,11 @@ internal sealed class QueryBinder
 
         // A query over stores runs in another directory, and a view has that of its author.
         if (scope.Views.Length > 0 || _viewUses > 0 || _inputs.Files.Count > 0 || !_tables.IsEmpty)
-        {
             local.ForEach(name => Replace(edits, name, Literal(name.Paths), name.IsQualified ? null : name.Table));
-        }
 
         var bound = new StringBuilder(text);
         foreach (var (place, replacement) in edits.OrderByDescending(edit => edit.Key.Start))
-        {
             bound.Remove(place.Start, place.Length).Insert(place.Start, replacement);
-        }
 
         return bound.ToString();
 
@@ -136,20 +128,14 @@ internal sealed class QueryBinder
     private void Replace(Dictionary<TextRange, string> edits, QueryName name, string? replacement, string? alias)
     {
         if (replacement is null)
-        {
             return;
-        }
 
         edits[name.Place ?? throw Opaque()] = alias is null || name.HasAlias ? replacement : $"{replacement} AS \"{alias}\"";
         if (name.At is { } at)
-        {
             edits[at.Place] = "";
-        }
 
         if (name.Keyword is { } keyword)
-        {
             edits[keyword] = " FROM ";
-        }
     }
 
     private async Task<CatalogEntry?> FindAsync(string? name, CancellationToken cancellationToken) => name is null
@@ -179,9 +165,7 @@ internal sealed class QueryBinder
     private async Task<string> ViewAsync(CatalogEntry view, Scope scope, CancellationToken cancellationToken)
     {
         if (scope.Views.Count(name => name == view.Name) > 1)
-        {
             throw new TableException($"The view {view.Name} reads itself ({string.Join(" -> ", scope.Views)}). Replace one of them.");
-        }
 
         if (scope.Views.Length > MaxViewDepth || ++_viewUses > MaxViewUses)
         {
@@ -202,9 +186,7 @@ internal sealed class QueryBinder
     private async Task<List<string>> ListAsync(QueryName name, CancellationToken cancellationToken)
     {
         if (SqlText.IsSameName(name.Function, "glob"))
-        {
             throw new StoreException("glob cannot list a store. Use cluster files ls, or cluster.Files.ListAsync in a program.");
-        }
 
         var paths = new List<string>();
         foreach (var given in name.Paths)

@@ -33,14 +33,10 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
 
             // Some tools mark a folder with an empty file of the same name.
             if (wildcard < 0 && named is not { Length: > 0 })
-            {
                 files = await ListBelowAsync(store, key is "" or [.., '/'] ? key : $"{key}/", cancellationToken).ConfigureAwait(false);
-            }
 
             if (files.Count == 0)
-            {
                 return Pin(store, named ?? throw new StoreException($"No files found that match the pattern \"{given}\""));
-            }
 
             inputs.Listings[path] = [.. files.Select(file => Pin(store, file))];
         }
@@ -75,9 +71,7 @@ internal sealed partial class StoreListing(FileStores stores, QueryInputs inputs
                     ? all.Value.GetViewBetween(start, $"{start}[").Concat(all.Value.GetViewBetween($"{start}\\", start + char.MaxValue))
                     : all.Value.GetViewBetween(start, start + char.MaxValue);
                 if (Matching(name, others.Where(other => other != name), other => other) is [var match, ..])
-                {
                     throw new StoreException($"The name of {name} is also a glob that matches {match}. Rename one of the files.");
-                }
             }
         }
     }

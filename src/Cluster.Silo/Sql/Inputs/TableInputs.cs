@@ -18,9 +18,7 @@ internal sealed class TableInputs(DeltaTables logs)
     {
         var key = (entry.Name, use.At?.Version);
         if (!_snapshots.TryGetValue(key, out var table))
-        {
             table = _snapshots[key] = await logs.ReadAsync(entry.Location!, key.Version, cancellationToken).ConfigureAwait(false);
-        }
 
         var name = renames ? string.Create(CultureInfo.InvariantCulture, $"{entry.Name}@{table.Version}") : entry.Name;
         _uses.Add((name, table, use));

@@ -34,9 +34,7 @@ internal sealed class HeldRows : IDisposable
     {
         var piece = new byte[Math.Clamp(Bytes[file] - from, 0, PieceBytes)];
         for (var read = 0; read < piece.Length;)
-        {
             read += await RandomAccess.ReadAsync(_files[file], piece.AsMemory(read), from + read);
-        }
 
         return piece;
     }
@@ -44,8 +42,6 @@ internal sealed class HeldRows : IDisposable
     public void Dispose()
     {
         foreach (var file in _files)
-        {
             file.Dispose();
-        }
     }
 }

@@ -44,9 +44,7 @@ internal sealed class PartRun(
     public async Task<string?> RunAsync(IReadOnlyList<ClusterMember> silos, CancellationToken cancellationToken)
     {
         for (var part = 0; part < _answers.Length; part++)
-        {
             _open.Writer.TryWrite(part);
-        }
 
         // The first failure cancels the other parts.
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -86,9 +84,7 @@ internal sealed class PartRun(
 
                 _rows[number] = new SqlPartRows(silo.SiloAddress, asked.Id, part.Table, answer.Bytes, answer.Rows);
                 if (Interlocked.Decrement(ref _left) == 0)
-                {
                     _open.Writer.Complete();
-                }
             }
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)

@@ -30,9 +30,7 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
         IReadOnlyList<SqlPartRows> rows, int bucket, string workerFolder, CancellationToken cancellationToken)
     {
         if (rows.Count == 0)
-        {
             return [];
-        }
 
         var folder = Directory.CreateDirectory(Path.Combine(workerFolder, WorkerRequest.StoredFolder)).FullName;
         var files = rows
@@ -70,9 +68,7 @@ internal sealed class RowsFetcher(SiloCalls<ISqlPartHost> hosts)
                     .AskAsync(part.Silo, host => host.ReadAsync(part.Part, file, output.Position), PartRun.Retries, cancellationToken)
                     .ConfigureAwait(false);
                 if (reply?.Value is not { Length: > 0 } piece)
-                {
                     throw new RowsLostException(part.Silo);
-                }
 
                 await output.WriteAsync(piece, cancellationToken).ConfigureAwait(false);
             }

@@ -52,15 +52,11 @@ internal sealed class SplitRun(
         foreach (var step in split.SharedSteps)
         {
             if (write?.CanWrite(step, split.Merge) == true)
-            {
                 return await WriteAsync(step, split.Merge, split.How, rows, silos, cancellationToken).ConfigureAwait(false);
-            }
 
             (rows, var obstacle) = await RunAsync(step, rows, silos, cancellationToken).ConfigureAwait(false);
             if (obstacle is not null)
-            {
                 return (null, obstacle);
-            }
         }
 
         var (merge, how) = (split.Merge, split.How);
@@ -68,15 +64,11 @@ internal sealed class SplitRun(
         {
             (merge, how) = (regroup.Merge, regroup.How);
             if (write?.CanWrite(regroup.Step, merge) == true)
-            {
                 return await WriteAsync(regroup.Step, merge, how, rows, silos, cancellationToken).ConfigureAwait(false);
-            }
 
             (rows, var obstacle) = await RunAsync(regroup.Step, rows, silos, cancellationToken).ConfigureAwait(false);
             if (obstacle is not null)
-            {
                 return (null, obstacle);
-            }
         }
 
         var frame = await workers.UseAsync(
@@ -96,9 +88,7 @@ internal sealed class SplitRun(
     {
         var (parts, obstacle) = await RunAsync(write!.Plan(step, merge, split.Types), reads, silos, stop).ConfigureAwait(false);
         if (obstacle is not null || parts.Sum(part => part.Bytes.Sum()) > options.SpillBytes)
-        {
             return (null, obstacle ?? "they wrote more than Cluster:Sql:SpillBytes");
-        }
 
         var files = await fetcher.FetchAsync(parts, -1, write.Staging.CreateSubfolder(), stop).ConfigureAwait(false);
         (var rows, obstacle) = await write.CombineAsync([.. files.Select(file => file.Path)], stop).ConfigureAwait(false);
@@ -112,9 +102,7 @@ internal sealed class SplitRun(
         // The producing silos also keep inline rows, so these need not be sent with every part.
         var run = new PartRun(step, [.. reads.Select(rows => rows with { Rows = null })], question, split.LocalInputs, hosts);
         lock (_runs)
-        {
             _runs.Add(run);
-        }
 
         var obstacle = await run.RunAsync(silos, cancellationToken).ConfigureAwait(false);
         Lost = run.Lost;
@@ -150,9 +138,7 @@ internal sealed class SplitRun(
         lock (_runs)
         {
             foreach (var silo in _runs.SelectMany(run => run.Rows).GroupBy(rows => rows.Silo))
-            {
                 call(hosts.At(silo.Key), [.. silo.Select(rows => rows.Part)]).Ignore();
-            }
         }
     }
 }

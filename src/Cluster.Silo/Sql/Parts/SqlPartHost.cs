@@ -29,9 +29,7 @@ internal sealed class SqlPartHost(
     public override Task Stop()
     {
         foreach (var part in _parts.Keys.ToList())
-        {
             Drop(part);
-        }
 
         return base.Stop();
     }
@@ -68,9 +66,7 @@ internal sealed class SqlPartHost(
         foreach (var id in ids)
         {
             if (_parts.TryGetValue(id, out var run))
-            {
                 run.AskedAt = time.GetTimestamp();
-            }
         }
 
         return Task.CompletedTask;
@@ -79,9 +75,7 @@ internal sealed class SqlPartHost(
     public Task DropAsync(IReadOnlyList<Guid> ids)
     {
         foreach (var id in ids)
-        {
             Drop(id);
-        }
 
         return Task.CompletedTask;
     }
@@ -99,18 +93,14 @@ internal sealed class SqlPartHost(
     {
         await Task.WhenAny(work);
         if (work.IsCompletedSuccessfully)
-        {
             (await work).Rows?.Dispose();
-        }
     }
 
     private async Task ForgetAsync(Guid id, Part run)
     {
         await Task.WhenAny(run.Work.Result);
         while (_parts.GetValueOrDefault(id) == run && Remembered - time.GetElapsedTime(run.AskedAt) is { Ticks: > 0 } left)
-        {
             await Task.Delay(left, time);
-        }
 
         Drop(id);
     }
@@ -162,14 +152,10 @@ internal sealed class SqlPartHost(
         // Checking last also finds a file that was replaced while the part read it.
         var local = part.LocalInputs is null ? null : JsonSerializer.Deserialize<LocalInputs>(part.LocalInputs);
         if (local?.FindDifference(part.Question.Folder) is not { } difference)
-        {
             return frame;
-        }
 
         if (frame.Kind == WorkerFrameKind.Stored)
-        {
             HeldRows.Take(frame.Content).Dispose();
-        }
 
         return QueryWorkers.Failure(difference);
     }

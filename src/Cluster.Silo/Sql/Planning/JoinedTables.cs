@@ -21,9 +21,7 @@ internal sealed class JoinedTables(PlanningSession session)
         while (root.Nodes().FirstOrDefault(IsOutside) is { } table)
         {
             if (await TryCopySubqueryAsync(root, table).ConfigureAwait(false))
-            {
                 continue;
-            }
 
             var copy = await TryCopyAsync(Bare(table)).ConfigureAwait(false) ?? throw TooLarge(OriginOf(table));
             var key = KeyOf(table);
@@ -130,9 +128,7 @@ internal sealed class JoinedTables(PlanningSession session)
     {
         var text = await session.TextAsync(QueryTree.SelectAll(table)).ConfigureAwait(false);
         if (await session.CopyAsync(text, BytesLeft).ConfigureAwait(false) is not var (columns, rows))
-        {
             return null;
-        }
 
         _copies.Add(new JoinedTable(string.Create(CultureInfo.InvariantCulture, $"cluster table {_copies.Count}"), rows)
         {

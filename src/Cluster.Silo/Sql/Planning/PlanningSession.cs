@@ -38,9 +38,7 @@ internal sealed partial class PlanningSession(
             .Replace("\"value\":Infinity", "\"value\":1e999", StringComparison.Ordinal)
             .Replace("\"value\":-Infinity", "\"value\":-1e999", StringComparison.Ordinal);
         if (!QueryTree.IsAnalysable(tree))
-        {
             throw Refusal.Of("it is nested too deeply", "Simplify its longest expression.");
-        }
 
         var parsed = JsonNode.Parse(tree, documentOptions: new JsonDocumentOptions { MaxDepth = QueryTree.MaxDepth })!;
         if (parsed.Text("error_type") == "parser")
@@ -108,9 +106,7 @@ internal sealed partial class PlanningSession(
         {
             var frame = await worker.AskAsync(request with { StoreAs = columns, StoreBytes = maxBytes }, stop).ConfigureAwait(false);
             if (frame.Kind == WorkerFrameKind.Failure && frame.Content.AsSpan().StartsWith("A part of the query gives more than"u8))
-            {
                 return null;
-            }
 
             var path = JsonSerializer.Deserialize<string[]>(Checked(frame).Content)![0];
             Warnings.AddRange(frame.Warnings ?? []);

@@ -106,17 +106,13 @@ internal sealed class QueryLevel
     public IReadOnlyList<int>? Key(IReadOnlyList<int>? below)
     {
         if (new[] { Select["select_list"], Select["modifiers"] }.SelectMany(Tree.Nodes).Any(node => node.IsUnnest()))
-        {
             return null;
-        }
 
         var key = Aggregates ? All(new AggregateSteps(Query).PlainGroups()?.Select(OutputOf))
             : Select["from_table"] == _table ? All(below?.Select(OutputOf))
             : null;
         foreach (var call in WindowCalls.Where(call => call.Type() == "WINDOW_ROW_NUMBER"))
-        {
             key ??= All(call.Items("partitions").Select(Resolve).Concat(HighestRank(call) == 1 ? [] : [call]).Select(OutputOf));
-        }
 
         return key ?? (IsDistinct ? [.. Enumerable.Range(0, Query.Columns.Count)] : null);
 

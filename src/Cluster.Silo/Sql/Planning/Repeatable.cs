@@ -31,9 +31,7 @@ internal static class Repeatable
         }
 
         foreach (var node in copy.Nodes())
-        {
             CheckNode(node);
-        }
     }
 
     /// <summary>Checks the subqueries that run again for each piece of the input, and must give each piece the same rows.</summary>
@@ -66,9 +64,7 @@ internal static class Repeatable
     public static void CheckName(string? name)
     {
         if (name?.StartsWith("cluster ", StringComparison.OrdinalIgnoreCase) == true)
-        {
             throw Refusal.Of($"names such as \"{name}\" are reserved", "Choose a name that does not begin with \"cluster \".");
-        }
     }
 
     private static void CheckNode(JsonObject node)
@@ -83,14 +79,10 @@ internal static class Repeatable
         }
 
         if (name is null || node.Parent!.Type() == "TABLE_FUNCTION")
-        {
             return;
-        }
 
         if (name is "tumble" or "hop" or "tumble_start" or "tumble_end" or "hop_start" or "hop_end")
-        {
             throw Refusal.Of($"it calls {name} outside FROM", $"{TimeWindows.Usage} Then group by window_start.");
-        }
 
         var isWindow = node.Class() == "WINDOW";
         var isRanking = isWindow && node.Type() != "WINDOW_AGGREGATE";

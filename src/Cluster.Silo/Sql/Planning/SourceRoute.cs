@@ -31,26 +31,18 @@ internal sealed class SourceRoute
             var select = table.OwnSelect()!;
             Stops.Add((select, table));
             if (select == root)
-            {
                 return null;
-            }
 
             if (select.Parent!.Type() == "SET_OPERATION_NODE")
-            {
                 return $"is one side of {select.Parent.Text("setop_type")}";
-            }
 
             var holder = select.Parent!.Parent!.AsObject();
             if (holder.Class() is not null)
-            {
                 return "is read by a subquery outside FROM";
-            }
 
             var uses = holder.Type() == "SUBQUERY" ? [holder] : root.Nodes().Where(use => use.NamedQuery() == holder.Parent).ToList();
             if (uses.Count != 1)
-            {
                 return $"is read more than once, as {holder.Parent.Text("key")}";
-            }
 
             table = uses[0];
         }

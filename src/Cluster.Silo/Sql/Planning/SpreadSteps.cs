@@ -27,14 +27,10 @@ internal sealed record SpreadSteps(IReadOnlyList<string> Keys, string? Share = n
         var isDistinct = first is { Aggregates: false, WindowCalls: [], IsDistinct: true } && !isLimited;
         var keys = isDistinct ? partial : steps.Keys;
         if (keys.Count == 0 || first is { Aggregates: true, WindowCalls: not [] })
-        {
             return null;
-        }
 
         if (first.Select == whole.Query ? HasModifiers(first) : isLimited)
-        {
             return await SplitAsync(first.Query with { Query = steps.Merge, Inputs = partial }, first.Select).ConfigureAwait(false);
-        }
 
         if (last.Select != whole.Query || levels.Skip(1).Any(level => level.Aggregates || level.WindowCalls.Count > 0)
             || levels.SkipLast(1).Any(HasModifiers) || final.Nodes().Any(node => node.Type() == "JOIN" || node.Class() == "SUBQUERY"))
@@ -52,9 +48,7 @@ internal sealed record SpreadSteps(IReadOnlyList<string> Keys, string? Share = n
         async Task<SpreadSteps?> SplitAsync(QueryAnalysis query, JsonObject select)
         {
             if (new RowSteps(query, int.MaxValue).Split(out _) is not { } rows)
-            {
                 return null;
-            }
 
             var share = QueryTree.SelectAll(
                 Tree.Subquery(rows.Part, "cluster share", new JsonArray([.. rows.Columns.Select(column => (JsonNode)column)])));

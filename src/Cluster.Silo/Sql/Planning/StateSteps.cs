@@ -58,16 +58,12 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
     public static void BreakTies(JsonObject query, int columns)
     {
         if (query.Modifier("LIMIT_MODIFIER") is null)
-        {
             return;
-        }
 
         var order = query.Modifier("ORDER_MODIFIER")
             ?? throw Refusal.Of("LIMIT and OFFSET without ORDER BY depend on the order in which rows arrive", "Add ORDER BY.");
         if (order.Items("orders").First()["expression"]!.Class() != "STAR")
-        {
             ThenBy(order, Enumerable.Range(0, columns).Select(Tree.Position));
-        }
     }
 
     private static (Steps, JsonObject) OfGroups(QueryAnalysis query, bool closes)
@@ -85,9 +81,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
                 _ => Remedy,
             });
         if (steps.GivesValues)
-        {
             return (steps, AllOf(steps));
-        }
 
         var groups = steps.Part.Items("group_expressions").Count();
         var combine = QueryTree.Select(
@@ -120,9 +114,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
             var calls = steps.Merge.Nodes().Where(node => node.Class() == "WINDOW").ToList();
             calls.FindAll(call => call.Type() == "WINDOW_ROW_NUMBER").ForEach(call => ThenBy(call, steps.Columns.Select(Tree.Column)));
             if (calls[0].Nodes().Select(node => node.PlainColumn()).OfType<string>().Except(steps.Columns).FirstOrDefault() is { } alias)
-            {
                 throw Refusal.Of($"it uses the alias {alias} in OVER", "Repeat the expression there, or compute it in a subquery.");
-            }
 
             combine["qualify"] = Tree.Compare("COMPARE_LESSTHANOREQUALTO", calls[0].Named(""), Tree.Constant(Math.Max(1, highest)));
         }
@@ -139,14 +131,10 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
         var query = level.Query.Query;
         var limit = Limits.OfPart(query.Modifier("LIMIT_MODIFIER"), int.MaxValue);
         if (limit is null && !level.IsDistinct)
-        {
             throw Refusal.Of("it sorts all rows of the stream", "Add LIMIT, or sort when you query the view.");
-        }
 
         if (closes)
-        {
             throw Refusal.Of("it has DISTINCT over windows with lateness", "Use GROUP BY ALL instead.");
-        }
 
         var steps = new RowSteps(level.Query, int.MaxValue).Split(out var obstacle) ?? throw Refusal.Of(obstacle!, Remedy);
         var combine = AllOf(steps);
@@ -159,9 +147,7 @@ internal sealed record StateSteps(JsonObject Partial, JsonObject Combine, JsonOb
     private static JsonObject CountOf(JsonObject combine, Steps steps)
     {
         if (combine["qualify"]?["left"] is not { } rank)
-        {
             return steps.GivesValues ? Tree.Column(WindowRows) : Tree.Call("sum", Tree.Column(WindowRows));
-        }
 
         var (number, total) = (rank.DeepClone(), rank.DeepClone());
         (number["type"], number["function_name"]) = ("WINDOW_ROW_NUMBER", "row_number");

@@ -62,9 +62,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
     private static (JsonObject Table, JsonObject Call) TakeSource(JsonObject root, IReadOnlyCollection<string> functions)
     {
         if (root.Nodes().Any(node => node.Class() == "PARAMETER"))
-        {
             throw Refusal.Of("it has a parameter", "Write the value into the query.");
-        }
 
         if (root.Nodes().FirstOrDefault(node => !TimeWindows.IsCall(node) && node["function"]?.Items("children").Any(IsSource) == true)
             is { } unknown)
@@ -92,9 +90,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         var taken = call.DeepClone().AsObject();
         call["children"] = new JsonArray();
         if (TimeWindows.IsCall(table))
-        {
             call.ReplaceWith(Tree.Constant(0));
-        }
 
         return (table, taken);
 
@@ -108,16 +104,12 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         var columns = whole.Columns;
         CheckUnique(columns.Select(column => column.Name), "result", "Rename one with AS.");
         if (ClearNames.OfTables(whole with { Inputs = [.. ClearNames.Defined(whole)] }) is { } unclear)
-        {
             throw Refusal.Of($"it {unclear}", "Give each table its own alias.");
-        }
 
         var levels = await ReadLevelsAsync(route, names, session).ConfigureAwait(false);
         var stateful = levels.Find(level => level.NeedsState);
         if (stateful is null && route.Obstacle is not null)
-        {
             throw Refusal.Of($"the stream {route.Obstacle}", "Aggregate the stream in WITH first. Any query may read that result.");
-        }
 
         Repeatable.CheckSubqueries(stateful?.Query.Query ?? root);
         Repeatable.CheckOuterAggregates(stateful is null || windows?.Closing is not null ? root : stateful.Query.Query);
@@ -178,9 +170,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         {
             // A subquery in an expression may use outer columns, once the rows that it reads are aggregated.
             if (levels.Exists(level => level.NeedsState) && select.Above().Any(node => node.Class() == "SUBQUERY"))
-            {
                 break;
-            }
 
             var next = await QueryLevel.ReadAsync(select, table, names, session).ConfigureAwait(false);
             levels.LastOrDefault()?.Outer = next;
@@ -196,9 +186,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
         SourceRoute route, List<QueryLevel> levels, QueryLevel stateful, int columns, long size)
     {
         if (route.Obstacle is not null)
-        {
             throw Refusal.Of($"each window is emitted once, but the stream {route.Obstacle}", PerWindow);
-        }
 
         var bounds = new Dictionary<int, long> { [columns - 2] = size, [columns - 1] = 0 };
         var atState = bounds;
@@ -212,9 +200,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
             }
 
             if (level.MixesWindows(bounds.Keys) is { } mixing)
-            {
                 throw Refusal.Of($"each window is emitted once, but the query {mixing} across windows", PerWindow);
-            }
 
             atState = level == stateful ? bounds : atState;
             bounds = bounds.Where(bound => level.OutputOf(bound.Key) is not null)
@@ -249,9 +235,7 @@ internal sealed class StreamPlanner(QueryWorkers workers, Func<QueryBinder> newB
     private static void CheckUnique(IEnumerable<string> names, string owner, string remedy)
     {
         if (ClearNames.Repeated(names) is { } twice)
-        {
             throw Refusal.Of($"its {owner} would have two columns called {twice}", remedy);
-        }
     }
 
     internal static void RemoveUnusedQueries(JsonObject root)

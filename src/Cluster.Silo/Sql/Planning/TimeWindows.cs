@@ -37,9 +37,7 @@ internal sealed record TimeWindows(JsonObject Rows, long Size, ClosingWindows? C
         var size = await SpanAsync(unnamed[^1], "size", session).ConfigureAwait(false);
         var every = await SpanAsync(unnamed[1], "step", session).ConfigureAwait(false);
         if (every > size || size > every * MaxOverlap)
-        {
             throw Refusal.Of($"the size of a hopping window must be 1 to {MaxOverlap} times its step", Usage);
-        }
 
         var time = await TimeAsync(unnamed[0], source, session).ConfigureAwait(false);
         var last = $"time_bucket({Interval(every)}, make_timestamp({time}))";

@@ -51,17 +51,13 @@ internal sealed class AggregateSteps
             ?? (_names.Items.Count != _query.Columns.Count ? "it groups, and selects columns by a pattern" : null)
             ?? (_root["qualify"] is not null && !IsContinuous ? "it has QUALIFY beside aggregates" : null);
         if (_obstacle is null)
-        {
             FindGroups();
-        }
 
         if (_obstacle is null)
         {
             var merge = Merge();
             if (_givesValues && !IsInOneGroupOfSeveral)
-            {
                 _obstacle ??= "all its rows are in one group";
-            }
 
             if (_obstacle is null && _groups.Count + _distinct.Count + _partials.Count > 0)
             {
@@ -95,9 +91,7 @@ internal sealed class AggregateSteps
     public IReadOnlyList<JsonObject>? PlainGroups()
     {
         if (_names.Items.Count != _query.Columns.Count || _names.Items.Any(item => item.Class() == "STAR"))
-        {
             return null;
-        }
 
         FindGroups();
         return _obstacle is null && _root["group_sets"] is not JsonArray { Count: > 1 } ? _groups : null;
@@ -117,9 +111,7 @@ internal sealed class AggregateSteps
             if (group.Nodes().Any(node => node.Class() is "COLUMN_REF" or "SUBQUERY" || node.Text("function_name") == "unnest"))
             {
                 if (group.Nodes().Any(node => node.Class() is "SUBQUERY" or "STAR" || node.Text("function_name") == "unnest"))
-                {
                     _obstacle ??= "it groups by a subquery or by what unnest gives";
-                }
 
                 if (!_groupKeys.Contains(_names.Key(group)))
                 {
@@ -136,25 +128,19 @@ internal sealed class AggregateSteps
         }
 
         if (_root["group_sets"] is JsonArray { Count: > 1 } && (_groups.Count == 0 || _groups.Count != _places.Count))
-        {
             _obstacle ??= "its grouping sets name no column, or one in two ways";
-        }
     }
 
     /// <summary>Resolves GROUP BY 1 or GROUP BY alias. A table column takes precedence over an alias.</summary>
     private JsonObject Resolve(JsonObject group)
     {
         if (group.IntegerValue() is { } position)
-        {
             return _names.Items[(int)position - 1];
-        }
 
         if (group.PlainColumn() is { } name && !_names.IsInput(name))
         {
             if (_names.Named(name) is [var place])
-            {
                 return _names.Items[place];
-            }
 
             _obstacle ??= $"it groups by {name}, which is not clearly one column";
         }
@@ -213,16 +199,12 @@ internal sealed class AggregateSteps
     private JsonObject SortedBy(JsonObject by)
     {
         if (by.Class() == "STAR" || by.IntegerValue() is not null)
-        {
             return by.DeepClone().AsObject();
-        }
 
         if (by.PlainColumn() is { } name && _names.Named(name) is { Count: > 0 } places)
         {
             if (places.Count > 1)
-            {
                 _obstacle ??= $"it sorts by {name}, and several columns have that name";
-            }
 
             return Tree.Position(places[0]);
         }
@@ -246,9 +228,7 @@ internal sealed class AggregateSteps
         }
 
         if (_groupKeys.IndexOf(_names.Key(expression)) is >= 0 and var group)
-        {
             return Tree.Column(Group(group));
-        }
 
         switch (expression.Class())
         {
@@ -297,9 +277,7 @@ internal sealed class AggregateSteps
         }
 
         if (call["order_bys"]!.Items("orders").Any())
-        {
             return Refuse($"{name} takes its rows in an order");
-        }
 
         return (name, call.Items("children").Count()) switch
         {

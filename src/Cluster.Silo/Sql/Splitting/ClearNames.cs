@@ -19,9 +19,7 @@ internal static class ClearNames
         var tables = nodes.Where(node => node.Class() is null && node.Type() is "BASE_TABLE" or "TABLE_FUNCTION" or "SUBQUERY").ToList();
         var hidden = tables.Find(table => named.Contains(table.Text("table_name"), AnyCase) && !IsNamedQuery(table));
         if ((Repeated(named) ?? hidden.Text("table_name")) is { } twice)
-        {
             return $"has two tables that are called {twice}";
-        }
 
         // A row value includes its generated column names, which change when DuckDB converts the tree back to SQL.
         var aliases = tables.Select(PartitionedTable.AliasOf).Except(query.Inputs, AnyCase).ToHashSet(AnyCase);
@@ -47,17 +45,13 @@ internal static class ClearNames
         var items = root.Items("select_list").ToList();
         var used = root.Nodes().SelectMany(node => (node["column_names"] as JsonArray)?.Select(name => (string)name!) ?? []).ToList();
         if (Repeated(items.Select(item => item.Text("alias") ?? "").Where(alias => used.Contains(alias, AnyCase))) is { } twice)
-        {
             return $"uses {twice}, and several columns have that name";
-        }
 
         // ORDER BY takes the column that REPLACE or RENAME makes, and a select list that of the table.
         var changed = items.SelectMany(item => item.Items("replace_list").Select(entry => entry.Text("key"))
             .Concat(item.Items("rename_list").Select(entry => entry.Text("value"))));
         if (root["modifiers"].Nodes().Select(node => node.PlainColumn()).Intersect(changed, AnyCase).FirstOrDefault() is { } sorted)
-        {
             return $"sorts by {sorted}, which REPLACE or RENAME has changed";
-        }
 
         // DuckDB ignores case only for ASCII letters: ä and Ä are different names.
         var spellings = Defined(query).Concat(used)

@@ -35,9 +35,7 @@ internal sealed class ColumnNames
     public int? PlaceOf(JsonObject expression, int columns)
     {
         if (Items.Count != columns || Items.Any(item => item.Class() == "STAR"))
-        {
             return null;
-        }
 
         var key = Key(expression);
         var place = Items.Select(Key).ToList().IndexOf(key);

@@ -14,9 +14,7 @@ internal static class EvenParts
         var count = InputPart.Count(table.Bytes, silos);
         var files = (table.Groups ?? []).SelectMany(group => group.Files.Select(file => group with { Files = [file] })).ToList();
         if (files.Count < 2 || files.Count >= EnoughFiles * count || files.Exists(file => file.Csv is null || !FileSlice.CanCut(file)))
-        {
             return null;
-        }
 
         var (share, before) = ((table.Bytes / count) + 1, 0L);
         var pieces = new List<(long Part, FileSlice Slice)>();

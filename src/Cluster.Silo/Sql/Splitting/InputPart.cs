@@ -41,9 +41,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     public static IReadOnlyList<InputPart> Divide(TableFiles table, int silos)
     {
         if (table.Groups is not { } groups)
-        {
             return ByFiles(table, silos);
-        }
 
         if (groups is [var only] && FileSlice.CanCut(only))
         {
@@ -125,9 +123,7 @@ internal sealed record InputPart(IReadOnlyList<string> Files)
     public string Describe(TableFiles table)
     {
         if (Slice is { From: not null } slice)
-        {
             return string.Create(CultureInfo.InvariantCulture, $"{Files[0]}, bytes {slice.From + 1:N0} to {slice.To ?? table.Bytes:N0}");
-        }
 
         if (HasRows)
         {

@@ -34,9 +34,7 @@ internal sealed class JoinedColumns
     public IEnumerable<(ResultColumn First, ResultColumn Second)> Keys(JsonObject join, PartitionedTable first, PartitionedTable second)
     {
         if (join.Text("ref_type") is not ("REGULAR" or "CROSS"))
-        {
             yield break;
-        }
 
         // A column that USING names may come from several tables, unless there are only two.
         if (join["left"]!.Type() != "JOIN" && join["right"]!.Type() != "JOIN")
@@ -44,9 +42,7 @@ internal sealed class JoinedColumns
             foreach (var name in (join["using_columns"] as JsonArray)?.Select(name => (string)name!) ?? [])
             {
                 if (Named(first, name) is { } one && Named(second, name) is { } other)
-                {
                     yield return (one, other);
-                }
             }
         }
 
@@ -56,13 +52,9 @@ internal sealed class JoinedColumns
         {
             var (left, right) = (equal["left"]!.AsObject(), equal["right"]!.AsObject());
             if (Of(first, left) is { } one && Of(second, right) is { } other)
-            {
                 yield return (one, other);
-            }
             else if (Of(first, right) is { } switched && Of(second, left) is { } with)
-            {
                 yield return (switched, with);
-            }
         }
     }
 
@@ -126,9 +118,7 @@ internal sealed class JoinedColumns
     private ResultColumn? Of(PartitionedTable table, JsonObject expression)
     {
         if (expression.Class() != "COLUMN_REF")
-        {
             return null;
-        }
 
         switch (expression["column_names"]!.AsArray().Select(name => (string)name!).ToArray())
         {

@@ -26,9 +26,7 @@ internal static class KeyShares
         var hasSums = values.Part.Where(clause => clause.Key != "where_clause").SelectMany(clause => clause.Value.Nodes())
             .Any(SafeFunctions.IsAggregate);
         if (hasSums || values.Keys.Count == 0 || values.OfLastStep(query, sharing.MaxRows) is not { } rows)
-        {
             return null;
-        }
 
         var count = Math.Min(sharing.Silos, MaxParts);
         var parts = Enumerable.Range(0, count).Select(share =>
@@ -51,14 +49,10 @@ internal static class KeyShares
         var width = ulong.MaxValue / (ulong)count;
         var conditions = new List<JsonNode>();
         if (share > 0)
-        {
             conditions.Add(Compare("COMPARE_GREATERTHANOREQUALTO", width * (ulong)share));
-        }
 
         if (share < count - 1)
-        {
             conditions.Add(Compare("COMPARE_LESSTHAN", width * (ulong)(share + 1)));
-        }
 
         var rows = QueryTree.SelectAll(Tree.Subquery(values.Part.DeepClone(), "cluster part", null));
         rows["where_clause"] = Tree.All(conditions);

@@ -26,9 +26,7 @@ internal static class Limits
         if (rows is null)
         {
             if (maxRows == int.MaxValue)
-            {
                 return null;
-            }
 
             // One extra row reveals that the result is truncated.
             rows = Tree.Constant(maxRows + 1L);

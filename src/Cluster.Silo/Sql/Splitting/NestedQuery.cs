@@ -44,18 +44,14 @@ internal sealed class NestedQuery
         // The outer query runs once, so it may call any function. But it must also survive conversion back to SQL.
         var root = query.Query;
         if (query.HasTargetTypes || (query.Obstacle ?? SafeSyntax.Obstacle(root) ?? ClearNames.OfTables(query)) is not null)
-        {
             return [];
-        }
 
         var largest = root.Nodes().Select(PartitionedTable.At).OfType<PartitionedTable>().MaxBy(table => table.Files.Bytes);
         var found = new Stack<NestedQuery>();
         for (JsonNode? node = largest?.Node; node is not null && node != root; node = node.Parent)
         {
             if (node is JsonObject select && select.Type() == "SELECT_NODE")
-            {
                 found.Push(new NestedQuery(query, select));
-            }
         }
 
         return found.Where(nested => nested.IsDominant(largest!.Files.Bytes));
@@ -72,9 +68,7 @@ internal sealed class NestedQuery
         if (items.Count == _columns.Count && !items.Exists(item => item.Class() == "STAR" || item.Text("function_name") == "unnest"))
         {
             foreach (var (item, column) in items.Zip(_columns).Where(pair => pair.First.Class() != "COLUMN_REF"))
-            {
                 item["alias"] = column.Name;
-            }
         }
 
         return copy;

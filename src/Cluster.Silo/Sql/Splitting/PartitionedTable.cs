@@ -42,9 +42,7 @@ internal sealed class PartitionedTable
         var named = root["cte_map"]!.Items("map").ToList();
         Visit(root["from_table"]!.AsObject(), named.Count);
         foreach (var unused in named.Where(query => !root.Nodes().Any(table => IsReferenceTo(table, query))))
-        {
             root["cte_map"]!["map"]!.AsArray().Remove(unused);
-        }
 
         var largest = candidates.MaxBy(table => table.Files.Bytes);
         return largest?.Files.Bytes == LargestOf(root) ? largest : null;
@@ -57,14 +55,10 @@ internal sealed class PartitionedTable
                 case "JOIN":
                     var (left, right) = Divisible(table);
                     if (left)
-                    {
                         Visit(table["left"]!.AsObject(), visible);
-                    }
 
                     if (right)
-                    {
                         Visit(table["right"]!.AsObject(), visible);
-                    }
 
                     break;
                 case "SUBQUERY" when table["subquery"]!["node"]!.AsObject() is var query && OnlySelects(query):
@@ -84,9 +78,7 @@ internal sealed class PartitionedTable
                     break;
                 default:
                     if (FilesOf(table) is { } files)
-                    {
                         candidates.Add(new PartitionedTable(table, files));
-                    }
 
                     break;
             }
@@ -144,9 +136,7 @@ internal sealed class PartitionedTable
     public static string AliasOf(JsonObject table)
     {
         if (table.Text("alias") is { Length: > 0 } alias)
-        {
             return alias;
-        }
 
         var name = table["function"].Text("function_name") ?? table.Text("table_name") ?? "unnamed_subquery";
         return FilesOf(table)?.Patterns is [var pattern] && pattern == name ? Path.GetFileNameWithoutExtension(name) : name;
@@ -156,9 +146,7 @@ internal sealed class PartitionedTable
     public JsonObject Rows(InputPart part)
     {
         if (part.Slice is not null)
-        {
             return QueryTree.SelectAll(Tree.Table(FileSlice.Table));
-        }
 
         if (part is { Files: [], HasRows: false })
         {
@@ -174,9 +162,7 @@ internal sealed class PartitionedTable
             : Tree.Call(Files.Reader, Tree.Call("list_value", [.. Files.Patterns.Select(pattern => Tree.Constant(pattern))]));
         var options = part.HasRows ? new[] { FileName, RowNumber } : [FileName];
         foreach (var option in options)
-        {
             reader["children"]!.AsArray().Add(Tree.Compare("COMPARE_EQUAL", Tree.Column(option), Tree.Cast(Tree.Constant("t"), "BOOLEAN")));
-        }
 
         var from = new JsonObject
         {
@@ -189,19 +175,13 @@ internal sealed class PartitionedTable
         var rows = QueryTree.Select([QueryTree.Star(options)], from);
         var conditions = new List<JsonNode>();
         if (part.Files.Count > 0)
-        {
             conditions.Add(Tree.In(FileName, part.Files, !part.IsRest));
-        }
 
         if (part.FromRow is { } first)
-        {
             conditions.Add(Tree.Compare("COMPARE_GREATERTHANOREQUALTO", Tree.Column(RowNumber), Tree.Constant(first)));
-        }
 
         if (part.ToRow is { } end)
-        {
             conditions.Add(Tree.Compare("COMPARE_LESSTHAN", Tree.Column(RowNumber), Tree.Constant(end)));
-        }
 
         rows["where_clause"] = Tree.All(conditions);
         return rows;

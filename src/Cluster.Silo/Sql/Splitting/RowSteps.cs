@@ -38,14 +38,10 @@ internal sealed class RowSteps
         obstacle = Limits.Obstacle(_root) ?? (EndsEarly ? "it takes the first rows that it finds, without reading all" : null);
         var orders = new JsonArray();
         foreach (var order in _order?.Items("orders") ?? [])
-        {
             obstacle ??= Add(order, orders);
-        }
 
         if (obstacle is not null)
-        {
             return null;
-        }
 
         var columns = Enumerable.Range(0, _query.Columns.Count).Select(Column).ToList();
         var merge = QueryTree.Select(
@@ -73,23 +69,17 @@ internal sealed class RowSteps
     {
         var part = _root.DeepClone().AsObject();
         for (var i = 0; i < _keys.Count; i++)
-        {
             part["select_list"]!.AsArray().Add(_keys[i].Named(Key(i)));
-        }
 
         var modifiers = part["modifiers"]!.AsArray();
         modifiers.Clear();
         if (_isDistinct)
-        {
             modifiers.Add(new JsonObject { ["type"] = "DISTINCT_MODIFIER", ["distinct_on_targets"] = new JsonArray() });
-        }
 
         if (Limits.OfPart(_limit, _maxRows) is { } limit)
         {
             if (_order is not null)
-            {
                 modifiers.Add(_order.DeepClone());
-            }
 
             modifiers.Add(limit);
         }
@@ -119,9 +109,7 @@ internal sealed class RowSteps
             var places = Enumerable.Range(0, _query.Columns.Count)
                 .Where(i => string.Equals(_query.Columns[i].Name, name, StringComparison.OrdinalIgnoreCase)).ToList();
             if (places is not [var place])
-            {
                 return $"it sorts by {name}, and several columns have that name";
-            }
 
             column = Tree.Column(Column(place));
         }

@@ -82,9 +82,7 @@ internal static class SafeSyntax
     {
         var doubles = root.Nodes().Where(node => node.Class() == "CONSTANT" && node["value"]!["type"].Text("id") == "DOUBLE");
         foreach (var node in doubles.ToList())
-        {
             node.ReplaceWith(Tree.Cast(Tree.Constant(node["value"]!["value"]!.ToJsonString()), "DOUBLE").Named(node.Text("alias") ?? ""));
-        }
     }
 
     /// <summary>Describes a query's unsupported syntax, phrased to follow "it"; null if there is none.</summary>
@@ -101,16 +99,12 @@ internal static class SafeSyntax
     private static string? OfNode(JsonObject node, string kind)
     {
         if (!Fields.TryGetValue(kind, out var allowed))
-        {
             return Unlisted(kind);
-        }
 
         foreach (var (field, value) in node)
         {
             if (IsSet(value) && !allowed.Contains(field) && !(node.Text(field) is { } text && allowed.Contains($"{field}={text}")))
-            {
                 return Reasons.GetValueOrDefault(field) ?? Unlisted($"{field} {node.Text(field)}".TrimEnd());
-            }
         }
 
         return kind switch

@@ -55,9 +55,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     private static string? OfTableFunction(JsonObject table, string name)
     {
         if (!SafeFunctions.Tables.Contains(name))
-        {
             return $"reads {name}, which is not a file";
-        }
 
         // An unnamed option is a positional argument of a function such as range.
         var options = QueryTree.Options(table).Select(option => option.Name)
@@ -70,9 +68,7 @@ internal sealed class SameEverywhere(QueryAnalysis query)
     private string? OfFunction(JsonObject call, string name)
     {
         if (!SafeFunctions.IsAggregate(call))
-        {
             return SafeFunctions.Scalars.Contains(name) ? null : $"calls {name}, which is not among the functions that silos share";
-        }
 
         // An aggregate of the query itself is computed once.
         return call.OwnSelect() == query.Query ? null

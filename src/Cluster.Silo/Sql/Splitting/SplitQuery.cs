@@ -41,9 +41,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         var found = SafeSyntax.Obstacle(root) ?? new SameEverywhere(query).Obstacle() ?? ClearNames.Obstacle(query);
         obstacle = query.Obstacle ?? (found is null ? null : $"it {found}");
         if (obstacle is not null)
-        {
             return null;
-        }
 
         var table = PartitionedTable.Find(root);
         var join = KeyedJoin.Find(query, sharing, isNeeded: table is null);
@@ -73,9 +71,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         }
 
         if (Steps.Of(query, sharing.MaxRows, out obstacle) is not { } steps)
-        {
             return null;
-        }
 
         // However many silos there are, each would still read more than half of the input.
         if (join is null && !sharing.ExchangesAll && PartitionedTable.TotalOf(root) >= 2 * table!.Files.Bytes)
@@ -85,9 +81,7 @@ internal sealed record SplitQuery(string What, IReadOnlyList<SplitStep> SharedSt
         }
 
         if (join is not null || table!.Files.IsText)
-        {
             return ByRows(query, steps, table, parts, join, sharing);
-        }
 
         if (steps.GivesValues)
         {

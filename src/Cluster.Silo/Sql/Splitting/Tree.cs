@@ -52,9 +52,7 @@ internal static class Tree
         for (var at = node.Parent; at is not null; at = at.Parent)
         {
             if (at is JsonObject tree)
-            {
                 yield return tree;
-            }
         }
     }
 
@@ -164,9 +162,7 @@ internal static class Tree
     {
         var path = new Stack<object>();
         for (; node.Parent is { } parent; node = parent)
-        {
             path.Push(parent is JsonArray ? node.GetElementIndex() : node.GetPropertyName());
-        }
 
         return path.Aggregate((JsonNode)copy, (at, step) => step is int index ? at[index]! : at[(string)step]!).AsObject();
     }

@@ -49,9 +49,7 @@ internal sealed class WindowSteps
             ?? (keys.Count == 0 && !IsContinuous ? "its window functions have no PARTITION BY in common" : null);
         var items = Items().ToList();
         if (items.Count != _query.Columns.Count)
-        {
             _obstacle ??= "it has window functions, and selects columns by a pattern";
-        }
 
         if (_obstacle is null)
         {
@@ -115,18 +113,14 @@ internal sealed class WindowSteps
 
             var left = item["exclude_list"]!.AsArray().Select(name => (string?)name ?? "");
             foreach (var name in _query.Inputs.Except(left, StringComparer.OrdinalIgnoreCase))
-            {
                 yield return Tree.Column(name);
-            }
         }
     }
 
     private JsonObject SortedBy(JsonObject by, List<JsonObject> items)
     {
         if (by.Class() == "STAR" || by.IntegerValue() is not null)
-        {
             return by.DeepClone().AsObject();
-        }
 
         return by.PlainColumn() is { } name
             && items.FindIndex(item => string.Equals(item.Text("alias"), name, StringComparison.OrdinalIgnoreCase)) is >= 0 and var place
@@ -148,9 +142,7 @@ internal sealed class WindowSteps
         }
 
         if (IsAlias(expression))
-        {
             return expression.DeepClone().AsObject();
-        }
 
         if (!nodes.Exists(node => node.Class() == "WINDOW" || IsAlias(node)))
         {

@@ -32,9 +32,7 @@ internal sealed class CatalogStatements(
             for (var look = 1; !await IsKeptAsync().ConfigureAwait(false); look++)
             {
                 if (!attempt.IsPermitted || look == MaxAttempts)
-                {
                     throw;
-                }
 
                 await Task.Delay(Pause, time, stop).ConfigureAwait(false);
             }
@@ -50,9 +48,7 @@ internal sealed class CatalogStatements(
     {
         CheckAccess(table.Name, table.Location, attempt);
         if (await catalog.FindAsync(table.Name, stop).ConfigureAwait(false) is { } replaced)
-        {
             CheckAccess(table.Name, replaced.Location, attempt);
-        }
 
         await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
         var replaces = table.IfExists == IfExists.Replace;
@@ -67,9 +63,7 @@ internal sealed class CatalogStatements(
         var columns = SqlTable.Read(attempt.TableOf(answer)).Rows.Select(row => KeyValuePair.Create((string)row[0]!, (string)row[1]!))
             .ToList();
         if (columns.CountBy(column => column.Key, StringComparer.OrdinalIgnoreCase).FirstOrDefault(name => name.Value > 1).Key is { } twice)
-        {
             throw new SqlFailedException($"Several columns of the view are named {twice}. Rename them with AS.");
-        }
 
         await ThrowIfCycleAsync(view, stop).ConfigureAwait(false);
         var entry = new CatalogEntry(view.Name, null, view.Query.Text, IsManaged: false)
@@ -87,9 +81,7 @@ internal sealed class CatalogStatements(
         var entry = await catalog.FindAsync(drop.Name, stop).ConfigureAwait(false);
         CheckAccess(drop.Name, entry?.Location, attempt);
         if (entry is { IsManaged: true, Location: { } location })
-        {
             await stores.Resolve(location).Store.CheckWritableAsync(stop).ConfigureAwait(false);
-        }
 
         await attempt.WaitForPermitAsync(isIdempotent: true, stop).ConfigureAwait(false);
         var subject = $"{(drop.IsView ? "view" : "table")} {drop.Name}";
@@ -142,14 +134,10 @@ internal sealed class CatalogStatements(
             foreach (var name in found.Names.Select(name => name.Table).OfType<string>())
             {
                 if (name.Equals(view.Name, StringComparison.OrdinalIgnoreCase))
-                {
                     throw new SqlFailedException($"The view {view.Name} would read itself ({next.Path} -> {name}). Give it another name.");
-                }
 
                 if (unvisited.Remove(name, out var text) && text is not null)
-                {
                     pending.Enqueue(($"{next.Path} -> {name}", text));
-                }
             }
         }
     }

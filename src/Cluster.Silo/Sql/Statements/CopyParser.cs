@@ -19,16 +19,12 @@ internal static class CopyParser
     {
         var query = Source(reader);
         if (reader.Sees("FROM"))
-        {
             throw reader.Error("COPY ... FROM is not supported. Use INSERT INTO t BY NAME FROM 'file.csv'.");
-        }
 
         reader.Expect("TO");
         var path = reader.Text();
         if (path.Length == 0 || Path.EndsInDirectorySeparator(path) || path.AsSpan().ContainsAny("*?\0"))
-        {
             throw new SqlFailedException($"COPY writes one file, but '{path}' is not a file name. For many files, use CREATE TABLE.");
-        }
 
         var options = new Dictionary<string, string>(StringComparer.Ordinal);
         if (reader.Take("WITH") || reader.Sees("("))
@@ -83,9 +79,7 @@ internal static class CopyParser
                 $"COPY cannot write '{given ?? path}'. End the name with .csv, .jsonl or .parquet, or give FORMAT csv, json or parquet."),
         };
         if (format == "csv" && extension == "TSV")
-        {
             options.TryAdd("DELIMITER", "\t");
-        }
 
         return new QueryOutput { Format = format, Options = options };
     }

@@ -31,9 +31,7 @@ internal sealed class FileStatements(
         await store.CheckWritableAsync(cancellationToken).ConfigureAwait(false);
         var exports = await store.ListAsync(stores.Resolve(ExportedRows.Prefix).Key, cancellationToken).ConfigureAwait(false);
         foreach (var expired in exports.Where(export => time.GetUtcNow() - export.Modified > ExportLifetime))
-        {
             await store.DeleteAsync(expired.Key, cancellationToken).ConfigureAwait(false);
-        }
 
         using var staging = new StagingFolder();
         var isRepeatable = attempt.Order.Purpose == StatementPurpose.ExportRepeatably;

@@ -78,9 +78,7 @@ internal sealed class ParquetFooter
     private static void AddNumber(List<byte> bytes, long number)
     {
         for (; (ulong)number >= 0x80; number >>>= 7)
-        {
             bytes.Add((byte)(number | 0x80));
-        }
 
         bytes.Add((byte)number);
     }
@@ -89,9 +87,7 @@ internal sealed class ParquetFooter
     {
         bytes.Add((byte)((Math.Min(count, LongList) << 4) | type));
         if (count >= LongList)
-        {
             AddNumber(bytes, count);
-        }
     }
 
     private static long CopyNumber(BinaryReader from, List<byte> to)
@@ -143,13 +139,9 @@ internal sealed class ParquetFooter
         var head = from.ReadByte();
         var count = head >> 4 == LongList ? from.Read7BitEncodedInt() : head >> 4;
         if (path == RowGroups)
-        {
             (_groupsAt, _groupCount, to) = (to.Count, count, _groups);
-        }
         else
-        {
             AddListHead(to, head & 0x0F, count);
-        }
 
         for (var item = 0; item < count; item++)
         {

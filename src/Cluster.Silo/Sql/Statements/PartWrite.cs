@@ -31,9 +31,7 @@ internal sealed record PartWrite(string Query, IReadOnlyList<string> Types, Quer
             var answer = QueryWorkers.Answer(
                 await ask(request => request with { Text = Query, Types = Types, Output = output }).ConfigureAwait(false));
             if (answer.Error is { } error)
-            {
                 return (null, error);
-            }
 
             var report = new PartReport(JsonSerializer.Deserialize<WrittenRows>(answer.Table)!, []);
             if (Table is not null)

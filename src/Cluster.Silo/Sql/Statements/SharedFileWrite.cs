@@ -23,9 +23,7 @@ internal sealed class SharedFileWrite(QueryOutput output, StagingFolder staging)
             using var source = new FileStream(
                 piece.Path, FileMode.Open, FileAccess.ReadWrite, FileShare.None, 0, FileOptions.DeleteOnClose);
             if (footer?.TryAdd(ParquetFooter.Cut(source, target.Position - ParquetFooter.Magic.Length)) == false)
-            {
                 return (null, "their Parquet files have different metadata");
-            }
 
             await source.CopyToAsync(target, 1 << 20, stop).ConfigureAwait(false);
         }

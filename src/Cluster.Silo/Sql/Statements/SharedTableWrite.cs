@@ -23,16 +23,12 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
         var reports = paths.Select(ReadReport).ToList();
         var files = reports.SelectMany(report => report.Uploaded).ToList();
         if (CountPartitions(files) > QueryOutput.MaxPartitions)
-        {
             return (null, "they wrote too many partitions");
-        }
 
         var (store, root) = stores.Resolve($"{table.Location}/");
         var lookups = reports.SelectMany(report => report.Uploaded.Take(1)).Select(file => store.FindAsync(root + file.Path, stop));
         if (Array.Exists(await Task.WhenAll(lookups).ConfigureAwait(false), found => found is null))
-        {
             return (null, $"the store {store.Name} is not the same on all silos");
-        }
 
         Files = files;
         return (new WrittenRows([], reports[0].Rows.Columns, [.. reports.SelectMany(report => report.Rows.Warnings).Distinct()]), null);
@@ -45,9 +41,7 @@ internal sealed class SharedTableWrite(QueryOutput output, StagingFolder staging
     public async Task DeleteExceptAsync(IReadOnlyList<TableFile> kept, CancellationToken stop)
     {
         if (_hasParts)
-        {
             await DeleteAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
 
         async Task DeleteAsync()
         {

@@ -14,15 +14,11 @@ internal sealed class SqlStatementGrain(StatementRunner runner, FileStatements f
     public async Task<StatementProgress?> RunAsync(StatementOrder order, TimeSpan wait, CancellationToken cancellationToken)
     {
         if (order.Question.Number < _current?.Attempt.Order.Question.Number)
-        {
             return null;
-        }
 
         var (attempt, work) = _current is { } current && current.Attempt.Order.Id == order.Id ? current : Start(order);
         if (order.Permit == attempt.Id)
-        {
             attempt.Permit();
-        }
 
         Task ending = work.EndsWithinAsync(wait, cancellationToken);
         await (attempt.IsPermitted ? ending : Task.WhenAny(ending, attempt.Prepared));

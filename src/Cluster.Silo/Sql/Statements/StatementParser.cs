@@ -65,15 +65,11 @@ internal static class StatementParser
         var ifExists = reader.Take("OR", "REPLACE") ? IfExists.Replace : IfExists.Fail;
         var isView = IsView(reader, "CREATE");
         if (reader.Take("IF", "NOT", "EXISTS"))
-        {
             ifExists = ifExists == IfExists.Fail ? IfExists.Keep : throw reader.Error("Use either OR REPLACE or IF NOT EXISTS, not both.");
-        }
 
         var name = reader.TableName();
         if (!isView)
-        {
             return Table(reader, name, ifExists);
-        }
 
         reader.Expect("AS");
         var query = Rest(reader);
@@ -105,9 +101,7 @@ internal static class StatementParser
         }
 
         if (types.IndexOf("") is >= 0 and var untyped)
-        {
             throw new SqlFailedException($"The column {names[untyped]} has no type. Give one, such as VARCHAR or BIGINT.");
-        }
 
         var empty = reader.Query($"SELECT {string.Join(", ", types.Select(type => $"CAST(NULL AS {type})"))} LIMIT 0");
         return new CreateTable(name, ifExists, location, empty, output) { NotNull = notNull };
@@ -118,15 +112,11 @@ internal static class StatementParser
     {
         // These words are reserved, and begin a constraint of the whole table.
         if (reader.Peek(-1).Text.ToUpperInvariant() is "PRIMARY" or "UNIQUE" or "CHECK" or "FOREIGN" or "CONSTRAINT")
-        {
             throw Refusal(column);
-        }
 
         var type = reader.Until(() => reader.Next.Text.ToUpperInvariant() is "," or ")" or "NOT" or "NULL" || IsConstraint());
         if (!reader.Take("NULL") && reader.Take("NOT", "NULL"))
-        {
             notNull.Add(column);
-        }
 
         return IsConstraint() ? throw Refusal(reader.Next.Text) : type;
 
@@ -139,9 +129,7 @@ internal static class StatementParser
     private static InsertRows Insert(StatementReader reader, string with)
     {
         if (reader.Sees("OVERWRITE") || reader.Sees("OR"))
-        {
             throw reader.Error("INSERT OVERWRITE and INSERT OR ... are not supported. Use INSERT INTO or CREATE OR REPLACE TABLE.");
-        }
 
         reader.Expect("INTO");
         var name = reader.TableName();

@@ -18,9 +18,7 @@ internal sealed class StatementReader
     {
         (_question, _tokens) = (question, [.. SqlToken.Read(question.Text)]);
         while (_tokens is [.., { Text: ";" }])
-        {
             _tokens.RemoveAt(_tokens.Count - 1);
-        }
 
         if (_tokens.FindIndex(token => token.Is(";") || token.Kind == SqlTokenKind.Unclosed) is >= 0 and var fault)
         {
@@ -30,9 +28,7 @@ internal sealed class StatementReader
 
         using var values = new BinaryReader(new MemoryStream(question.Parameters));
         for (var left = values.ReadInt32(); left > 0; left--)
-        {
             _values[values.ReadString()] = SqlValues.Read(values);
-        }
 
         _unused = new HashSet<string>(_values.Keys, StringComparer.OrdinalIgnoreCase);
     }
@@ -59,17 +55,13 @@ internal sealed class StatementReader
     public void Expect(string word)
     {
         if (!Take(word))
-        {
             throw Expected(word);
-        }
     }
 
     public void ExpectEnd()
     {
         if (!IsAtEnd)
-        {
             throw Expected("the end of the statement");
-        }
 
         if (_unused.FirstOrDefault() is { } name)
         {
@@ -115,9 +107,7 @@ internal sealed class StatementReader
     public string Text()
     {
         if (Next.Kind != SqlTokenKind.Parameter)
-        {
             return Next.Text.StartsWith('\'') ? Unquoted(_tokens[_next++].Text) : throw Expected("a string in single quotes");
-        }
 
         var value = _values.GetValueOrDefault(Next.Text[1..]) as string ?? throw Error($"The parameter {Next.Text} needs a string value.");
         _unused.Remove(_tokens[_next++].Text[1..]);
@@ -132,9 +122,7 @@ internal sealed class StatementReader
         {
             depth += Next.Is("(") ? 1 : Next.Is(")") ? -1 : 0;
             if (depth < 0)
-            {
                 throw Error("This parenthesis was never opened.");
-            }
         }
 
         return _next == first ? "" : _question.Text[_tokens[first].Start.._tokens[_next - 1].End];
@@ -144,9 +132,7 @@ internal sealed class StatementReader
     public SqlQuestion Query(string text)
     {
         if (text.Length == 0)
-        {
             throw Expected("a query");
-        }
 
         var used = SqlToken.Read(text).Where(token => token.Kind == SqlTokenKind.Parameter).Select(token => token.Text[1..]).ToList();
         _unused.ExceptWith(used);

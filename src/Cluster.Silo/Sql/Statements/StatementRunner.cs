@@ -46,9 +46,7 @@ internal sealed class StatementRunner(
         var name = (statement as CreateTable)?.Name ?? (statement as AttachTable)?.Name ?? (statement as CreateView)?.Name
             ?? (statement is DropName { IsView: true } dropped ? dropped.Name : null);
         if (name is not null && streams is not null)
-        {
             await streams.ThrowIfStreamAsync(name, cancellationToken).ConfigureAwait(false);
-        }
 
         var running = statement switch
         {

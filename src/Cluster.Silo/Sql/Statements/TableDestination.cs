@@ -20,9 +20,7 @@ internal sealed record TableDestination(string Location, TableSchema? Schema)
     public TableSchema SchemaOf(WrittenRows rows)
     {
         if (Schema is not null)
-        {
             return Schema;
-        }
 
         var columns = rows.Columns.Select(column => new TableColumn(column.Name, TypeOf(column), !NotNull.Contains(column.Name)));
         var schema = new TableSchema([.. columns], PartitionBy);

@@ -34,9 +34,7 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, Vie
         }
 
         if (words is not (["SHOW", "TABLES"] or ["SHOW", "ALL", "TABLES"]))
-        {
             return question;
-        }
 
         var entries = await EntriesAsync(cancellationToken).ConfigureAwait(false);
         var (names, locations) = (entries.ConvertAll(entry => entry.Name), entries.ConvertAll(entry => entry.Location ?? ""));
@@ -53,9 +51,7 @@ internal sealed class TableListing(TableCatalog catalog, DeltaTables tables, Vie
     private async Task<SqlTableInfo> DescribeAsync(CatalogEntry entry, CancellationToken stop)
     {
         if (entry.Location is null)
-        {
             return new SqlTableInfo(entry.Name, SqlTableKind.View, []) { Query = entry.ViewSql };
-        }
 
         var info = new SqlTableInfo(entry.Name, SqlTableKind.Table, []) { Location = entry.Location };
         try

@@ -73,9 +73,7 @@ internal sealed class TableStatements(
     {
         names.CheckAccess(write.Name, write.Location, attempt);
         if (write.Earlier is { } earlier)
-        {
             return earlier;
-        }
 
         using var staging = new StagingFolder();
         output = output with { FileBytes = options.Value.FileBytes };

@@ -21,9 +21,7 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
     public async Task DescribeAsync(List<CatalogEntry> entries, SqlTableInfo[] listed, CancellationToken cancellationToken)
     {
         foreach (var expired in _known.Where(known => time.GetElapsedTime(known.Value.At) > MaxAge))
-        {
             _known.TryRemove(expired);
-        }
 
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -49,9 +47,7 @@ internal sealed class ViewColumns(QueryRunner queries, TimeProvider time)
             }
 
             if (!isLate)
-            {
                 _known[entry.Name] = (inputs, time.GetTimestamp(), listed[index]);
-            }
         }
     }
 

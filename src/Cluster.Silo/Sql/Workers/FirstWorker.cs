@@ -20,9 +20,7 @@ internal sealed partial class FirstWorker(QueryWorkers workers, IOptions<Cluster
         try
         {
             if (options.Value.KeepWorker && await workers.RunAsync(question, stoppingToken).ConfigureAwait(false) is { Error: { } error })
-            {
                 LogNotStarted(logger, error);
-            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -21,9 +21,7 @@ internal static class ParquetPieces
         var tail = await ReadEndAsync(TailBytes).ConfigureAwait(false);
         var length = BinaryPrimitives.ReadUInt32LittleEndian(tail) + (long)TailBytes;
         if (length > Math.Min(MaxFooterBytes, file.Length))
-        {
             return [];
-        }
 
         var footer = await ReadEndAsync(length).ConfigureAwait(false);
         using var stream = new MemoryStream([.. "PAR1"u8, .. footer]);
@@ -69,8 +67,6 @@ internal static class ParquetPieces
         var (column, start) = (pages.PathInSchema[0], ParquetFiles.StartOf(pages));
         yield return new FilePiece(column, start, start + Math.Max(1, pages.TotalCompressedSize));
         if (pages.BloomFilterOffset is { } filter && filter < end)
-        {
             yield return new FilePiece(column, filter, filter + 1);
-        }
     }
 }

@@ -54,9 +54,7 @@ internal sealed class QueryWorker : IDisposable
             CreateNoWindow = true,
         };
         foreach (var name in start.Environment.Keys.Except(Environment, StringComparer.OrdinalIgnoreCase).ToArray())
-        {
             start.Environment.Remove(name);
-        }
 
         try
         {
@@ -78,9 +76,7 @@ internal sealed class QueryWorker : IDisposable
         try
         {
             if (request.Inputs is not null)
-            {
                 _files!.Prepare();
-            }
 
             var sent = new WorkerFrame(WorkerFrameKind.Request, (request with { InputFolder = _files?.Folder ?? "" }).ToBytes());
             while (true)
@@ -88,9 +84,7 @@ internal sealed class QueryWorker : IDisposable
                 await sent.WriteAsync(_process.StandardInput.BaseStream, cancellationToken).ConfigureAwait(false);
                 var reply = await WorkerFrame.ReadAsync(_process.StandardOutput.BaseStream, cancellationToken).ConfigureAwait(false);
                 if (reply.Kind != WorkerFrameKind.Fetch)
-                {
                     return reply;
-                }
 
                 sent = await _files!.FetchAsync(reply, request.Inputs!, cancellationToken).ConfigureAwait(false);
             }
@@ -125,9 +119,7 @@ internal sealed class QueryWorker : IDisposable
         _process.Dispose();
         _files?.Dispose();
         if (Directory.Exists(Folder))
-        {
             Directory.Delete(Folder, recursive: true);
-        }
     }
 
     private void Kill() => _process.Kill();

@@ -35,9 +35,7 @@ internal sealed class QueryWorkers(
         get
         {
             lock (_idle)
-            {
                 return _idle.Count;
-            }
         }
     }
 
@@ -153,9 +151,7 @@ internal sealed class QueryWorkers(
                 var worker = _idle[^1];
                 _idle.RemoveAt(_idle.Count - 1);
                 if (worker.IsAlive)
-                {
                     return worker;
-                }
 
                 worker.Dispose();
             }
@@ -186,9 +182,7 @@ internal sealed class QueryWorkers(
         lock (_idle)
         {
             if (worker.Queries == queries && !(_options.KeepWorker && _idle.Count == 1) && _idle.Remove(worker))
-            {
                 worker.Dispose();
-            }
         }
     }
 }

@@ -29,14 +29,10 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
                 reason => (reason, false),
                 cancellationToken).ConfigureAwait(false);
             if (error is null)
-            {
                 return;
-            }
 
             if (isAnswer || attempt == MaxAttempts)
-            {
                 throw new SqlFailedException(error);
-            }
         }
     }
 
@@ -60,9 +56,7 @@ internal sealed class ScriptWorkers(IOptions<ClusterSqlOptions> options, TimePro
         {
             result.Number = number;
             if (result.Step.Kind is ScriptStepKind.Rows or ScriptStepKind.Lines)
-            {
                 result.Bytes = await File.ReadAllBytesAsync(Path.Combine(folder, result.Step.Name), stop).ConfigureAwait(false);
-            }
         }
 
         // No cleanup is needed after an exception: the worker is killed and its folder is deleted.

@@ -37,9 +37,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     {
         var (paths, without) = JsonSerializer.Deserialize<FileFetch>(wanted.Content)!;
         if (OperatingSystem.IsWindows())
-        {
             return QueryWorkers.Failure("A silo on Windows cannot query stores or tables. Run the silos in WSL or in Linux containers.");
-        }
 
         if (paths.Sum(path => inputs.Files[path].Length) is var bytes && bytes > cache.Capacity)
         {
@@ -64,14 +62,10 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     public void Release()
     {
         if (_pinned.IsEmpty)
-        {
             return;
-        }
 
         foreach (var file in _pinned.Values)
-        {
             file.Dispose();
-        }
 
         _pinned.Clear();
         Delete(Path.Combine(Folder, "store:"));
@@ -80,9 +74,7 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
     public void Dispose()
     {
         if (Folder.Length > 0)
-        {
             Delete(Folder);
-        }
     }
 
     private static void Delete(string folder)
@@ -119,8 +111,6 @@ internal sealed class WorkerFiles(FileStores stores, FileCache cache) : IDisposa
         var link = Path.Join(Folder, path);
         Directory.CreateDirectory(Path.GetDirectoryName(link)!);
         if (AtomicFile.Link(copy.Path, link) != 0)
-        {
             throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}.");
-        }
     }
 }

@@ -110,8 +110,10 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
         using var file = directory.Open(name);
         var reader = ReplaySegment(file, name, first);
         if (reader.EndOfContent() > reader.Offset)
+        {
             throw Corrupt(
                 name, reader.Offset, $"the batch that begins with record {_last + 1} is damaged in a segment that had been closed");
+        }
     }
 
     private RecoveredLog ReplayLastSegment(long first)
@@ -123,8 +125,10 @@ internal sealed class LogRecovery(ILogDirectory directory, LogReplay replay, boo
             var reader = ReplaySegment(file, name, first);
             var end = reader.EndOfContent();
             if (end > reader.Offset && reader.FindLaterBatch(_last + 1) is { } later)
+            {
                 throw Corrupt(name, reader.Offset,
                     $"the batch that begins with record {_last + 1} is damaged, yet there is a later batch at offset {later}");
+            }
             if (_last < _snapshot)
                 throw Missing(_last + 1);
 

@@ -99,9 +99,11 @@ internal sealed partial class WriteAheadLog
     private void ThrowIfTooLarge(ReadOnlySpan<byte> payload)
     {
         if (LogBatch.SizeOf(payload.Length) > _options.MaxPendingBytes)
+        {
             throw new ArgumentException(
                 $"A record of {payload.Length} bytes is larger than the {_options.MaxPendingBytes} bytes that may be pending.",
                 nameof(payload));
+        }
     }
 
     private bool TryAdmit(byte stream, ReadOnlySpan<byte> payload, bool canWait, out Task<long> durable)

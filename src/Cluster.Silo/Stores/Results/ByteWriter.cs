@@ -14,9 +14,7 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
     public void Write(byte value)
     {
         if (_used == _buffer.Length)
-        {
             Flush();
-        }
 
         _buffer[_used++] = value;
     }
@@ -47,9 +45,7 @@ internal sealed class ByteWriter(Action<ReadOnlySpan<byte>> take)
         }
 
         if (_buffer.Length - _used < MaxNumberLength)
-        {
             Flush();
-        }
 
         Utf8Formatter.TryFormat(value, _buffer.AsSpan(_used), out var written);
         _used += written;

@@ -27,9 +27,7 @@ internal sealed class LocalResultFile : ResultFile
     {
         await _stream.DisposeAsync();
         if (!_committed)
-        {
             File.Delete(_temporary);
-        }
     }
 
     /// <summary>Deletes the temporary files left by a job's crashed attempts.</summary>
@@ -37,18 +35,14 @@ internal sealed class LocalResultFile : ResultFile
     {
         var folder = Path.GetDirectoryName(path)!;
         if (!Directory.Exists(folder))
-        {
             return;
-        }
 
         var prefix = TemporaryPrefix(path, jobId);
         foreach (var file in Directory.EnumerateFiles(folder, "*", new EnumerationOptions { AttributesToSkip = 0 }))
         {
             var name = Path.GetFileName(file);
             if (name.StartsWith(prefix, StringComparison.Ordinal) && name.EndsWith(TemporarySuffix, StringComparison.Ordinal))
-            {
                 File.Delete(file);
-            }
         }
     }
 

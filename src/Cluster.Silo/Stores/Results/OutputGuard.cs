@@ -11,9 +11,7 @@ internal sealed class OutputGuard(FileGuard guard, TargetGuard targets, FileStor
     public void CheckCaller(string output)
     {
         if (WriteRules.Caller is not { } program)
-        {
             return;
-        }
 
         if (!StorePaths.IsStorePath(output))
         {
@@ -38,9 +36,7 @@ internal sealed class OutputGuard(FileGuard guard, TargetGuard targets, FileStor
     public async Task<string?> CheckAsync(string? output, CancellationToken cancellationToken)
     {
         if (output is null)
-        {
             return null;
-        }
 
         if (!StorePaths.IsStorePath(output))
         {
@@ -63,19 +59,13 @@ internal sealed class OutputGuard(FileGuard guard, TargetGuard targets, FileStor
     private void CheckLocalOutput(string output)
     {
         if (!Path.IsPathFullyQualified(output))
-        {
             throw new ResultException($"The output {output} is a relative path. Give an absolute path, or one in a store.");
-        }
 
         guard.CheckWrite(output);
         if (Directory.Exists(output))
-        {
             throw new ResultException($"The output {output} is a folder; give the name of a file in it.");
-        }
 
         if (!Directory.Exists(Path.GetDirectoryName(output)))
-        {
             throw new ResultException($"The folder of the output {output} does not exist. Create it first.");
-        }
     }
 }

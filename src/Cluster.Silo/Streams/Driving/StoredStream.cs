@@ -45,9 +45,7 @@ internal sealed class StreamStorage(GrainId stream, IGrainStorage storage, TimeP
             catch (InconsistentStateException)
             {
                 if (hasFailed)
-                {
                     _state = await _row.ReadAsync();
-                }
 
                 return hasFailed && _state.Json == wanted;
             }

@@ -50,9 +50,7 @@ internal sealed class StreamGrain(
         }
 
         if (_stream?.Record.Phase == StreamPhase.Running)
-        {
             Drive(_stream);
-        }
     }
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
@@ -73,9 +71,7 @@ internal sealed class StreamGrain(
         async () =>
         {
             if (IsRunning && _stream!.Plan.IsSameBuild(plan))
-            {
                 return;
-            }
 
             await builds.UseAsync(plan.Assembly);
             plan = StreamPieces.Describe(plan, await CheckAsync(plan));
@@ -100,9 +96,7 @@ internal sealed class StreamGrain(
     public Task<StreamStatus?> GetStatusAsync(CancellationToken cancellationToken)
     {
         if (_stream is null)
-        {
             this.DeactivateSoon(() => _stream is null && _changing.CurrentCount > 0);
-        }
 
         return Task.FromResult(Current is { } stream ? StreamStatuses.Of(stream, IsRunning ? _cluster : null) : null);
     }
@@ -121,9 +115,7 @@ internal sealed class StreamGrain(
             async () =>
             {
                 if ((held = (IsRunning ? _cluster?.Held : null) ?? Current?.Record.Held) is not null)
-                {
                     await AlterAsync(record => record.Skipping(held), runs: Current!.Record.Phase != StreamPhase.Stopped);
-                }
             },
             cancellationToken);
         return held?.Letter;
@@ -219,9 +211,7 @@ internal sealed class StreamGrain(
 
         // A client hedges a slow call and accepts either response, so the duplicate call must report this too.
         if (_stream is null && _leftBehind is not null)
-        {
             throw new ClusterException($"The stream {Name} is forgotten. {_leftBehind}");
-        }
     }
 
     private async Task ChangeAsync(Func<Task> change, CancellationToken cancellationToken)
@@ -257,9 +247,7 @@ internal sealed class StreamGrain(
         }
 
         if (IsRunning)
-        {
             Drive(_stream!);
-        }
     }
 
     /// <summary>Stops the old build, and returns the stream migrated to the new one.</summary>
@@ -279,9 +267,7 @@ internal sealed class StreamGrain(
         }
 
         while (IsRunning)
-        {
             await (_driving.IsCompleted ? throw Conflict() : TryStopAsync(StartStopTimeout()));
-        }
 
         if (Current!.Record.Results.Count > 0 && change.Changed.FirstOrDefault(piece => piece.Kind == PieceKind.Sink) is { } sink)
         {
@@ -322,9 +308,7 @@ internal sealed class StreamGrain(
     private async Task TryStopAsync(Task timeout)
     {
         if (!IsRunning || _cluster is not { } cluster)
-        {
             return;
-        }
 
         cluster.Stop();
         await Task.WhenAny(_driving, timeout);
@@ -357,14 +341,10 @@ internal sealed class StreamGrain(
             await services.CheckCallsAsync(code, _stopping.Token);
             await Task.Run(() => TableSources.ThrowIfMissingAsync(code, connections, _stopping.Token));
             foreach (var source in code.Sources)
-            {
                 source.Open(connections);
-            }
 
             foreach (var (number, output) in code.Outputs.Index())
-            {
                 await output.Open(connections, number).DisposeAsync();
-            }
 
             await tables.RunAsync(
                 code.Sources.Select(source => source.Source), code.Outputs.Select(output => output.Sink), _stopping.Token);
@@ -407,12 +387,8 @@ internal sealed class StreamGrain(
         }
 
         if (cluster.Record.Phase == StreamPhase.Running)
-        {
             DeactivateOnIdle();
-        }
         else
-        {
             DelayDeactivation(TimeSpan.Zero);
-        }
     }
 }

@@ -45,15 +45,11 @@ internal sealed class StreamGraph
     public void Commit(IReadOnlyList<EpochReport> reports)
     {
         if (reports.Count == 0 || ReferenceEquals(reports, _committed))
-        {
             return;
-        }
 
         (_committed, _isEnding) = (reports, true);
         for (var index = 0; index < _counts.Length; index++)
-        {
             _counts[index] += reports.Sum(report => ItemsOf(index, report));
-        }
 
         if (HasOldSilo)
         {

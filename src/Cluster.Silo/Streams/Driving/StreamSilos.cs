@@ -76,9 +76,7 @@ internal sealed class StreamSilos(
         _inputs = await RepeatAsync(() => Task.FromResult(code.Sources.Select(source => source.Open(connections)).ToList()));
         await _driver.RunAsync();
         if (Record.Phase != StreamPhase.Running)
-        {
             await CloseAsync();
-        }
     }
 
     /// <summary>Ends the silos' shares of a stream that no longer runs.</summary>
@@ -92,9 +90,7 @@ internal sealed class StreamSilos(
     {
         var parts = await EventInput.FindPartsAsync(_inputs, stopping);
         foreach (var part in parts.Where(part => Record.Parts.ContainsKey(part.Key)))
-        {
             await _inputs[part.Source].ForgetAsync(part.Name, Record.Parts[part.Key].Position, stopping);
-        }
 
         return parts;
     });
@@ -103,9 +99,7 @@ internal sealed class StreamSilos(
     {
         var last = await _sinks!.LastPublishedAsync(stopping);
         if (Record.Run > 0 && last > Record.Epoch)
-        {
             services.Logger.SinksAhead(stream.Plan.Name, last, Record.Epoch);
-        }
 
         return last;
     });
@@ -131,9 +125,7 @@ internal sealed class StreamSilos(
             var refusal = await RepeatAsync(() => _sinks.PublishAsync(output, record, results, stopping));
             _graph.NoteSink(output, isAwaited: false);
             if (refusal is not null)
-            {
                 return (false, refusal);
-            }
         }
 
         return (false, null);
@@ -171,9 +163,7 @@ internal sealed class StreamSilos(
         await foreach (var _ in membership.MembershipUpdates.WithCancellation(stopping))
         {
             if (silos.Except(Active).Any())
-            {
                 return;
-            }
         }
     }
 

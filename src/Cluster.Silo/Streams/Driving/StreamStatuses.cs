@@ -65,8 +65,6 @@ internal static class StreamStatuses
         }
 
         if (counts.LastSetAside is { } last)
-        {
             yield return $"Set aside: {counts.SetAside:N0}. The last one was {BadEvents.Describe(last)}";
-        }
     }
 }

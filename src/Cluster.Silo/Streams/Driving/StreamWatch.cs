@@ -21,9 +21,7 @@ internal sealed class StreamWatch(IGrainFactory grains, IClusterMembershipServic
                 .ReadAsync();
             var inboxes = stored?.Plan.Of(PieceKind.Source).Select(stored.Plan.InboxOf) ?? [];
             foreach (var log in logs.Where(log => !inboxes.Contains(PushedEvent.Parts(log).Name)))
-            {
                 keeper.Forget(log, long.MaxValue);
-            }
         }
 
         return names;

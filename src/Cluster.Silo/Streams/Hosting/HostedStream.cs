@@ -57,9 +57,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 lock (_senders)
                 {
                     if (!_senders.TryGetValue(silo, out var sender) || sender.IsCompleted)
-                    {
                         _senders[silo] = Task.Run(() => SendAsync(silo));
-                    }
                 }
             }
 
@@ -109,9 +107,7 @@ internal sealed class HostedStream : IAsyncDisposable
         await _stopping.CancelAsync();
         Task[] senders;
         lock (_senders)
-        {
             senders = [.. _senders.Values];
-        }
 
         await Task.WhenAll([_reading, .. senders])
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
@@ -138,9 +134,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 var part = next % parts;
                 next = (part + 1) % parts;
                 if (failures.TryGetValue(part, out var failure) && _services.Time.GetElapsedTime(failure.At) < PauseAfterFailure)
-                {
                     continue;
-                }
 
                 try
                 {
@@ -150,9 +144,7 @@ internal sealed class HostedStream : IAsyncDisposable
                 {
                     // Log each error only once. The stream's status shows it for as long as it lasts.
                     if (failure.Message != e.Message)
-                    {
                         _services.Logger.Waiting(e, Plan.Name);
-                    }
 
                     failures[part] = (e.Message, _services.Time.GetTimestamp());
                 }
@@ -189,9 +181,7 @@ internal sealed class HostedStream : IAsyncDisposable
             var share = _member.Share;
             var to = Array.IndexOf(share?.Silos ?? [], silo);
             if (share is not null && to < 0)
-            {
                 return;
-            }
 
             // Between two runs there is nothing to send.
             var messages = share is null ? [] : _member.MessagesTo(to, MessageLimit);

@@ -25,9 +25,7 @@ internal sealed class StreamAccessGrain(StreamServices services, StreamFinder fi
         async () =>
         {
             if (await finder.LocateAsync(stream, cancellationToken) is not { Plan: var plan })
-            {
                 return false;
-            }
 
             var (number, piece) = Find(plan, input);
             var code = await services.CodeOfAsync(plan);

@@ -33,9 +33,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
         // The head goes first, so that deleting finds the pieces after a crash. Earlier versions fail on its truncated section.
         await WriteAsync(name, new StoredContent { Content = [0, 1], BytesInPieces = content.Length });
         for (var at = 0; at < content.Length; at += PieceBytes)
-        {
             await WriteAsync(PieceOf(name, at), content[at..Math.Min(content.Length, at + PieceBytes)]);
-        }
     }
 
     public async Task<byte[]> ReadAsync(string name) =>
@@ -48,17 +46,13 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
     {
         var state = await ReadStateAsync(name);
         if (state.State is not { BytesInPieces: > 0 and var length })
-        {
             return state.RecordExists ? state.State?.Content : null;
-        }
 
         var content = new byte[length];
         for (var at = 0; at < length; at += PieceBytes)
         {
             if (await FindAsync(PieceOf(name, at)) is not { } piece)
-            {
                 return null;
-            }
 
             piece.CopyTo(content, at);
         }
@@ -75,9 +69,7 @@ internal sealed class StreamDocuments(string stream, IGrainStorage storage, Time
             {
                 var state = await ReadStateAsync(name);
                 for (var at = 0; at < state.State?.BytesInPieces; at += PieceBytes)
-                {
                     await DeleteAsync([PieceOf(name, at)]);
-                }
 
                 await (state.RecordExists ? storage.ClearStateAsync(StateName, IdOf(name), state) : Task.CompletedTask);
             }

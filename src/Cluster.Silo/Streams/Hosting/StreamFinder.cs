@@ -24,9 +24,7 @@ internal sealed class StreamFinder(IGrainFactory grains, TimeProvider time)
     public async Task<(StreamLocation Stream, int View)?> FindViewAsync(string view, CancellationToken cancellationToken)
     {
         if (_streamsOfViews.TryGetValue(view, out var known) && await FindAsync(known) is { } again)
-        {
             return again;
-        }
 
         foreach (var name in await ListAsync(cancellationToken))
         {

@@ -34,9 +34,7 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
         if (_streams.GetValueOrDefault(plan.Name) is { } known && known.Plan.Revision != plan.Revision)
         {
             if (known.Plan.Life == plan.Life && known.Run > share.Run)
-            {
                 return new HostAnswer(true, new ShareAnswer(false));
-            }
 
             // Another build takes over, or the stream was forgotten and another one has its name.
             _streams.Remove(plan.Name);
@@ -61,9 +59,7 @@ internal sealed class StreamHost(GrainId id, Orleans.Runtime.Silo silo, ILoggerF
     public async Task<HostAnswer> EndAsync(string stream, EpochEnd end)
     {
         if (!_streams.TryGetValue(stream, out var hosted))
-        {
             return new HostAnswer(true);
-        }
 
         var answer = await WaitAsync(hosted.EndAsync(end), report => new HostAnswer(true, Report: report));
         return answer.IsOver ? answer : answer with { Trouble = await hosted.FindTroubleAsync(), Awaited = hosted.Awaited };

@@ -51,9 +51,7 @@ internal sealed class StreamServices(
     public async Task<StreamCode> CodeOfAsync(StreamPlan plan)
     {
         if (_loaded.TryGetValue(plan.Name, out var known) && known.Revision == plan.Revision)
-        {
             return known.Code;
-        }
 
         var loaded = (plan.Revision, Code: await LoadAsync(plan));
         return _loaded.AddOrUpdate(plan.Name, loaded, (_, other) => other.Revision == plan.Revision ? other : loaded).Code;
@@ -67,9 +65,7 @@ internal sealed class StreamServices(
     public void KeepOnly(IEnumerable<string> streams)
     {
         foreach (var name in _loaded.Keys.Except(streams))
-        {
             _loaded.TryRemove(name, out _);
-        }
     }
 
     /// <summary>Loads a stream's pipeline, with its assemblies from its upload or from the folder that is allowed.</summary>
@@ -118,13 +114,9 @@ internal sealed class StreamServices(
         {
             var input = source is PushedEvents<T> pushed ? plan.Of(PieceKind.Source).First(piece => piece.Name == pushed.Name) : null;
             if (input is not null)
-            {
                 source = new PushedEvents<T>(plan.InboxOf(input));
-            }
             else if (source is SqlSource { Kind: SqlSourceKind.Pushed } followed)
-            {
                 source = (StreamSource<T>)(object)(followed with { Name = plan.InboxOf(plan.Of(PieceKind.Source).Single()) });
-            }
 
             var opened = StreamConnectors.Create(source, services);
             (opened as Inputs.IFileSource)?.StreamStartedAt = plan.StartedAt ?? DateTimeOffset.MaxValue;

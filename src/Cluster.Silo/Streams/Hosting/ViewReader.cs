@@ -20,16 +20,12 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
         {
             var parts = await AskSilosAsync(stream, view).WaitAsync(cancellationToken);
             if (parts is null && (stream.Silos.Length == 0 || services.Time.GetElapsedTime(began) > RetryTimeout))
-            {
                 parts = await ReadStoredAsync(stream, view, cancellationToken);
-            }
 
             if (parts is not null)
             {
                 if (parts.FindAll(part => part.Columns.Length == 0) is [_, ..] shares)
-                {
                     parts = [await services.SqlPipelines.FinishAsync(await services.CodeOfAsync(stream.Plan), shares, cancellationToken)];
-                }
 
                 ViewRows.ThrowIfTooLarge(name, parts.Sum(part => (long)part.Lines.Length));
                 return parts[0] with { Lines = StoredSections.Join(parts.ConvertAll(part => part.Lines)) };
@@ -44,9 +40,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
     async Task<NamedTable?> INamedTables.ReadAsync(string name, CancellationToken cancellationToken)
     {
         if (await finder.FindViewAsync(name, cancellationToken) is not { Stream.Plan: var plan })
-        {
             return null;
-        }
 
         // No program watches a SQL stream, so its readers must learn that it makes no progress.
         var warning = (plan.Sql is null ? null : await finder.StatusAsync(plan.Name, cancellationToken)) switch
@@ -92,9 +86,7 @@ internal sealed class ViewReader(StreamServices services, StreamFinder finder) :
             catch (InvalidOperationException)
             {
                 if ((await finder.LocateAsync(stream.Plan.Name, cancellationToken))?.Epoch == stream.Epoch)
-                {
                     throw;
-                }
 
                 return null;
             }

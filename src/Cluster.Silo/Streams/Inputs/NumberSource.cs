@@ -21,9 +21,7 @@ internal sealed class NumberSource(NumberSequence numbers) : IStreamSource<long>
         public ValueTask<bool> ReadAsync(ICollection<long> events, int limit, CancellationToken cancellationToken)
         {
             for (; limit > 0 && next < count; limit--, next += Parts)
-            {
                 events.Add(next);
-            }
 
             return new(next < count);
         }

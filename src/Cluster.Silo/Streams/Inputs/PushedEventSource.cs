@@ -89,9 +89,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
         public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
         {
             if (_next is { IsCompleted: false })
-            {
                 return false;
-            }
 
             _given = _rest.Count > 0 ? _rest : await (_next ?? FindAsync(limit, TimeSpan.Zero, TimeSpan.Zero, cancellationToken));
             (_rest, _next) = ([], null);
@@ -132,9 +130,7 @@ internal sealed class PushedEventSource<T>(PushedEvents<T> events, EventHosts ho
             int limit, TimeSpan wait, TimeSpan pauseWhenEnded, CancellationToken cancellationToken)
         {
             if (hosts.All.TryGetValue(PushedEvent.Parts(log).Silo, out var owner))
-            {
                 return await owner.ReadAsync(log, _position, limit, wait).WaitAsync(cancellationToken);
-            }
 
             await Task.Delay(pauseWhenEnded, time, cancellationToken);
             return (await AskAllAsync(hosts, host => host.ReadAsync(log, _position, limit, TimeSpan.Zero), cancellationToken))

@@ -124,15 +124,11 @@ internal sealed class RegisterSource<T>(RegisterChanges<T> changes, ClusterClien
         private async Task ReceiveProbeAsync()
         {
             if (_probe is not { IsCompleted: true } probe)
-            {
                 return;
-            }
 
             _probe = null;
             if (await probe is { } found && _last is not null && (found.Version <= _last.Version || !Register<T>.IsChange(_last, found)))
-            {
                 (_confirmedAt, _unansweredSince) = (_probedAt, null);
-            }
         }
 
         private string Place(RegisterVersion version) => $"register {name}, version {version}";

@@ -32,9 +32,7 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
     {
         // An empty epoch writes nothing, so repeating it is harmless.
         if (items.Count == 0 || epoch <= _file.Open())
-        {
             return ValueTask.CompletedTask;
-        }
 
         var text = new RowWriter();
         _format.Begin(text);
@@ -44,15 +42,11 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
         {
             starts[i] = text.Length;
             if (Write(text, items[i]) is { } reason)
-            {
                 refused[i] = $"A result cannot be written to {path}: {reason} Correct it or leave it out before the output.";
-            }
         }
 
         if (refused.Count > 0)
-        {
             throw new BadResultsException(refused);
-        }
 
         starts[^1] = text.Length;
         _file.Append(epoch, text.Written, starts);
@@ -71,9 +65,7 @@ internal abstract class FileSink<T>(string path, Func<ItemFormat<T>> createForma
 
             // The formats write U+FFFD for a lone surrogate, as they do for that character itself.
             if (text.Written[start..].IndexOf("\uFFFD"u8) >= 0 || text.Written[start..].IndexOf(@"\uFFFD"u8) >= 0)
-            {
                 JsonSerializer.SerializeToUtf8Bytes(item, StrictJson);
-            }
 
             return null;
         }

@@ -35,16 +35,12 @@ internal sealed class PostgresEpochs(StreamOutput output)
         var found = (await connection.QueryAsync(Check, [], cancellationToken))[0];
         var grant = $"GRANT SELECT, INSERT, UPDATE ON {Table} TO {found[1]}";
         if (found[0] is false)
-        {
             throw new ResultException($"The user may not use the table in which streams record their epochs. Let its owner run: {grant}");
-        }
 
         try
         {
             if (found[0] is null)
-            {
                 await connection.ExecuteAsync(Create, [], cancellationToken);
-            }
         }
         catch (PostgresException race) when (race.SqlState is PostgresErrorCodes.DuplicateTable or PostgresErrorCodes.DuplicateObject
             or PostgresErrorCodes.UniqueViolation)
@@ -88,9 +84,7 @@ internal sealed class PostgresEpochs(StreamOutput output)
 
             // A shared row without a claim was written by an older silo, and so belongs to no stream that was created since.
             if (epochs.ContainsKey(_own) || epochs.ContainsKey(_owner) || (output.Format > 0 && epochs.ContainsKey(_shared)))
-            {
                 return (!epochs.ContainsKey(_own) && epochs.TryGetValue(_owner, out var claim) && claim == _claim ? _shared : _own, epochs);
-            }
 
             await connection.ExecuteAsync(
                 $"INSERT INTO {Table} VALUES ($1, $2) ON CONFLICT DO NOTHING", [_owner, _claim], cancellationToken);

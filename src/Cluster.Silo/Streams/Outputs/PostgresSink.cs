@@ -58,9 +58,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
     public async ValueTask PublishAsync(long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed, CancellationToken cancellationToken)
     {
         if (items.Count + removed.Count == 0)
-        {
             return;
-        }
 
         await using var connection = await ConnectAsync(cancellationToken);
         _statements = _statements is null || _hasUserTypes ? await PlanAsync(connection, cancellationToken) : _statements;
@@ -106,9 +104,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         {
             await transaction.Connection!.ExecuteAsync($"ROLLBACK TO {Savepoint}; RELEASE {Savepoint}", [], cancellationToken);
             if (rows is [var only])
-            {
                 return [(only.Index, e)];
-            }
         }
 
         var first = await RunAsync(transaction, sql, rows[..(rows.Length / 2)], isRowsFault, cancellationToken);
@@ -130,9 +126,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         {
             // A unique index lets no item replace a row with NULL in its key. A key that its column cannot hold has no row.
             foreach (var chunk in some.Where(key => some.Key || !kept.Contains(key.Key)).Chunk(RowsPerStatement))
-            {
                 await RunAsync(transaction, statements.Delete(some.Key), chunk, e => e.SqlState is ['2', '2', ..], cancellationToken);
-            }
         }
 
         var refusal = $"The table {table.Table} rejects the row:";
@@ -141,15 +135,11 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         foreach (var chunk in rows.Where(row => !refused.ContainsKey(row.Index)).Chunk(RowsPerStatement))
         {
             foreach (var (index, error) in await RunAsync(transaction, statements.Insert(), chunk, IsRowsFault, cancellationToken))
-            {
                 refused.Add(index, $"{refusal} {Reason(error)}");
-            }
         }
 
         if (refused.Count > 0)
-        {
             throw new BadResultsException(refused);
-        }
 
         // Bad values, violated constraints, entries too large for an index. A required column without a property is the table's fault.
         bool IsRowsFault(PostgresException e) => e is { SqlState: PostgresErrorCodes.NotNullViolation, ColumnName: { } name }
@@ -172,9 +162,7 @@ internal sealed class PostgresSink<T>(PostgresOutput<T> table, StreamOutput outp
         var columns = (fields?.Select(one => one.Name) ?? _members.Select(member => member.Name)).Select(found.Column).ToArray();
         var keys = (table.Keys ?? []).Select(found.Column).ToArray();
         if (keys.Except(columns).FirstOrDefault() is { } missing)
-        {
             throw new ResultException($"The items for {table.Table} have no property for its key {missing.Name}.");
-        }
 
         var rowType = await PostgresType.FindAsync(connection, found, cancellationToken);
         var types = columns.Take(_members.Count).Select(column => rowType.Field(column.Name).Type).ToList();

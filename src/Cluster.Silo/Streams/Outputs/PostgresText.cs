@@ -63,9 +63,7 @@ internal sealed class PostgresText
         }
 
         if (CsvLine.IsValue(source) || source == typeof(BigInteger))
-        {
             return type.Name is "timestamp without time zone" or "timestamp with time zone" ? OfTimestamp : Of;
-        }
 
         return type switch
         {

@@ -34,9 +34,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     {
         // A publisher that has replaced this one deletes its mark.
         if (_mark is not null && (File.Exists(PathOf(_mark)) || Marks().Count == 0))
-        {
             return _mark.Epoch;
-        }
 
         if (!Path.IsPathFullyQualified(path))
         {
@@ -54,9 +52,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
         var marks = Marks();
         if (marks.Find(IsOthers) is { } other)
-        {
             throw OwnedByOtherOutput(other);
-        }
 
         if (marks.Count == 0)
         {
@@ -138,14 +134,10 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         var end = starts[^1] - rest.Length + written;
         var done = written == 0 ? before : Math.Max(before, Array.FindLastIndex(starts, start => start <= end));
         if (HasHole(file))
-        {
             RandomAccess.SetLength(file, 0);
-        }
 
         if (_mark!.Length > 0 || done > before)
-        {
             Write(_mark with { Length = 0 }, done > 0 ? $"{epoch} {done}" : null);
-        }
 
         ForgetRecent();
         if (dropped.Length > 0)
@@ -165,9 +157,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
         try
         {
             if (RotatedOutput.Read(path, _mark!.Length - recent.Length, recent.Length + rest.Length + 1) is not { } rotated)
-            {
                 return (0, []);
-            }
 
             if (rotated.Tail is { } whole && whole.AsSpan().StartsWith(recent))
             {
@@ -176,9 +166,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
             }
 
             if (rotated.IsCopyOf(file) && rotated.Tail is { } part && recent.AsSpan().StartsWith(part))
-            {
                 return (0, recent[(part.AsSpan().LastIndexOf((byte)'\n') + 1)..]);
-            }
 
             if (rotated.IsCopyOf(file))
             {
@@ -198,9 +186,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     {
         _recent.Enqueue(items.ToArray());
         for (_recentBytes += items.Length; _recentBytes - _recent.Peek().Length > MaxRecentBytes;)
-        {
             _recentBytes -= _recent.Dequeue().Length;
-        }
     }
 
     private void ForgetRecent()
@@ -254,9 +240,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
 
             FolderSync.Flush(_folder);
             foreach (var old in Marks().Where(old => old != mark && old.Output == mark.Output && old.Epoch <= mark.Epoch))
-            {
                 File.Delete(PathOf(old));
-            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -287,9 +271,7 @@ internal sealed class PublishedFile(string path, StreamOutput output, FileGuard?
     private Mark? Read(string name)
     {
         if (!name.StartsWith(_name, StringComparison.Ordinal) || !name.EndsWith(Suffix, StringComparison.Ordinal))
-        {
             return null;
-        }
 
         var parts = name[_name.Length..^Suffix.Length].Split('.');
         return parts.Length > 3 && long.TryParse(parts[^2], CultureInfo.InvariantCulture, out var epoch)

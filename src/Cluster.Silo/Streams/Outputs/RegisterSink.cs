@@ -22,38 +22,28 @@ internal sealed class RegisterSink<T>(RegisterOutput<T> registers, StreamOutput 
         CancellationToken cancellationToken)
     {
         if (items.Count + removed.Count == 0)
-        {
             return;
-        }
 
         await cluster.Transactions.RunAsync(
             async transaction =>
             {
                 if ((await transaction.ReadAsync(_published, cancellationToken)).Value >= epoch)
-                {
                     return;
-                }
 
                 // A name that no register can have was never written.
                 foreach (var key in removed.Select(item => item.Key).Except(items.Select(item => item.Key)))
-                {
                     _ = TryChange(key, transaction.Delete);
-                }
 
                 // If a register gets several values, the last one wins.
                 var refused = new Dictionary<int, string>();
                 foreach (var (index, (key, value)) in items.Index())
                 {
                     if (TryChange(key, register => transaction.Write(register, value)) is { } reason)
-                    {
                         refused.Add(index, reason);
-                    }
                 }
 
                 if (refused.Count > 0)
-                {
                     throw new BadResultsException(refused);
-                }
 
                 transaction.Write(_published, epoch);
             },

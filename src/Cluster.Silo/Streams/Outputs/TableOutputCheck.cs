@@ -15,13 +15,9 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
         {
             var type = sink.GetType();
             if (Array.Exists(FileSinks, type.HasSameMetadataDefinitionAs))
-            {
                 rules.CheckLocal(WriteRules.Caller);
-            }
             else if (type.HasSameMetadataDefinitionAs(typeof(RegisterOutput<>)))
-            {
                 rules.CheckRegisters(WriteRules.Caller, (string)type.GetProperty(nameof(RegisterOutput<>.Prefix))!.GetValue(sink)!);
-            }
         }
 
         foreach (var sink in sinks.OfType<ITableOutput>())
@@ -31,9 +27,7 @@ internal sealed class TableOutputCheck(TableWrites writes, DeltaTables tables, W
             rules.Check(WriteRules.Caller, log.Store.Name, log.Root);
             TableRecords.SchemaFor(sink.GetType().GenericTypeArguments[0], sink.PartitionBy ?? [], write.Schema);
             if (sources.OfType<ITableRows>().Any(source => source.Table.Equals(sink.Table, StringComparison.OrdinalIgnoreCase)))
-            {
                 throw new ClusterException($"The stream would read its own results from {sink.Table}. Write to another table.");
-            }
         }
     }
 }

@@ -25,9 +25,7 @@ internal sealed class TableSink<T>(
         var (write, columns) = await BeginAsync(cancellationToken);
         var table = await tables.ReadAsync(write.Location, null, cancellationToken);
         if (items.Count == 0 || table.ProgressOf(_application) >= epoch)
-        {
             return;
-        }
 
         var files = await Task.Run(() => WriteAsync(table.Log, columns, items, cancellationToken), cancellationToken);
         _upkeep.Start(write, await writes.CommitEpochAsync(write, files, new(_application, epoch), cancellationToken));
@@ -44,9 +42,7 @@ internal sealed class TableSink<T>(
         {
             writer.Partition = columns.Schema.PartitionColumns.Zip(columns.PartitionOf(partition.First())).ToDictionary();
             foreach (var item in partition)
-            {
                 await writer.AddedAsync(1, columns.Add(item, writer.Columns), cancellationToken);
-            }
 
             await writer.EndFileAsync(cancellationToken);
         }
@@ -70,9 +66,7 @@ internal sealed class TableSink<T>(
         }
 
         if (refused.Count > 0)
-        {
             throw new BadResultsException(refused);
-        }
     }
 
     /// <summary>Looks the table up for each epoch, because it may have been dropped or have new columns.</summary>
@@ -87,9 +81,7 @@ internal sealed class TableSink<T>(
         }
 
         if (_columns is null || !_columns.Schema.IsSameAs(write.Schema))
-        {
             _columns = new(TableRecords.SchemaFor(typeof(T), sink.PartitionBy ?? [], write.Schema, fields), fields);
-        }
 
         return (write, _columns);
     }

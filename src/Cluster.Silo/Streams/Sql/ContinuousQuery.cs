@@ -77,14 +77,10 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     public async Task<MergedEpoch> MergeAsync(SqlEpoch epoch, CancellationToken cancellationToken)
     {
         if (plan.Final is null)
-        {
             return Append(epoch, [], ResultLines.Join(epoch.Blocks), epoch.Now);
-        }
 
         if (epoch.Shuffle is not { } shuffle)
-        {
             return await MergeOwnAsync(epoch, cancellationToken);
-        }
 
         var moving = shuffle.MovesState ? PartialsOf(epoch.State) : [];
         var own = await _shuffle.RunAsync(
@@ -99,9 +95,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
 
         var merged = await MergeOwnAsync(epoch with { State = state, Blocks = [.. own[SegmentKind.Block]] }, cancellationToken);
         if (!hasSink || plan.Windows is not null || HasPublishedAtHome)
-        {
             return merged;
-        }
 
         // A row that leaves one silo's result and enters another's has not changed.
         byte[][] changes = [ResultLines.Write(merged.Removed), ResultLines.Write(merged.Added)];
@@ -116,17 +110,13 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     public async Task<ViewRows> ViewAsync(byte[] snapshot, CancellationToken cancellationToken)
     {
         if (snapshot.Length == 0)
-        {
             return ViewOf([]);
-        }
 
         if (!_lastView.TryGetTarget(out var last) || !last.Item1.AsSpan().SequenceEqual(snapshot))
         {
             var state = SqlSegment.Read(snapshot, []);
             if (state.Contains(SqlSegment.Spread) && KeyShuffle.HashOf(plan) is null)
-            {
                 throw SqlState.PlanCannotSpread(settings.Stream);
-            }
 
             var published = Array.Find(state, segment => segment.Kind == SegmentKind.Published)?.Bytes;
             var isShare = published is null && plan.Spread?.Share is not null && state.Contains(SqlSegment.Spread);
@@ -168,9 +158,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         }
 
         while (state.Length == MaxSegments && count > 1 && (count == MaxSegments || state[count - 1].Bytes.Length <= 2 * added))
-        {
             added += state[--count].Bytes.Length;
-        }
 
         return count;
     }
@@ -201,17 +189,13 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
         }
 
         if (!hasSink)
-        {
             return new MergedEpoch(state, [], []);
-        }
 
         var published = Array.Find(epoch.State, segment => segment.Kind == SegmentKind.Published);
         var hasSameTables = published?.Time == plan.Refreshes;
         var shared = HasPublishedAtHome ? epoch.Shuffle : null;
         if (epoch.Blocks.Count == 0 && (_isByKeys || (hasSameTables && shared is null && epoch.Shuffle?.MovesState != true)))
-        {
             return new MergedEpoch(epoch.State, [], []);
-        }
 
         var (old, current) = _isByKeys
             ? await TouchedRowsAsync(before, epoch.Blocks, cancellationToken)
@@ -228,9 +212,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     private async Task<byte[]> GatherAsync(SqlShuffle? shuffle, byte[] own, CancellationToken cancellationToken)
     {
         if (shuffle is null)
-        {
             return own;
-        }
 
         var all = await shuffle.Exchange.GatherAsync(own.Length > 0 ? [own] : [], cancellationToken);
         return all.Count == 0 || plan.Spread?.Finish is null ? ResultLines.Join(all) : await FinishAsync(all, cancellationToken);
@@ -261,9 +243,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         var watermark = MicrosOf(epoch.Watermark);
         if (Array.TrueForAll(state, segment => segment.Time > watermark))
-        {
             return (state, []);
-        }
 
         var script = Script(MaxMergedBytes, _result);
         Define(script, "cluster all", state.Select(segment => segment.Bytes));
@@ -332,9 +312,7 @@ internal sealed class ContinuousQuery(SqlSettings settings, SqlSource source, Co
     {
         var script = new SqlScript(maxBytes);
         foreach (var table in plan.Tables.Where(table => queries.Contains(table.Name, StringComparison.Ordinal)))
-        {
             script.Files(table.Name, [script.Input(table.Rows)]);
-        }
 
         return script;
     }

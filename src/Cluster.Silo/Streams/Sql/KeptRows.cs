@@ -24,14 +24,10 @@ internal sealed class KeptRows(SqlSettings settings, bool hasSink, int maxBytes 
         var kept = state.Where(segment => segment.Kind is SegmentKind.Kept or SegmentKind.Dropped && segment.Time > now).ToList();
         var end = ExpiryOf(now);
         if (lines.Length == 0 || settings.Keep == TimeSpan.Zero || (kept is [{ Kind: SegmentKind.Dropped } dropped] && dropped.Time >= end))
-        {
             return kept;
-        }
 
         if (kept.Sum(segment => (long)segment.Bytes.Length) + lines.Length > maxBytes)
-        {
             return hasSink || settings.Keep is not null ? [new SqlSegment(SegmentKind.Dropped, [], Time: end)] : throw TooMany();
-        }
 
         while (kept is [.., { Kind: SegmentKind.Kept } last] && last.Time == end
             && last.Bytes.Length <= Math.Min(SmallBytes, 2 * lines.Length))

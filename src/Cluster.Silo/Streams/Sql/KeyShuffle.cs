@@ -41,9 +41,7 @@ internal sealed partial class KeyShuffle(ContinuousPlan plan, ScriptWorkers work
             foreach (var batch in segments.GroupBy(one => (one.Kind, (bytes += one.Bytes.Length) / BatchBytes), one => one.Bytes))
             {
                 foreach (var (silo, rows) in await SplitAsync([.. batch], exchange.Silos, cancellationToken))
-                {
                     shares[silo].Add(new SqlSegment(batch.Key.Kind, rows));
-                }
             }
 
             exchange.Send(shares.Select((share, silo) => (silo, share.ToArray())));

@@ -92,15 +92,11 @@ internal sealed class NamedColumns
         for (var (at, left) = (0, _named.Length); left > 0 && at < json.Length; at++)
         {
             if (json[at] != '"')
-            {
                 continue;
-            }
 
             var column = Find(Quoted(json, ref at));
             while (json[at] is (byte)':' or (byte)' ')
-            {
                 at++;
-            }
 
             var (start, first) = (at, json[at]);
             at += first == '"' ? 0
@@ -109,9 +105,7 @@ internal sealed class NamedColumns
             var value = first == '"' ? Quoted(json, ref at) : json[start..at];
             left -= column >= 0 ? 1 : 0;
             if (column >= 0 && first != 'n')
-            {
                 file.Add(column, row, value);
-            }
         }
     }
 
@@ -120,9 +114,7 @@ internal sealed class NamedColumns
     {
         var column = _named.Length - 1;
         while (column >= 0 && !key.SequenceEqual(_named[column]))
-        {
             column--;
-        }
 
         return column;
     }

@@ -17,9 +17,7 @@ internal sealed class PooledBytes(int capacity) : IDisposable
     public Span<byte> Append(int count)
     {
         if (count > _buffer.Length - Length)
-        {
             Grow(count);
-        }
 
         Length += count;
         return _buffer.AsSpan(Length - count, count);

@@ -19,9 +19,7 @@ internal static partial class ResultLines
     {
         var rows = new List<string>();
         for (int end; (end = lines.IndexOf((byte)'\n')) >= 0; lines = lines[(end + 1)..])
-        {
             rows.Add(Encoding.UTF8.GetString(lines[..end]));
-        }
 
         return rows;
     }

@@ -48,17 +48,13 @@ internal sealed partial class SqlPartInput(
     public override async ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken)
     {
         if (_end is not null || IsResting)
-        {
             return;
-        }
 
         try
         {
             var query = await queryOf(cancellationToken);
             for (limit = Held is null ? limit : 1; await TryFillAsync(query, limit, policy, cancellationToken) is { } fewer; limit = fewer)
-            {
                 await DisposeAsync();
-            }
         }
         catch
         {
@@ -70,9 +66,7 @@ internal sealed partial class SqlPartInput(
     public override int Take(StreamFlow flow, long now)
     {
         if (_end is not { } end)
-        {
             return 0;
-        }
 
         (flow.Part, flow.Now) = (this, now);
         foreach (var block in _blocks)
@@ -80,9 +74,7 @@ internal sealed partial class SqlPartInput(
             flow.BranchesOf(node).Take(new SqlEvent(block.Bytes));
             flow.Outcomes.Add(new EventCounts { Filtered = block.Filtered });
             if (block.Time is { } latest)
-            {
                 Clocks.Advance(0, latest - flow.Code.Timelines.SettingsOf(0).Lateness);
-            }
         }
 
         flow.Part = null;
@@ -146,18 +138,14 @@ internal sealed partial class SqlPartInput(
             ? throw new HeldException(held)
             : EndOf(reader, hasMore, passed: null);
         if (held is not null)
-        {
             await DisposeAsync();
-        }
 
         return null;
 
         int PassBad()
         {
             if (reader.Bad is not { } letter)
-            {
                 return 0;
-            }
 
             _letters.Add(letter);
             reader.PassBad();

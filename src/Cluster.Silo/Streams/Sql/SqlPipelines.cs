@@ -42,9 +42,7 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
         ];
         var stream = ClusterStreams.PlanOf(name, [.. outputs.OfType<Node>()], out _);
         foreach (var (document, table) in settings.Tables.Zip(plan.Tables))
-        {
             await services.Documents(name, cancellationToken).WriteAsync(document, table.Rows);
-        }
 
         return stream with { Documents = settings.Tables };
     }
@@ -73,9 +71,7 @@ internal sealed class SqlPipelines(StreamServices services, ScriptWorkers worker
     private async Task<ContinuousQuery> QueryOfAsync(StreamCode code, CancellationToken cancellationToken)
     {
         if (_queries.TryGetValue(code, out var known))
-        {
             return known;
-        }
 
         var settings = ((SqlNode)code.NodeOf(1)).Settings;
         var plan = JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!;

@@ -130,9 +130,7 @@ internal static class Checkpoints
                 _ => throw new InvalidDataException($"Its column {field.Path} has an unexpected type."),
             };
             foreach (var (row, value) in values.Index().Where(entry => entry.Item is not null))
-            {
                 (rows[row] ??= new JsonObject())[field.Name] = value;
-            }
         }
 
         return rows;
@@ -153,9 +151,7 @@ internal static class Checkpoints
         foreach (var (i, item) in items.Index())
         {
             if (item.Repetition == 0)
-            {
                 rows.Add(item.Definition < itemLevel - 1 ? null : keys is null ? new JsonArray() : new JsonObject());
-            }
 
             if (item.Definition >= itemLevel)
             {

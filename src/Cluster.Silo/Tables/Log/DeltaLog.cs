@@ -36,9 +36,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     {
         var state = known?.Version <= version ? await AdvanceAsync(known, version, cancellationToken) : null;
         if (state is null && await FindHintedAsync(version, cancellationToken) is { } checkpoint)
-        {
             state = await AdvanceAsync(await ApplyAsync(new(), [checkpoint], cancellationToken), version, cancellationToken);
-        }
 
         return state ?? await ReplayAsync(version, cancellationToken);
     }
@@ -106,17 +104,13 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         for (var count = 1; state.Version < version; count = (int)Math.Min(state.Version - start.Version, Parallelism))
         {
             if (state.Version - start.Version > FarBehind)
-            {
                 return null;
-            }
 
             var found = await Task.WhenAll(Enumerable.Range(1, (int)Math.Min(count, version - state.Version))
                 .Select(step => FindAsync(CommitKey(state.Version + step), cancellationToken)));
             state = await ApplyAsync(state, found.TakeWhile(file => file is not null).OfType<LogFile>(), cancellationToken);
             if (found.Contains(null))
-            {
                 break;
-            }
         }
 
         // A missing commit may have been cleaned up, or the table may be a new one in the same folder. Both change the earlier file.
@@ -144,9 +138,7 @@ internal sealed partial class DeltaLog(FileStore store, string root)
     {
         var listed = await store.ListAsync(root + Folder, cancellationToken);
         if (listed.Any(file => SecondCheckpointName().IsMatch(file.Key)))
-        {
             throw TableSubset.Unreadable(Location, "version 2 checkpoints (v2Checkpoint)");
-        }
 
         var files = Sort(listed).ToList();
         var last = Math.Min(version, files.LastOrDefault()?.Version ?? -1);

@@ -45,9 +45,7 @@ internal sealed record LogState
                 && remove.DeletionTimestamp - file.Add.ModificationTime < Retention.ShortLife.TotalMilliseconds
                 && TablePartitions.StemOf(path) == TablePartitions.StreamStem;
             if (!isShortLived)
-            {
                 tombstones[path] = remove;
-            }
         }
 
         foreach (var add in actions.Select(action => action.Add).OfType<AddAction>())

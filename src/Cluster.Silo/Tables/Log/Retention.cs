@@ -28,9 +28,7 @@ internal static class Retention
     {
         var words = text.ToLowerInvariant().Split(' ', StringSplitOptions.RemoveEmptyEntries).SkipWhile(word => word == "interval");
         if (words.ToArray() is not [var number, var unit] || !uint.TryParse(number, CultureInfo.InvariantCulture, out var count))
-        {
             return Forever;
-        }
 
         var seconds = unit.TrimEnd('s') switch
         {

@@ -29,9 +29,7 @@ internal static partial class TableSubset
     public static TableSchema SchemaOf(string location, LogState state)
     {
         if (state is not { Protocol: { } protocol, Metadata: { SchemaString: { } text } metadata })
-        {
             throw new TableException($"The log of the table at {location} has no protocol or no schema. Restore it from a copy.");
-        }
 
         var unknown = string.Join(", ", (protocol.ReaderFeatures ?? []).Except(ReaderFeatures));
         var feature = protocol.MinReaderVersion > ReaderWithFeatures ? $"reader version {protocol.MinReaderVersion}"
@@ -40,9 +38,7 @@ internal static partial class TableSubset
             : metadata.Format.Provider != "parquet" ? $"data files in the format {metadata.Format.Provider}"
             : null;
         if (feature is not null)
-        {
             throw Unreadable(location, feature);
-        }
 
         try
         {
@@ -76,9 +72,7 @@ internal static partial class TableSubset
         foreach (var path in actions.Select(action => action.Add?.Path ?? action.Remove?.Path).OfType<string>())
         {
             if (Scheme().IsMatch(path) || Uri.UnescapeDataString(path).Split('/', '\\').Any(part => part is "" or "." or ".."))
-            {
                 throw Unreadable(location, $"absolute paths or files outside its folder ({path})");
-            }
         }
     }
 

@@ -88,9 +88,7 @@ internal sealed class ColumnBuffer<TStored>(TableColumn column, DataField descri
     {
         var values = new TStored?[group.RowCount];
         if (source is not null)
-        {
             await group.ReadAsync<TStored>(source, values.AsMemory(), cancellationToken: cancellationToken);
-        }
 
         // The library reads a time without a zone as local, and would shift it when writing.
         return values.Sum(value => Add(value is DateTime time ? (TStored)(object)DateTime.SpecifyKind(time, DateTimeKind.Utc) : value));

@@ -44,9 +44,7 @@ internal sealed class DataFileWriter(FileStore store, string root, TableSchema s
                 using var group = file.OpenRowGroupReader(i);
                 var bytes = 0L;
                 foreach (var column in writer.Columns)
-                {
                     bytes += await column.AddAsync(group, fields.GetValueOrDefault(column.Column.Name), cancellationToken);
-                }
 
                 await writer.AddedAsync(group.RowCount, bytes, cancellationToken);
             }
@@ -78,9 +76,7 @@ internal sealed class DataFileWriter(FileStore store, string root, TableSchema s
                 new ParquetSchema(Columns.Select(column => column.Field)), _content, cancellationToken: cancellationToken);
             using var group = _file.CreateRowGroup();
             foreach (var column in Columns)
-            {
                 await column.WriteAsync(group, cancellationToken);
-            }
 
             _fileRows += _groupRows;
             _groupRows = _groupBytes = 0;

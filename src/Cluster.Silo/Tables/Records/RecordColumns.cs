@@ -39,9 +39,7 @@ internal sealed class RecordColumns<T>
         var values = _partition(NotNull(item));
         var texts = new string?[values.Length];
         for (var i = 0; i < values.Length; i++)
-        {
             texts[i] = TablePartitions.Format(_partitionColumns[i], ColumnBuffer.Widen(values[i]));
-        }
 
         return texts;
     }

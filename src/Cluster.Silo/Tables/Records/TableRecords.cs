@@ -70,15 +70,11 @@ internal static class TableRecords
             }
 
             if (!matches.TryAdd(column, value))
-            {
                 throw Unfit($"two properties match the column '{column.Name}'.");
-            }
         }
 
         if (schema.Columns.Except(matches.Keys).FirstOrDefault(column => !column.IsNullable || schema.IsPartition(column)) is { } needed)
-        {
             throw Unfit($"it has no property for the required column '{needed.Name}'.");
-        }
 
         return matches.Keys.All(schema.IsPartition) ? throw Unfit("it has only partition columns.") : matches;
 
@@ -99,9 +95,7 @@ internal static class TableRecords
     private static (TableColumn Column, Expression Value)[] PropertiesOf(ParameterExpression item, RowField[]? fields)
     {
         if (fields is not null)
-        {
             return [.. fields.Select(one => (one.Column, (Expression)Expression.Invoke(Expression.Constant(one.Read), item)))];
-        }
 
         try
         {

@@ -51,9 +51,7 @@ internal sealed class TableWriter<T> : IDisposable
         Codec.Write(partition.Held, item);
         _heldBytes += partition.Held.Length;
         if (_heldBytes > MaxHeldBytes)
-        {
             Spill();
-        }
     }
 
     /// <summary>Uploads the rest, and returns all files.</summary>
@@ -66,9 +64,7 @@ internal sealed class TableWriter<T> : IDisposable
             foreach (var block in partition.Spilled.Select(ReadSpilled).Append(partition.Held.Written.ToArray()))
             {
                 for (var rows = RowReader.Over(block); !rows.IsAtEnd;)
-                {
                     Write(Codec.Read(rows));
-                }
             }
 
             EndFile();

@@ -22,9 +22,7 @@ internal sealed class ValueConversion(TableColumn column)
         var optional = typeof(Nullable<>).MakeGenericType(stored);
         var missing = Call(nameof(Missing), [stored]);
         if (property is null)
-        {
             return missing;
-        }
 
         var type = Nullable.GetUnderlyingType(property.Type) ?? property.Type;
         var value = Expression.Convert(property, type);
@@ -71,9 +69,7 @@ internal sealed class ValueConversion(TableColumn column)
         for (var rest = text.Span; rest.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var at; rest = rest[(at + 2)..])
         {
             if (Rune.DecodeFromUtf16(rest[at..], out _, out _) != OperationStatus.Done)
-            {
                 throw Unfit("an unpaired surrogate character", "Correct the string.");
-            }
         }
 
         return text;

@@ -110,8 +110,10 @@ internal sealed partial class ParticipantHost
             if (!(_sessions ??= []).TryGetValue(context.Id, out var session))
                 _sessions.Add(context.Id, session = new LocalSession(context.Id));
             if (participant.IsStopped || session.Ended is not null)
+            {
                 return ValueTask.FromResult<ParticipantReply>(
                     new SessionEndedReply(context.Id, name, null, session.Ended ?? AbortCause.SessionLost));
+            }
             var number = ++session.Operations;
             participant.Receive(
                 session, new OperationRequest(context.Id, null, number, item, access, value) { Origin = context.Origin }, Now);
@@ -123,9 +125,11 @@ internal sealed partial class ParticipantHost
             }
 
             if (answer is null)
+            {
                 later = session.Ended is { } ended
                     ? Task.FromResult<ParticipantReply>(new SessionEndedReply(context.Id, name, null, ended))
                     : session.WaitFor(number);
+            }
         }
 
         Perform(effects);

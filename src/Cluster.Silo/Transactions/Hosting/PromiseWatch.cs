@@ -60,11 +60,13 @@ internal sealed class PromiseWatch : SiloLoop
     public IReadOnlyList<string> OlderThan(TimeSpan age, IReadOnlySet<int> silos)
     {
         lock (_gate)
+        {
             return
             [
                 .. _tracked.Where(tracked => _time.GetElapsedTime(tracked.Value.Since) >= age && !silos.Contains(tracked.Value.Silo))
                     .Select(tracked => ParticipantOf(tracked.Key)),
             ];
+        }
     }
 
     private bool IsIdle
@@ -138,7 +140,9 @@ internal sealed class PromiseWatch : SiloLoop
                     continue;
                 if (tracked.LeftAt is { } left && _time.GetElapsedTime(left, now) < FallbackDelay
                     && homes[RegisterShards.Of(register)] != _hosts.Local)
+                {
                     continue;
+                }
                 tracked.WokenAt = now;
                 due.Add(register);
                 if (due.Count == WakeBatchSize)

@@ -42,8 +42,10 @@ internal sealed class UndecidedTransactions(
     {
         var found = new List<UndecidedTransaction>();
         foreach (var some in promises.OlderThan(age, writers).Chunk(MaxConcurrentRequests))
+        {
             found.AddRange(
                 (await Task.WhenAll(some.Select(participant => OfAsync(participant, writers)))).SelectMany(undecided => undecided));
+        }
         var now = time.GetUtcNow();
         return [.. found.Where(undecided => now - undecided.StartedAt >= age)];
     }

@@ -17,10 +17,14 @@ internal sealed partial class TransactionParticipant
         var writer = new ParticipantSession(reply.Participant, theirs);
         if (_promises.Values.FirstOrDefault(
             promise => promise.Prepared.Transaction == reply.Transaction && promise.Prepared.Writers.Contains(writer)) is { } doubted)
+        {
             OnOutcome(doubted, reply);
+        }
         else if (_record.Committed.Values.FirstOrDefault(
             known => known.Transaction == reply.Transaction && known.Writers.Contains(writer)) is { } committed)
+        {
             OnApplied(committed, reply);
+        }
         FollowLocks();
         StartSyncIfDue();
     }
@@ -55,7 +59,9 @@ internal sealed partial class TransactionParticipant
             // The inquirer may lack the full writer list and rely on this participant to resolve the transaction, so start now.
             if (_promises.TryGetValue(request.Session, out var promise)
                 && promise is { IsResolving: false, Prepared: { HasAllWriters: true, Writers.Count: > 2 } })
+            {
                 promise.AskedAt = _now - _settings.InDoubtTimeout - TimeSpan.FromMilliseconds(1);
+            }
 
             // Report the synced state and ignore later changes. A commit that exists only in memory could be lost here after the other
             // writers have forgotten it.
@@ -70,7 +76,9 @@ internal sealed partial class TransactionParticipant
                 // An inquirer without the full writer list cannot decide from "prepared", so reply again after the decision.
                 if (standing == Standing.Prepared
                     && promise is { IsCommitted: null, Prepared: { HasAllWriters: true, Writers.Count: > 2 } })
+                {
                     promise.Asking.Add((from, request));
+                }
             }));
             return;
         }
@@ -161,7 +169,9 @@ internal sealed partial class TransactionParticipant
         var prepared = promise.Prepared;
         if (!_promises.ContainsKey(prepared.Session) || !_durable.Prepared.ContainsKey(prepared.Session) || promise.AlsoPrepared.Count == 0
             || promise.AlsoPrepared.Count < prepared.Writers.Count - 1)
+        {
             return;
+        }
         if ((prepared.HasAllWriters || !_rules.RequiresFullWriterList) && (promise.Dependencies.Count == 0 || !_rules.CountsWhenBinding))
             Apply(promise);
     }
@@ -278,7 +288,9 @@ internal sealed partial class TransactionParticipant
         if ((_durable.Committed.ContainsKey(session) || !_rules.ForgetsWhenDurable)
             && _record.Committed.TryGetValue(session, out var committed) && (committed.IsAcknowledged || !_rules.RemembersForCoordinator)
             && _remembered[session].IsConfirmed)
+        {
             Forget(_record.Forget(session), session);
+        }
     }
 
     private void Forget(ParticipantRecord record, SessionId session)

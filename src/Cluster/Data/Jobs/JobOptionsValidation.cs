@@ -30,9 +30,7 @@ internal static class JobOptionsValidation
         Check(options.Paths is { Count: > 0 }, nameof(options.Paths), "At least one path must be given.");
         var isPipeline = options is MapReduceOptions { Settings: { } settings } && settings.ContainsKey(PipelinePlan.Setting);
         foreach (var path in options.Paths.Where(path => !(isPipeline && path.AsSpan().StartsWith(SourceSettings.TablePrefix))))
-        {
             CheckPath(path, nameof(options.Paths));
-        }
 
         if (options.Output is { } output)
         {
@@ -123,8 +121,6 @@ internal static class JobOptionsValidation
     private static void Check(bool isRight, string option, string message)
     {
         if (!isRight)
-        {
             throw new ArgumentException(message, option);
-        }
     }
 }

@@ -95,9 +95,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     public bool TryBeginAgain()
     {
         if (!_sawZero || _calls >= hashes.WrittenCalls)
-        {
             return false;
-        }
 
         (_done, _calls) = (_calls, 0);
         return true;
@@ -114,9 +112,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
             Key.Write(CallList);
             Key.WriteWord(hashes.Version, sizeof(ulong));
             foreach (var hash in _asked.AsSpan(0, _calls))
-            {
                 Key.WriteWord(hash, sizeof(ulong));
-            }
 
             Emit(1, AggregateKind.Sum);
         }
@@ -217,25 +213,19 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
             Key.Write((byte)(value is null ? 1 : 0));
             flow.KeysWithoutKinds.Get<TValue>().Write(Key, value);
             if (kind == PickKind.MaxBy)
-            {
                 Key.Invert(start + 1);
-            }
         }
 
         flow.WritePosition(Key);
         if (kind == PickKind.Last)
-        {
             Key.Invert(start);
-        }
 
         var rankLength = Key.Length - start;
         flow.Rows.Get<T>().Write(Key, _item);
         Key.WriteWord((uint)rankLength, sizeof(int));
         WriteTail(AggregateKind.Pick);
         if (!IsRepeated)
-        {
             _picks.Add(Key.Written, start);
-        }
 
         HasFailed = false;
         return _item;
@@ -275,9 +265,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
         Key.Write((byte)_calls);
         Key.WriteWord((uint)(NumberOf(_functions, _calls, function) ^ (int)pick), sizeof(int));
         if (++_calls > _done)
-        {
             _asked[_calls - 1] = hash;
-        }
 
         return Key.Length;
     }
@@ -291,9 +279,7 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     private void Emit(long value, AggregateKind kind)
     {
         if (IsRepeated)
-        {
             return;
-        }
 
         WriteTail(kind);
         HasFailed = true;
@@ -307,14 +293,10 @@ internal sealed class ItemAggregates<T>(Flow flow, MapOutput output, CallHashes 
     internal static int NumberOf(List<(Delegate? Function, int Number)> known, int call, Delegate? function)
     {
         if (call == known.Count)
-        {
             known.Add((null, 0));
-        }
 
         if (!ReferenceEquals(known[call].Function, function))
-        {
             known[call] = (function, function is null ? 0 : MethodListing.NumberOf(function.Method));
-        }
 
         return known[call].Number;
     }

@@ -218,14 +218,10 @@ public sealed class Dataset<T>
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (!Enum.IsDefined(mode))
-        {
             throw new ArgumentOutOfRangeException(nameof(mode), mode, "The mode must be Create, Append or Replace.");
-        }
 
         foreach (var column in partitionBy ??= [])
-        {
             ArgumentException.ThrowIfNullOrEmpty(column, nameof(partitionBy));
-        }
 
         var write = new TableWriteNode<T>(Parts() with { Settings = new TableTarget(name, mode, partitionBy).Write() });
         return PipelineJob.RunAsync(Data, write, null, ItemFormats.Parquet, escapeFormulas: false, cancellationToken);
@@ -245,9 +241,7 @@ public sealed class Dataset<T>
     private NodeParts Parts(params Delegate[] functions)
     {
         foreach (var function in functions)
-        {
             ArgumentNullException.ThrowIfNull(function);
-        }
 
         return new NodeParts([Node], functions);
     }

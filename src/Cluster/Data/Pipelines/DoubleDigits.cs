@@ -39,9 +39,7 @@ internal readonly struct DoubleDigits(double value) : IEnumerable<(byte Place, l
         {
             var digit = (long)(uint)digits;
             if (digit != 0 || digits == 0)
-            {
                 yield return (place, bits < 0 ? -digit : digit);
-            }
 
             digits >>= DigitBits;
             place++;

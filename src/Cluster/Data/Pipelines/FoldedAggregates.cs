@@ -41,9 +41,7 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
             var call = _reader.ReadByte();
             var number = (int)_reader.ReadWord(sizeof(int));
             if (kind == AggregateKind.Pick && _pairs is [.., var winner] && (winner.Call, winner.Number) == (call, number))
-            {
                 return;
-            }
 
             _pairs.Add(new Folded(call, number, _bytes.Length, key.Length - HeadBytes, value));
             _bytes.Write(key[HeadBytes..]);
@@ -92,9 +90,7 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
         var places = pairs.Select(pair => BytesOf(pair)[0]).DefaultIfEmpty().Max();
         var sum = BigInteger.Zero;
         foreach (var pair in pairs)
-        {
             sum += ((BigInteger)pair.Value << (32 * BytesOf(pair)[1])) * BigInteger.Pow(10, places - BytesOf(pair)[0]);
-        }
 
         return Decimals.Of(sum, places, keepPlaces: true);
     }
@@ -103,9 +99,7 @@ internal sealed class FoldedAggregates<T>(Flow flow, CallHashes hashes) : IAggre
     {
         var pairs = Next(kind == AggregateKind.Least ? "Min" : "Max", selector, mayLack: default(TValue) is null);
         if (pairs.Count == 0)
-        {
             return default!;
-        }
 
         var codec = flow.Keys.Get<TValue>();
         var pair = kind == AggregateKind.Least ? pairs[0] : pairs[^1];

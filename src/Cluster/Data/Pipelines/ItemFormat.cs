@@ -42,13 +42,9 @@ internal static class ItemFormats
     public static void Check<T>(string? name)
     {
         if (name == Parquet)
-        {
             Columns.ThrowIfNoParquet(typeof(T));
-        }
         else
-        {
             Of<T>(name);
-        }
     }
 
     /// <exception cref="CannotTravelException">The format does not support the item type.</exception>
@@ -120,9 +116,7 @@ internal sealed class CsvFormat<T> : ItemFormat<T>
     public override void Begin(RowWriter to)
     {
         foreach (var title in _titles)
-        {
             _line.Add(title);
-        }
 
         _line.End(to);
     }
@@ -153,9 +147,7 @@ internal static class Columns
     {
         var types = CsvLine.IsValue(type) ? [type] : Of(type).Select(RecordShape.TypeOf).ToArray();
         if (types.Any(column => (Nullable.GetUnderlyingType(column) ?? column) == typeof(TimeSpan)))
-        {
             throw new CannotTravelException(typeof(TimeSpan), "Parquet has no columns of durations. Select a number, as TotalSeconds.");
-        }
     }
 }
 
@@ -197,9 +189,7 @@ internal sealed class CsvLine(bool escapeFormulas)
         for (var i = 0; i < _values.Count; i++)
         {
             if (i > 0)
-            {
                 to.Write((byte)',');
-            }
 
             to.WriteText(_values[i]);
         }

@@ -18,9 +18,7 @@ internal sealed class LeastPairs(MapOutput output)
         var kept = (_kept ??= new RowWriter?[Slots])[hash.ToHashCode() & (Slots - 1)] ??= new RowWriter();
         var isRival = kept.Written.StartsWith(key[..prefixLength]);
         if (isRival && kept.Written.SequenceCompareTo(key) < 0)
-        {
             return;
-        }
 
         if (key.Length > MaxCachedLength)
         {
@@ -29,9 +27,7 @@ internal sealed class LeastPairs(MapOutput output)
         }
 
         if (!isRival)
-        {
             Emit(kept);
-        }
 
         kept.Length = 0;
         kept.Write(key);
@@ -47,8 +43,6 @@ internal sealed class LeastPairs(MapOutput output)
     private void Emit(RowWriter? kept)
     {
         if (kept is { Length: > 0 })
-        {
             output.Emit(kept.Written, 1);
-        }
     }
 }

@@ -14,9 +14,7 @@ internal sealed class ModelVersions(ClusterModels models)
         if (node is IPredictItemsNode { Model.Name: var name } predict)
         {
             if (!_versions.TryGetValue(name, out var version))
-            {
                 _versions[name] = version = await models.FindAsync(name, cancellationToken).ConfigureAwait(false);
-            }
 
             predict.Check(await models.DescribeAsync(name, cancellationToken).ConfigureAwait(false));
             plan = plan with { Settings = new PinnedModel(name, version).Write() };
@@ -24,9 +22,7 @@ internal sealed class ModelVersions(ClusterModels models)
 
         var inputs = new List<PlanNode>();
         foreach (var (input, planned) in node.Parts.Inputs.Zip(plan.Inputs))
-        {
             inputs.Add(await PinAsync(input, planned, cancellationToken).ConfigureAwait(false));
-        }
 
         return plan with { Inputs = inputs };
     }

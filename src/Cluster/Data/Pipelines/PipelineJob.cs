@@ -116,18 +116,14 @@ internal static class PipelineJob
     {
         using var unpacked = new MemoryStream();
         using (var compressed = new BrotliStream(new MemoryStream(rows), CompressionMode.Decompress))
-        {
             compressed.CopyTo(unpacked);
-        }
 
         var reader = new RowReader();
         reader.Load(unpacked.GetBuffer().AsSpan(0, (int)unpacked.Length));
         var codec = new CodecSet(forKeys: false).Get<T>();
         var items = new List<T>();
         while (!reader.IsAtEnd)
-        {
             items.Add(codec.Read(reader));
-        }
 
         return items;
     }

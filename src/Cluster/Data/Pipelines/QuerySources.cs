@@ -25,9 +25,7 @@ internal sealed class QuerySources(ClusterSql sql) : IAsyncDisposable
 
         var inputs = new List<PlanNode>();
         foreach (var (input, planned) in node.Parts.Inputs.Zip(plan.Inputs))
-        {
             inputs.Add(await ResolveAsync(input, planned, cancellationToken).ConfigureAwait(false));
-        }
 
         return plan with { Inputs = inputs };
     }
@@ -35,8 +33,6 @@ internal sealed class QuerySources(ClusterSql sql) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var rows in _results.Values)
-        {
             await rows.DisposeAsync().ConfigureAwait(false);
-        }
     }
 }

@@ -26,13 +26,9 @@ public sealed class TextOutput
     public void Add(ReadOnlySpan<byte> text)
     {
         if (_utf8 is not null && (IsShortAscii(text) || Utf8.IsValid(text)))
-        {
             _utf8.Take(text);
-        }
         else
-        {
             _next.Take(Encoding.UTF8.GetString(text));
-        }
     }
 
     /// <summary>A fast path for most words, which avoids the setup cost of the framework's validation.</summary>

@@ -18,9 +18,7 @@ internal sealed class LocalAssembly
     {
         using var file = new PEReader(File.OpenRead(path));
         if (!file.HasMetadata || file.GetMetadataReader() is not { IsAssembly: true } metadata)
-        {
             throw new BadImageFormatException($"{path} is not a .NET assembly.");
-        }
 
         var definition = metadata.GetAssemblyDefinition();
         (_path, Name, Version, Module) = (path, metadata.GetString(definition.Name), definition.Version, ModuleOf(file));
@@ -51,9 +49,7 @@ internal sealed class LocalAssembly
             {
                 var path = resolver.ResolveAssemblyToPath(new AssemblyName { Name = name }) ?? Path.Combine(folder, $"{name}.dll");
                 if (File.Exists(path))
-                {
                     found.Add(new LocalAssembly(path) { IsPackage = packages.Contains(name) || Builds.IsShared(name) });
-                }
             }
         }
 
@@ -84,9 +80,7 @@ internal sealed class LocalAssembly
     public void ThrowIfNot(Guid module)
     {
         if (module != Module)
-        {
             throw new IOException($"{_path} was rebuilt after this program had started. Start the program again.");
-        }
     }
 
     private static Guid ModuleOf(PEReader file)

@@ -20,9 +20,7 @@ internal sealed class Uploader(IGrainFactory grains)
     public async Task<ShippedCode> ShipAsync(IReadOnlyList<Assembly> assemblies, CancellationToken cancellationToken)
     {
         if (assemblies is not [var first, ..])
-        {
             return new ShippedCode(null, null);
-        }
 
         try
         {
@@ -47,9 +45,7 @@ internal sealed class Uploader(IGrainFactory grains)
             [.. assemblies.Where(each => each.IsPackage).Select(each => new PackageAssembly(each.Name, each.Version))];
         var terms = await grain.OfferAsync(packages, cancellationToken).ConfigureAwait(false);
         if (terms.Refusal is not null)
-        {
             throw new UploadRefusedException(terms.Refusal);
-        }
 
         assemblies = assemblies.FindAll(assembly => !assembly.IsPackage || terms.Lacking.Contains(assembly.Name));
         var files = Reading(() => assemblies.Select(assembly => assembly.Describe()).ToArray());
@@ -64,14 +60,10 @@ internal sealed class Uploader(IGrainFactory grains)
         foreach (var (assembly, file) in assemblies.Zip(files).Where(pair => missing.ContainsKey(pair.Second.Hash)))
         {
             foreach (var (number, piece) in Reading(assembly.Read).Chunk(missing[file.Hash]).Index())
-            {
                 await grain.WriteAsync(file.Hash, number, piece, cancellationToken).ConfigureAwait(false);
-            }
 
             if (!await grain.VerifyAsync(file.Hash, cancellationToken).ConfigureAwait(false))
-            {
                 throw new ClusterException($"The upload of {file.Name} does not have the hash of its file. Start the program again.");
-            }
         }
 
         return Builds.NameOf(files);
@@ -112,9 +104,7 @@ internal sealed class Uploader(IGrainFactory grains)
     {
         // An old silo cannot even forward the call as a gateway.
         if (HasOldSilo)
-        {
             throw new UploadRefusedException(Builds.OldSilos);
-        }
 
         try
         {

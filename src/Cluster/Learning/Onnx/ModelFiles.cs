@@ -9,9 +9,7 @@ internal sealed class ModelFiles(IGrainFactory grains)
     public async Task<byte[]> ReadAsync(string path, CancellationToken cancellationToken)
     {
         if (!StorePaths.IsStorePath(path))
-        {
             return await File.ReadAllBytesAsync(path, cancellationToken).ConfigureAwait(false);
-        }
 
         using var file = await new ClusterFiles(grains).OpenAsync(path, cancellationToken).ConfigureAwait(false);
         var model = new byte[ExternalData.CheckSize(file.Length)];

@@ -146,8 +146,10 @@ internal sealed record TableRows(
     public TableRows Require(string? feature)
     {
         if (feature is not null && Revision < ReadResult.Newest)
+        {
             throw new LearningFailedException(
                 $"The silo that read this table does not support {feature}. Update all silos, and read the table again.");
+        }
         return feature is null ? this : this with { Dropped = [.. Dropped, NeedsRevision] };
     }
 }

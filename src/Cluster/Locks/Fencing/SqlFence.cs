@@ -34,8 +34,10 @@ public sealed partial class SqlFence
     public SqlFence(string table = "cluster_fences")
     {
         if (!PlainName().IsMatch(table))
+        {
             throw new ArgumentException(
                 $"'{table}' is not a valid table name. Use letters, digits and underscores, with at most one dot.", nameof(table));
+        }
         CreateStatement = $"CREATE TABLE IF NOT EXISTS {table} (resource text PRIMARY KEY, token bigint NOT NULL)";
         EnterStatement =
             $"INSERT INTO {table} AS fence (resource, token) VALUES (@resource, @token) "

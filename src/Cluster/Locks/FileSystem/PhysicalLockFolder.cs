@@ -103,7 +103,9 @@ internal sealed class PhysicalLockFolder(string root, string name) : ILockFolder
         {
             if (long.TryParse(Path.GetFileNameWithoutExtension(file), NumberStyles.None, CultureInfo.InvariantCulture, out var token)
                 && token <= upTo)
+            {
                 File.Delete(file);
+            }
         }
     }
 

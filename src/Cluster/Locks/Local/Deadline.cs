@@ -13,8 +13,10 @@ internal readonly struct Deadline
     public Deadline(TimeSpan timeout, TimeProvider time)
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout.TotalMilliseconds > int.MaxValue))
+        {
             throw new ArgumentOutOfRangeException(
                 nameof(timeout), timeout, "A timeout must be zero, positive up to 24 days, or Timeout.InfiniteTimeSpan.");
+        }
         _time = time;
         _began = time.GetTimestamp();
         _timeout = timeout;

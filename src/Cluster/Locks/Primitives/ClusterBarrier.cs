@@ -29,11 +29,15 @@ public sealed class ClusterBarrier
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > MaxNameLength)
+        {
             throw new ArgumentException(
                 $"The name of a barrier may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
+        }
         if (participants is < 1 or > MaxParticipants)
+        {
             throw new ArgumentOutOfRangeException(
                 nameof(participants), participants, $"A barrier must have 1 to {MaxParticipants} participants.");
+        }
         _session = session;
         Name = name;
         Participants = participants;

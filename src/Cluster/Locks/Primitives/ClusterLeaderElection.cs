@@ -26,8 +26,10 @@ public sealed class ClusterLeaderElection
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         if (name.Length > MaxNameLength)
+        {
             throw new ArgumentException(
                 $"The name of an election may have at most {MaxNameLength} characters; this one has {name.Length}.", nameof(name));
+        }
         _session = session;
         _terms = new LockTerms($"election:{name}", LockMode.Exclusive);
         Name = name;

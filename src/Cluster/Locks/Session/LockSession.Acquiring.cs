@@ -22,8 +22,10 @@ internal sealed partial class LockSession
     public static void CheckTimeout(TimeSpan timeout)
     {
         if (timeout != Timeout.InfiniteTimeSpan && (timeout < TimeSpan.Zero || timeout > MaxTimeout))
+        {
             throw new ArgumentOutOfRangeException(
                 nameof(timeout), timeout, "A timeout must be zero, positive up to 49 days, or Timeout.InfiniteTimeSpan.");
+        }
     }
 
     /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>.</exception>

@@ -33,7 +33,9 @@ internal sealed partial class LockSession
     {
         foreach (var pooled in shard.Pooled.Values.Where(p => p.IdleSince != TimeSpan.MaxValue && p.IdleSince + Options.StickyFor <= Now)
             .ToArray())
+        {
             pooled.ReleaseIfIdle(Now);
+        }
     }
 
     private void Tick()

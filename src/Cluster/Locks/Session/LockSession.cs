@@ -134,8 +134,6 @@ internal sealed partial class LockSession : ILockClient, IDisposable
     private ClientShard AddShard(int index)
     {
         lock (_gate)
-        {
             return _shards[index] ??= new ClientShard(this, new LockLink(index, _id, _route.Value, Label, _times, Settings));
-        }
     }
 }

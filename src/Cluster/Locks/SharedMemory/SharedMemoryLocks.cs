@@ -46,10 +46,12 @@ public sealed class SharedMemoryLocks : IFencedLockProvider, IDisposable
         Folder = Path.GetFullPath(folder);
         Directory.CreateDirectory(Folder);
         if (new DriveInfo(Folder).DriveFormat is var type && SharedFileSystems.Include(type))
+        {
             throw new ArgumentException(
                 $"{Folder} is on a file system ({type}) that other machines may share, and memory is not shared over it. "
                     + $"Name a folder on a disk of this machine, or use FileSystemLocks.",
                 nameof(folder));
+        }
 
         _session = new SharedMemorySession(Folder);
         Pages = new SharedLockPages(Folder, _session);

@@ -42,8 +42,10 @@ internal sealed class SharedMemorySession : IDisposable
         Floor = epoch << EpochBits;
         Number = (epoch << NumberBits) + _words.Increment(NewestNumber);
         if (!LinuxCalls.TryLock(_file, Number))
+        {
             throw new ClusterException(
                 $"The session {Number} of {_path} exists already: the file has been replaced while processes were using it.");
+        }
     }
 
     /// <summary>Exceeds all tokens issued before this boot, provided that no lock is granted 2^40 times in one boot.</summary>

@@ -42,14 +42,20 @@ internal static class LevelAdvisor
         var (readLatency, writeLatency) = (Quantile(reads, target.LatencyConfidence), Quantile(writes, target.LatencyConfidence));
         var problems = new List<string>();
         if (fresh is null)
+        {
             problems.Add(Invariant($"only {spread.Count} weaker writes were seen to spread, and {Enough} are needed to judge"));
+        }
         else if (!isPromised && target.Confidence >= 1)
+        {
             problems.Add("it does not guarantee zero staleness, whatever the measurements show");
+        }
         else if (fresh < target.Confidence)
+        {
             problems.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{fresh:P2} of weaker writes had spread after {target.MaxStaleness.TotalMilliseconds:0.###} ms, and "
                 + $"{target.Confidence:P2} are required"));
+        }
         Evaluate("reads", target.ReadLatency, readLatency, reads, target, problems);
         Evaluate("writes", target.WriteLatency, writeLatency, writes, target, problems);
         return new ObservedLevel(
@@ -64,17 +70,23 @@ internal static class LevelAdvisor
         if (wanted is null)
             return;
         if (latency is null)
+        {
             problems.Add(Invariant($"only {Count(use)} {what} were seen, and {Enough} are needed to judge"));
+        }
         else if (latency == TimeSpan.MaxValue)
+        {
             problems.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{use!.Failed} of {Count(use)} {what} failed, and {target.LatencyConfidence:P1} must complete within "
                 + $"{wanted.Value.TotalMilliseconds:0.###} ms"));
+        }
         else if (latency > wanted)
+        {
             problems.Add(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{target.LatencyConfidence:P1} of {what} took up to {latency.Value.TotalMilliseconds:0.###} ms, and "
                 + $"{wanted.Value.TotalMilliseconds:0.###} ms are required"));
+        }
     }
 
     /// <summary>Failed operations count as slower than any target.</summary>

@@ -30,9 +30,11 @@ internal static class ReservedNames
     public static void Refuse(string name)
     {
         if (Has(name))
+        {
             throw new ArgumentException(
                 $"Register '{name}' belongs to the platform itself, as do all whose names begin with "
                 + $"{string.Join(", ", All.Select(prefix => $"'{prefix}'"))}. Choose another name.");
+        }
     }
 
     private static bool Begins(ReadOnlySpan<char> name, string[] prefixes)

@@ -46,9 +46,7 @@ public sealed partial class SagaBuilder<TState>
             (data, result, serializer) =>
             {
                 if (completed is null)
-                {
                     return data;
-                }
 
                 // Another build may have written the child's state, and a plain read would leave a new property at zero.
                 var final = TypedValue.Read<TChild>(serializer, TypedValue.Carry<TChild>(serializer, result));

@@ -86,9 +86,11 @@ public sealed partial class SagaBuilder<TState>
         int stage, string name, SagaStepBody<TState> run, SagaStepBody<TState>? compensate, Action<SagaStepOptions>? configure)
     {
         if (_pivot is not null && compensate is not null)
+        {
             throw new ArgumentException(
                 $"Saga '{_name}': '{name}' comes after the pivot, where nothing is undone, so it cannot have a compensation.",
                 nameof(compensate));
+        }
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, run, compensate, configure));
     }
 
@@ -98,8 +100,10 @@ public sealed partial class SagaBuilder<TState>
     {
         ArgumentNullException.ThrowIfNull(cancel);
         if (_pivot is not null)
+        {
             throw new ArgumentException(
                 $"Saga '{_name}': the branch '{name}' comes after the pivot, where nothing can be canceled.", nameof(name));
+        }
         _steps.Add(Defined(stage, name, name, SagaOperation.Run, attempt, cancel, configure));
         _confirmations.Add(Defined(stage, $"{name}.confirm", name, SagaOperation.Confirm, confirm, null, configure));
     }
@@ -145,8 +149,10 @@ public sealed partial class SagaBuilder<TState>
     {
         ArgumentNullException.ThrowIfNull(run);
         if (!SagaNames.IsStep(branch))
+        {
             throw new ArgumentException(
                 $"Saga '{_name}': '{branch}' is not a valid step name. Use 1 to 64 letters, digits, '-' or '_'.", nameof(name));
+        }
         if (_steps.Concat(_confirmations).Any(step => step.Name == name))
             throw new ArgumentException($"Saga '{_name}' has two steps named '{name}'.", nameof(name));
         var options = new SagaStepOptions();

@@ -58,9 +58,11 @@ public static class StepBarrier
         var (verdict, mark) = LedgerRules.Evaluate(
             (LedgerMark)Convert.ToInt32(found, System.Globalization.CultureInfo.InvariantCulture), operation);
         if (verdict is LedgerVerdict.Proceed or LedgerVerdict.NothingToUndo)
+        {
             await ExecuteAsync(
                 transaction, "UPDATE cluster_step_barrier SET mark = @mark, noted_at = CURRENT_TIMESTAMP WHERE step_key = @key", key,
                 (int)mark, cancellationToken).ConfigureAwait(false);
+        }
         return verdict;
     }
 

@@ -53,8 +53,10 @@ public static class StepRegisters
             guarded.Ledger.Forget(now - Remembered);
             var verdict = guarded.Ledger.Enter(step.Key, step.Operation, now);
             if (verdict == LedgerVerdict.TooLate)
+            {
                 throw new SagaStepRefusedException(
                     $"'{step.Name}' was refused or compensated before this attempt arrived.", isClosed: true);
+            }
             if (verdict == LedgerVerdict.AlreadyDone)
             {
                 step.HasTakenEffect = true;

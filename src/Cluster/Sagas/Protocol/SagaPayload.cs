@@ -71,15 +71,11 @@ internal static class SagaPayload
     public static string? BaseTypesOf(object? payload)
     {
         if (payload is null or ValueType || Options.GetTypeInfo(payload.GetType()).Kind != JsonTypeInfoKind.Object)
-        {
             return null;
-        }
 
         List<Type> types = [];
         for (var type = payload.GetType().BaseType; type?.BaseType is not null; type = type.BaseType)
-        {
             types.Add(type);
-        }
 
         return types.Count == 0 ? null : string.Join(' ', types);
     }
@@ -107,9 +103,7 @@ internal static class SagaPayload
             info.OnSerializing += value =>
             {
                 if (value.GetType() != info.Type)
-                {
                     throw new JsonException($"A {value.GetType().Name} would become its base type {info.Type.Name}. {Remedy(info.Type)}");
-                }
             };
         }
     }

@@ -50,14 +50,10 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     {
         var rows = _flow.Rows.Get<(ItemOrigin, T)>();
         for (var reader = RowReader.Over(block); !reader.IsAtEnd; _ahead.Add())
-        {
             _waiting.Enqueue(rows.Read(reader));
-        }
 
         for (var list = StampList.Over(stamps); list is { IsAtEnd: false };)
-        {
             _stamps.Enqueue(list.Next());
-        }
 
         Poll();
     }
@@ -73,13 +69,9 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
                 _flow.Resume(origin);
                 _flow.Stamper?.Follow(_stamps.Dequeue());
                 if (error is null)
-                {
                     _flow.BranchesOf(node).Take(result!);
-                }
                 else
-                {
                     _flow.Fail(item, error);
-                }
             }
 
             _ahead.Remove(outcomes.Length);
@@ -89,9 +81,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
     public override bool TryClose(EpochClose close)
     {
         if (_ahead.Pending > 0)
-        {
             return false;
-        }
 
         _ahead.EndEpoch();
         return true;
@@ -116,9 +106,7 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
             call.Outcomes = RepeatAsync(call);
             _calls.Enqueue(call);
             if (!_flow.Run.IsSimulated)
-            {
                 call.Outcomes.ConfigureAwait(false).GetAwaiter().OnCompleted(_flow.Run.Wake);
-            }
         }
     }
 
@@ -136,15 +124,11 @@ internal sealed class CallState<T, TResult>(CallNode<T, TResult> node, long epoc
                 catch (Exception e) when (!run.Stopping.IsCancellationRequested && !(run.IsSimulated && attempt == MaxSimulatedAttempts))
                 {
                     if (!node.IsTransient(e))
-                    {
                         return [.. call.Events.Select(_ => new CallOutcome<TResult>(default, e))];
-                    }
 
                     call.Failure = e;
                     if (run.Share.Skipped is [_, ..] skipped && HeldAt(call) is { } held && skipped.Contains(held.Id))
-                    {
                         return [new(default, e)];
-                    }
                 }
 
                 var pause = TimeSpan.FromSeconds(run.IsSimulated ? 0 : Math.Min(5, 0.05 * Math.Pow(2, attempt)));

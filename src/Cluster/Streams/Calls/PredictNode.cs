@@ -45,9 +45,7 @@ internal sealed class PredictNode<T, TRow>(NodeParts parts) : CallNode<T, Predic
 
             // The event is not to blame if the model was replaced, or can no longer be loaded.
             if ((await DescribeAsync(call).ConfigureAwait(false)).Version == model.Version)
-            {
                 return [new(null, e)];
-            }
         }
 
         return await CallAsync(events, call).ConfigureAwait(false);

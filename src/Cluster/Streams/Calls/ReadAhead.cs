@@ -30,9 +30,7 @@ internal sealed class ReadAhead(int least, bool isIndirect, Func<long> clock)
     {
         var now = clock();
         if (now - _periodStart > Target)
-        {
             (_doneBefore, _done, _periodStart) = (_done * Target / (now - _periodStart), 0, now);
-        }
 
         (Pending, _done) = (Pending - events, _done + events);
         _busy += Pending == 0 ? now - _busySince : 0;

@@ -76,9 +76,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     public async Task RunAsync()
     {
         for (var next = Next.Run; next != Next.End;)
-        {
             next = next == Next.Run ? await BeginAsync().ConfigureAwait(false) : await EndEpochAsync().ConfigureAwait(false);
-        }
     }
 
     /// <summary>Starts a run, in which all silos roll back to the last committed epoch.</summary>
@@ -94,22 +92,16 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         var abandoned = _saved.Abandoned.ToList();
         var epoch = Record.Run == 0 ? await silos.LastPublishedAsync().ConfigureAwait(false) : Record.Epoch;
         if (!await SaveAsync(Record with { Run = Record.Run + 1, Silos = active, Epoch = epoch }).ConfigureAwait(false))
-        {
             return Next.End;
-        }
 
         await silos.DeleteAsync(abandoned).ConfigureAwait(false);
 
         // The previous driver may have crashed between committing the epoch and publishing it.
         if (rules.RepublishesLastEpoch && !await PublishAsync().ConfigureAwait(false))
-        {
             return Next.End;
-        }
 
         if (!await PassSinksAsync().ConfigureAwait(false))
-        {
             return Next.End;
-        }
 
         var shares = KeyGroups.Share(
             Record.State.ToDictionary(stored => stored.Silo, IReadOnlyList<int> (stored) => stored.Groups), active);
@@ -163,9 +155,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         await silos.WaitForEpochAsync().ConfigureAwait(false);
         var isStopping = silos.IsStopping;
         if (!silos.Active.SequenceEqual(Record.Silos))
-        {
             return Next.Run;
-        }
 
         var epoch = Record.Epoch + 1;
         var watermarks = _watermarks;
@@ -178,16 +168,12 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         {
             // If a silo leaves, even after it has responded, the others may wait forever for its markers.
             if (await Task.WhenAny([_left, .. waiting]).ConfigureAwait(false) is not Task<EpochReport?> answered)
-            {
                 return Next.Run;
-            }
 
             waiting.Remove(answered);
             var answer = await answered.ConfigureAwait(false);
             if (answer is not { Error: null })
-            {
                 return answer is null ? Next.Run : await FailAsync(answer.Error!, answer.Held).ConfigureAwait(false);
-            }
         }
 
         var reports = (await Task.WhenAll(answers).ConfigureAwait(false)).OfType<EpochReport>().ToList();
@@ -196,9 +182,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         next = ++_epochs == EpochsOfSuccess ? next with { Failures = 0, Error = null } : next;
         _watermarks = _watermarkGate.Next(watermarks, reports);
         if (!rules.CommitsFirst)
-        {
             await silos.PublishAsync(next, letters: false).ConfigureAwait(false);
-        }
 
         // The first empty epoch is stored, to record that the previous results are published.
         if (reports.TrueForAll(report => report.IsEmpty) && _saved.Results.Count == 0 && !isStopping)
@@ -208,14 +192,10 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         }
 
         if (!await SaveAsync(next).ConfigureAwait(false) || !await PublishAsync().ConfigureAwait(false))
-        {
             return Next.End;
-        }
 
         if (!isStopping)
-        {
             return Next.Epoch;
-        }
 
         await SaveAsync(Record with { Phase = StreamPhase.Stopped, Results = [] }).ConfigureAwait(false);
         return Next.End;
@@ -229,9 +209,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         var phase = isOver ? StreamPhase.Failed : StreamPhase.Running;
         var next = Record with { Failures = failures, Error = error, Held = held, Results = [], Phase = phase };
         if (!await SaveAsync(next).ConfigureAwait(false) || isOver)
-        {
             return Next.End;
-        }
 
         await silos.WaitForEpochAsync().ConfigureAwait(false);
         return Next.Run;
@@ -244,9 +222,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
     private async Task<bool> PublishAsync()
     {
         if (Record.Results.Count == 0)
-        {
             return true;
-        }
 
         return await PublishAsync(letters: false).ConfigureAwait(false) && (!Record.HasLetters
             || (await SaveAsync(Record).ConfigureAwait(false) && await PublishAsync(letters: true).ConfigureAwait(false)));
@@ -259,25 +235,19 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         {
             var (isReplaced, refusal) = await silos.PublishAsync(Record, letters).ConfigureAwait(false);
             if (refusal is null || !await SaveAsync(Record.With(refusal)).ConfigureAwait(false))
-            {
                 return refusal is null && !isReplaced;
-            }
         }
     }
 
     private async Task<bool> SaveAsync(StreamRecord next)
     {
         if (!await silos.SaveAsync(next).ConfigureAwait(false))
-        {
             return false;
-        }
 
         var unneeded = _saved.Documents.Except(next.Documents).ToList();
         (_saved, Record) = (next, next);
         if (unneeded.Count > 0)
-        {
             await silos.DeleteAsync(unneeded).ConfigureAwait(false);
-        }
 
         return true;
     }
@@ -291,9 +261,7 @@ internal sealed class StreamDriver(StreamRecord record, IStreamSilos silos, Stre
         foreach (var part in (await silos.FindPartsAsync().ConfigureAwait(false)).Concat(Record.Parts.Keys.Select(AssignedPart.Of)))
         {
             if (_assigned.Add(part.Key))
-            {
                 parts[_assigned.Count % parts.Length].Add(part with { Position = Record.Parts.GetValueOrDefault(part.Key) });
-            }
         }
 
         return [.. parts.Select(silo => silo.ToArray())];

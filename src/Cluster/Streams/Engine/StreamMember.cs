@@ -34,9 +34,7 @@ internal sealed class StreamMember(
         get
         {
             using (Enter())
-            {
                 return _attempt is { Worker: not null } attempt ? attempt.Share : null;
-            }
         }
     }
 
@@ -46,9 +44,7 @@ internal sealed class StreamMember(
         get
         {
             using (Enter())
-            {
                 return _attempt?.Parts.Count ?? 0;
-            }
         }
     }
 
@@ -58,9 +54,7 @@ internal sealed class StreamMember(
         get
         {
             using (Enter())
-            {
                 return _attempt is { Worker.HasRoom: true, Error: null };
-            }
         }
     }
 
@@ -71,9 +65,7 @@ internal sealed class StreamMember(
     public OperatorTrouble? FindTrouble()
     {
         if (!_gate.TryEnter(TimeSpan.FromSeconds(1)))
-        {
             return null;
-        }
 
         try
         {
@@ -91,9 +83,7 @@ internal sealed class StreamMember(
     public IReadOnlyList<Task> Arrivals()
     {
         using (Enter())
-        {
             return [.. _attempt?.Parts.Select(part => part.Arrival).OfType<Task>() ?? []];
-        }
     }
 
     /// <summary>The silo's rows of a view at a committed epoch. Null when the silo is not in the run, or is past the epoch.</summary>
@@ -127,9 +117,7 @@ internal sealed class StreamMember(
         using (Enter())
         {
             if (_attempt is { } current && share.Run <= current.Share.Run)
-            {
                 return share.Run == current.Share.Run ? current.Opening.Task : Task.FromResult(false);
-            }
 
             before = _attempt;
             _attempt = attempt = new Attempt(share, [.. share.Parts.Select(PartOf)], new ReadingMeter(clock))
@@ -150,15 +138,11 @@ internal sealed class StreamMember(
         using (Enter())
         {
             if (_attempt is not { Worker: { } worker } current || (current.Share.Run != end.Run && rules.ChecksRuns))
-            {
                 return Task.FromResult<EpochReport?>(null);
-            }
 
             attempt = current;
             if (attempt.Ending == end.Epoch)
-            {
                 return attempt.Report.Task;
-            }
 
             attempt.Ending = end.Epoch;
             attempt.Report = report = new TaskCompletionSource<EpochReport?>();
@@ -217,9 +201,7 @@ internal sealed class StreamMember(
         catch (Exception e)
         {
             using (Enter())
-            {
                 part.Fail(e, clock());
-            }
 
             throw;
         }
@@ -227,9 +209,7 @@ internal sealed class StreamMember(
         {
             attempt.IsReading = false;
             if (attempt.IsClosed)
-            {
                 await attempt.DisposeAsync().ConfigureAwait(false);
-            }
         }
 
         return taken;
@@ -242,18 +222,14 @@ internal sealed class StreamMember(
     public IReadOnlyList<StreamMessage> MessagesTo(int silo, int limit)
     {
         using (Enter())
-        {
             return _attempt is { Worker: { } worker } attempt && silo < attempt.Share.Silos.Length ? worker.MessagesTo(silo, limit) : [];
-        }
     }
 
     /// <summary>Handles a silo's acknowledgment, which has the next expected message number for each edge.</summary>
     public void Acknowledge(long run, int silo, IReadOnlyDictionary<int, long> next) => Work(_attempt, worker =>
     {
         foreach (var (edge, number) in _attempt!.Share.Run == run ? next : new Dictionary<int, long>())
-        {
             worker.Acknowledge(silo, edge, number);
-        }
     });
 
     /// <summary>Receives messages, and returns the next expected number for each edge. Ignores messages of other runs.</summary>
@@ -263,9 +239,7 @@ internal sealed class StreamMember(
         Work(_attempt, worker =>
         {
             foreach (var message in messages.Where(message => message.Run == _attempt!.Share.Run || !rules.ChecksRuns))
-            {
                 next[message.Edge] = worker.Receive(message);
-            }
         });
         return next;
     }
@@ -274,9 +248,7 @@ internal sealed class StreamMember(
     {
         Attempt? last;
         using (Enter())
-        {
             (last, _attempt) = (_attempt, null);
-        }
 
         await CloseAsync(last).ConfigureAwait(false);
     }
@@ -309,9 +281,7 @@ internal sealed class StreamMember(
         {
             attempt.Opening.TrySetResult(isOpen);
             if (!isOpen)
-            {
                 await CloseAsync(attempt).ConfigureAwait(false);
-            }
         }
     }
 
@@ -327,9 +297,7 @@ internal sealed class StreamMember(
             ? worker.States
             : null;
         foreach (var state in kept ?? [])
-        {
             state.RollBackTo(share.Epoch, IsKept);
-        }
 
         var states = kept ?? [.. Enumerable.Range(1, code.Tasks - 1).Select(task => KeyedState.Of(code.NodeOf(task), share.Epoch))];
         if (states is [SqlState sql])
@@ -354,9 +322,7 @@ internal sealed class StreamMember(
     private Lock.Scope Enter()
     {
         lock (_turnstile)
-        {
             return _gate.EnterScope();
-        }
     }
 
     private PartInput PartOf(AssignedPart part) => _inputs[part.Source].PartOf(part, code);
@@ -396,9 +362,7 @@ internal sealed class StreamMember(
         {
             Signal(attempt);
             if (await attempt.Ended.Task.ConfigureAwait(false) is { } ended)
-            {
                 made = await StoreAsync(attempt, ended, end, reading with { EndedAt = clock() }).ConfigureAwait(false);
-            }
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -461,9 +425,7 @@ internal sealed class StreamMember(
         using (Enter())
         {
             if (attempt is not { Worker: { } worker, Error: null } || attempt != _attempt)
-            {
                 return;
-            }
 
             Try(attempt, () => act(worker));
             attempt.Meter.Note(isBlocked: !worker.HasRoom);
@@ -499,22 +461,16 @@ internal sealed class StreamMember(
     {
         SealedEpoch? ended;
         using (Enter())
-        {
             ended = attempt.Worker?.Sealed(attempt.Ending);
-        }
 
         if (ended is not null || attempt.Error is not null || attempt.IsClosed)
-        {
             attempt.Ended.TrySetResult(attempt.Error is null ? ended : null);
-        }
     }
 
     private async Task CloseAsync(Attempt? attempt)
     {
         if (attempt is null)
-        {
             return;
-        }
 
         attempt.IsClosed = true;
 
@@ -522,9 +478,7 @@ internal sealed class StreamMember(
         _ = attempt.Stopping.CancelAsync();
         Signal(attempt);
         if (!attempt.IsReading)
-        {
             await attempt.DisposeAsync().ConfigureAwait(false);
-        }
     }
 
     /// <summary>The silo's state for one run.</summary>
@@ -567,16 +521,12 @@ internal sealed class StreamMember(
         {
             // The driver ends an epoch only after it has committed the one before.
             foreach (var part in Parts.Where(part => _reported.ContainsKey(part.Key)))
-            {
                 part.Commit(_reported[part.Key].Position);
-            }
 
             var changed = Parts.Where(part => part.Position is { } position && _reported.GetValueOrDefault(part.Key) != position)
                 .ToDictionary(part => part.Key, part => part.Position!);
             foreach (var (key, position) in changed)
-            {
                 _reported[key] = position;
-            }
 
             return changed;
         }
@@ -584,9 +534,7 @@ internal sealed class StreamMember(
         public async ValueTask DisposeAsync()
         {
             foreach (var part in Parts)
-            {
                 await part.DisposeAsync().ConfigureAwait(false);
-            }
 
             Parts.Clear();
         }

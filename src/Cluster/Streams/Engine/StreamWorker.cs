@@ -74,17 +74,13 @@ internal sealed class StreamWorker
         _isWholeNext = !share.State.Any(stored => stored.Silo == share.Silos[share.Index] && stored.Groups.SequenceEqual(own));
         _isWholeNext |= share.Rewound is not null || share.Rebuilds;
         foreach (var state in states.OfType<WindowState>())
-        {
             state.Run = run;
-        }
 
         foreach (var regrouped in Enumerable.Range(1, code.Tasks - 1).Where(code.IsRegrouped).Select(task => (WindowState)states[task - 1]))
         {
             regrouped.SupportsRetraction = true;
             if (share.Rebuilds)
-            {
                 regrouped.Rebuild();
-            }
         }
 
         Policy = new BadEvents(code.HasDeadLetters, share.Skipped);
@@ -108,9 +104,7 @@ internal sealed class StreamWorker
         {
             (states[task - 1] as OperatorState)?.Start(_flows[task]);
             if (share.KeepsOrder && OrderPlan.NeedsInbox(code, task, share.Silos.Length))
-            {
                 _inboxes[task] = new OrderedInbox((IOperatorNode)code.NodeOf(task), clock);
-            }
         }
     }
 
@@ -132,9 +126,7 @@ internal sealed class StreamWorker
             foreach (var queue in _outbound)
             {
                 if (queue.Count >= MaxHeld)
-                {
                     return false;
-                }
             }
 
             return _sentBytes + _flows.Sum(flow => flow.ResultBytes) < EpochBytes && ReadLimit > 0;
@@ -183,18 +175,14 @@ internal sealed class StreamWorker
     public void Work()
     {
         for (var hasWorked = true; hasWorked;)
-        {
             hasWorked = WorkOnce();
-        }
     }
 
     /// <summary>Ends the epoch that is being read. Idempotent.</summary>
     public void End(long epoch, Watermarks watermarks)
     {
         if (epoch != _epochs[0])
-        {
             return;
-        }
 
         var ended = SealedOf(epoch);
         (ended.Watermarks, ended.Events) = (watermarks, _events);
@@ -214,9 +202,7 @@ internal sealed class StreamWorker
     public void Commit(long epoch)
     {
         foreach (var old in _sealed.Keys.TakeWhile(sealedEpoch => sealedEpoch <= epoch).ToList())
-        {
             _sealed.Remove(old);
-        }
     }
 
     /// <summary>Returns the unacknowledged messages for another silo, in order within each edge.</summary>
@@ -224,9 +210,7 @@ internal sealed class StreamWorker
     {
         var messages = new List<StreamMessage>();
         for (var edge = 0; edge < _edges && silo != _share.Index; edge++)
-        {
             messages.AddRange(_outbound[silo, edge].Take(limit));
-        }
 
         return messages;
     }
@@ -235,9 +219,7 @@ internal sealed class StreamWorker
     public void Acknowledge(int silo, int edge, long next)
     {
         while (_outbound[silo, edge].TryPeek(out var first) && first.Number < next)
-        {
             _outbound[silo, edge].Dequeue();
-        }
     }
 
     /// <summary>
@@ -279,9 +261,7 @@ internal sealed class StreamWorker
             }
 
             if (hasAllMarks)
-            {
                 _inboxes[task]?.DeliverTo(own!);
-            }
 
             hasWorked |= own is not null && SendPairs(task, FoldedBytes);
             if (hasAllMarks && own?.TryClose(CloseOf(task)) != false)
@@ -300,16 +280,12 @@ internal sealed class StreamWorker
     {
         var (edge, hasWorked) = (_edges - 1, false);
         for (; exchange.Outbound.TryDequeue(out var next); hasWorked = true)
-        {
             Send(next.Silo, edge, _epochs[1], next.Bytes, 0);
-        }
 
         for (var silo = 0; silo < _share.Silos.Length; silo++)
         {
             for (; _inbound[silo, edge].Waiting.TryDequeue(out var message); hasWorked = true)
-            {
                 exchange.Deliver(silo, message.Pairs!);
-            }
         }
 
         return hasWorked;
@@ -322,9 +298,7 @@ internal sealed class StreamWorker
         while ((inbound.Marked is null || !_rules.Aligns) && inbound.Waiting.TryPeek(out var message))
         {
             if (message.Pairs is null && inbound.Marked is not null)
-            {
                 break;
-            }
 
             inbound.Waiting.Dequeue();
             hasWorked = true;
@@ -332,9 +306,7 @@ internal sealed class StreamWorker
             {
                 inbound.Marked = message;
                 if (message.Shuffles)
-                {
                     _sql!.Senders.Add(message.From);
-                }
 
                 continue;
             }
@@ -348,21 +320,13 @@ internal sealed class StreamWorker
     private void Deliver(int task, byte[] block, byte[]? stamps)
     {
         if (States[task - 1] is not OperatorState own || _flows[task].Stamper is null)
-        {
             States[task - 1].Add(block);
-        }
         else if (stamps is null)
-        {
             throw new InvalidOperationException("A silo of an earlier release has sent events without stamps. The stream needs a new run.");
-        }
         else if (_inboxes[task] is { } inbox)
-        {
             inbox.Add(block, stamps);
-        }
         else
-        {
             own.Add(block, stamps);
-        }
     }
 
     private EpochClose CloseOf(int task)
@@ -376,9 +340,7 @@ internal sealed class StreamWorker
         foreach (var edge in _code.Edges.Where(edge => edge.To == task))
         {
             for (var silo = 0; silo < _share.Silos.Length; silo++)
-            {
                 _inbound[silo, edge.Number].Marked = null;
-            }
         }
 
         var (flow, state) = (_flows[task], States[task - 1]);
@@ -411,9 +373,7 @@ internal sealed class StreamWorker
             edge.Emitted = 0;
             var shuffles = _sql?.EndReading() == true;
             for (var silo = 0; silo < _share.Silos.Length; silo++)
-            {
                 Send(silo, edge.Edge.Number, _epochs[task], null, ended.Watermarks.All, shuffles: shuffles);
-            }
         }
 
         _flows[task].TakeResults(ended.Results);
@@ -424,9 +384,7 @@ internal sealed class StreamWorker
         {
             ended.States[task - 1] = States[task - 1].Seal(_epochs[task], ended.IsWhole);
             if (States[task - 1] is OperatorState { SectionStamps: [_, ..] stamps })
-            {
                 ended.StateStamps.Add((StoredSections.StampSlot(_code.StateSlots[task - 1]), stamps));
-            }
         }
 
         _meters[task].EndEpoch();
@@ -483,9 +441,7 @@ internal sealed class StreamWorker
     private SealedEpoch SealedOf(long epoch)
     {
         if (!_sealed.TryGetValue(epoch, out var found))
-        {
             _sealed.Add(epoch, found = new SealedEpoch(_code.Tasks - 1));
-        }
 
         return found;
     }

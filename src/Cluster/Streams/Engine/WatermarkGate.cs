@@ -16,9 +16,7 @@ internal sealed class WatermarkGate
     {
         long[] endedAt = [.. reports.Select(report => report.EndedAt)];
         if (reports.Any(report => report.Clocks is null))
-        {
             return current with { All = Next(AllSlots, current.All, [.. reports.Select(report => report.Clock)], endedAt) };
-        }
 
         var slots = reports[0].Clocks!.Keys.ToDictionary(
             slot => slot, slot => Next(slot, current.Of(slot), [.. reports.Select(report => report.Clocks![slot])], endedAt));

@@ -34,9 +34,7 @@ internal sealed class ExpiryNode<T>(NodeParts parts) : Node<T>(parts), IExpiryNo
     public static ExpiryNode<T> Of(Node<T> events, TimeSpan time, string parameter)
     {
         if (time is { TotalSeconds: < 1 } or { TotalDays: > 36_525 })
-        {
             throw new ArgumentOutOfRangeException(parameter, time, "Groups can expire after a second to 100 years.");
-        }
 
         events = events is ExpiryNode<T> replaced ? replaced.Input<T>() : events;
         var step = (time.Ticks + ExpirySettings.Steps - 1) / ExpirySettings.Steps;

@@ -35,35 +35,25 @@ internal sealed class GroupExpiry(ExpirySettings settings)
         // For each group that expired, the time at which it last did.
         var expired = new PairTable();
         foreach (var index in ByEventTime ? [] : groups.ChangedGroups())
-        {
             Extend(times, groups.NameOf(index), settings.StepOf(now).End);
-        }
 
         foreach (var step in steps.Where(step => step.Window.ClosesAt <= now).OrderBy(step => step.Window.Start))
         {
             for (var index = 0; index < step.Count; index++)
             {
                 if (Extend(times, step.NameOf(index), step.Window.End) <= step.Window.Start - _life && rules.ExpiresBetweenEvents)
-                {
                     expired.ValueOf(expired.FindOrAdd(step.NameOf(index), out _)) = step.Window.Start;
-                }
             }
         }
 
         if (_earliest is null && now > 0)
-        {
             Adopt(groups, times, now);
-        }
 
         if (_earliest <= now - _life)
-        {
             FindExpired(times, now, expired);
-        }
 
         if (expired.Count > 0)
-        {
             Restart(groups, expired, rules.KeepsEventsAfterExpiry ? steps : []);
-        }
     }
 
     private static void Restart(WindowPairs groups, PairTable expired, List<WindowPairs> steps)
@@ -81,9 +71,7 @@ internal sealed class GroupExpiry(ExpirySettings settings)
             for (var index = 0; index < step.Count; index++)
             {
                 if (expired.Find(step.NameOf(index)) is >= 0 and var group && expired.ValueOf(group) <= step.Window.Start)
-                {
                     groups.Fold(step.KeyOf(index), step.ValueOf(index));
-                }
             }
         }
     }
@@ -108,9 +96,7 @@ internal sealed class GroupExpiry(ExpirySettings settings)
         {
             var time = times.Find(groups.NameOf(index));
             if (time < 0 || (ByEventTime && times.ValueOf(time) - _life > now))
-            {
                 times.Set(groups.NameOf(index), now);
-            }
         }
 
         _earliest = long.MinValue;

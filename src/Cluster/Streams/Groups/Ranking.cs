@@ -43,9 +43,7 @@ internal sealed class Ranking(WindowPairs rows, int size)
             var name = rows.NameOf(partition.First());
             tops.FindGroup(name, _shown);
             if (!TryPool(tops, partition) && rules.RefillsTops)
-            {
                 rows.FindGroup(name, _pool);
-            }
 
             Replace(tops, _shown);
         }
@@ -61,9 +59,7 @@ internal sealed class Ranking(WindowPairs rows, int size)
             last = last < 0 || tops.KeyOf(index).SequenceCompareTo(tops.KeyOf(last)) > 0 ? index : last;
             shown += tops.ValueOf(index);
             if (rows.Find(tops.KeyOf(index)) is >= 0 and var row)
-            {
                 _kept.Add(row);
-            }
         }
 
         _pool.Clear();
@@ -79,30 +75,20 @@ internal sealed class Ranking(WindowPairs rows, int size)
         foreach (var row in _pool)
         {
             if (_worstFirst.Count < size)
-            {
                 _worstFirst.Enqueue(row, row);
-            }
             else
-            {
                 _worstFirst.EnqueueDequeue(row, row);
-            }
         }
 
         _bestFirst.Clear();
         while (_worstFirst.Count > 0)
-        {
             _bestFirst.Push(_worstFirst.Dequeue());
-        }
 
         _kept.Clear();
         for (long room = size; room > 0 && _bestFirst.TryPop(out var row); room -= rows.ValueOf(row))
-        {
             _kept.Add(table.Set(rows.KeyOf(row), Math.Min(room, rows.ValueOf(row))));
-        }
 
         foreach (var index in old.Where(index => !_kept.Contains(index)))
-        {
             table.Remove(index);
-        }
     }
 }

@@ -90,9 +90,7 @@ public sealed partial class EventStream<T>
         ArgumentNullException.ThrowIfNull(keySelector);
         ArgumentNullException.ThrowIfNull(resultSelector);
         if (isAsOf && table.Kind == TableKind.Groups)
-        {
             throw new InvalidOperationException("Running groups have no history to join as of a time. Use Join, or group in windows.");
-        }
 
         if (isAsOf && !(EventTime.IsKnown(Node) && EventTime.IsKnown(table.Changes)))
         {

@@ -82,9 +82,7 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
             foreach (var match in _sides[1 - (int)row.Role].Between(row.Key, from, to))
             {
                 if (!match.IsMatched && Flow.Run.Rules.StoresMatches)
-                {
                     Store.Changed(match);
-                }
 
                 row.IsMatched = match.IsMatched = true;
                 var (left, right) = row.Role == JoinRole.Event ? (row, match) : (match, row);
@@ -92,9 +90,7 @@ internal sealed class IntervalJoinNode<TLeft, TRight, TKey, T>(NodeParts parts) 
             }
 
             if (row is { IsMatched: false, Role: JoinRole.Event } && settings.IsLeft)
-            {
                 row.Stamp = Flow.Stamper?.Suspend(Math.Max(row.Time, to));
-            }
 
             Store.Keep(row);
             Index(row);

@@ -17,9 +17,7 @@ internal sealed class JoinIndex
     {
         var rows = _rows[row.Key];
         if (rows.Remove(row) && rows.Count == 0)
-        {
             _rows.Remove(row.Key);
-        }
     }
 
     public JoinRow? First(byte[] key) => _rows.GetValueOrDefault(key)?.Min;

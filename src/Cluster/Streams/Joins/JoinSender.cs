@@ -29,13 +29,9 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
         Connect(input, item =>
         {
             if (dropsLate && flow.Time.Ticks < flow.Time.Clock)
-            {
                 CountLate();
-            }
             else
-            {
                 Send(role, keySelector(item), item, isOuter);
-            }
         });
 
     public void CountLate() => flow.Outcomes.Late(isByIdleness: flow.IsEvent && flow.Time.Ticks >= flow.Time.Own);
@@ -53,9 +49,7 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
         _keys.Write(_bytes, key);
         var length = _bytes.Length;
         if (role != JoinRole.Tombstone)
-        {
             _values.Write(_bytes, value);
-        }
 
         var bytes = _bytes.Written;
         JoinRow.Write(output.To(KeyGroups.Of(bytes[..length])), role, bytes[..length], Time, bytes[length..]);
@@ -65,9 +59,7 @@ internal sealed class JoinSender<TKey, TValue>(StreamFlow flow, EventOutput outp
     public void Clear()
     {
         foreach (var (group, _) in flow.Run.Share.Owners.Index().DistinctBy(owner => owner.Item))
-        {
             JoinRow.Write(output.To(group), JoinRole.Clear, [], Time, []);
-        }
     }
 
     private sealed class Calling<TItem>(Action<TItem> take) : Receiver<TItem>

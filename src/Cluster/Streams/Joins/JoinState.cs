@@ -30,9 +30,7 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
         _lefts = flow.Rows.Get<TLeft>(node.Parts.LayoutOf(StoredType.Left));
         _rights = flow.Rows.Get<TRight>(node.Parts.LayoutOf(StoredType.Right));
         foreach (var row in Store.TakeLoaded())
-        {
             Index(row);
-        }
     }
 
     public override void Add(byte[] block, byte[]? stamps)
@@ -57,13 +55,9 @@ internal abstract class JoinState<TLeft, TRight, T>(Node<T> node, Delegate selec
     protected void Resume(JoinRow row, long time)
     {
         if (row.Stamp is null)
-        {
             Flow.Stamper?.BeginUnstamped(time);
-        }
         else
-        {
             Flow.Stamper?.Resume(row.Stamp);
-        }
     }
 
     /// <summary>Processes a row that has arrived.</summary>

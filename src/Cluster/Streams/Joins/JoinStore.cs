@@ -54,9 +54,7 @@ internal sealed class JoinStore
                 JoinRow.Write(to, row.Role, row.Key, new ItemTime(row.Time, row.Kind, row.Clock, 0), row.Value);
                 to.WriteNumber((ulong)(long.MaxValue - row.Until));
                 if (stamps is not null && row.Role == JoinRole.Event)
-                {
                     StampList.Write(stamps, row.Stamp);
-                }
             }
         }
 
@@ -74,9 +72,7 @@ internal sealed class JoinStore
             row?.Until = long.MaxValue - JoinRow.ReadNumber(from);
             row?.Stamp = row.Role == JoinRole.Event && stamps?.Next() is { Count: > 0 } stamp ? stamp.ToArray() : null;
             if (!isOwn(group))
-            {
                 continue;
-            }
 
             if (row is null)
             {

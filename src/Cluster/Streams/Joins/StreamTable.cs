@@ -42,9 +42,7 @@ public static class StreamTableExtensions
         ArgumentNullException.ThrowIfNull(rows);
         ArgumentNullException.ThrowIfNull(keySelector);
         if (OriginsOf(rows.Node).Select(ChangingResults.Changes).Distinct().ToList() is not [var areGroups])
-        {
             throw new ArgumentException("A table cannot mix running groups with other rows. Make two tables.", nameof(rows));
-        }
 
         if (!areGroups && !hasAllChanges && PathOf(rows.Node).OfType<IEventNode>().Select(source => source.EventType).Append(typeof(T))
             .Any(type => Is(type, typeof(RowChange<>)) || Is(type, typeof(ChangedRegister<>))))

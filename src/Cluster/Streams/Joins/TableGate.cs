@@ -20,9 +20,7 @@ internal sealed class TableGate(ILookup<int, int> awaited, long began)
     public void Update(int[]? loading)
     {
         if (loading is not null)
-        {
             _loading.IntersectWith(loading);
-        }
     }
 
     /// <summary>

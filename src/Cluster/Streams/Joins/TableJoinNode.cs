@@ -78,9 +78,7 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
                 Connect<TRow>(row =>
                 {
                     if (output.Sign != 0 && passes(row))
-                    {
                         table.Send(output.Sign > 0 ? JoinRole.Insert : JoinRole.Retract, KeyOf(row), row);
-                    }
                 });
                 break;
         }
@@ -89,9 +87,7 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
         {
             // Events were joined without a late change, but later ones need it. A first snapshot has the time 0, even after an upgrade.
             if (Settings.IsAsOf && flow.Time.Ticks > 0 && flow.Time.Ticks < flow.Time.Watermark)
-            {
                 table.CountLate();
-            }
 
             send(change);
         });
@@ -102,18 +98,12 @@ internal sealed class TableJoinNode<TEvent, TRow, TKey, T>(NodeParts parts) : Op
     private void Send(JoinSender<TKey, TRow> table, RowChange<TRow> change, Func<TRow, bool> passes)
     {
         if (change.Kind == ChangeKind.Clear)
-        {
             table.Clear();
-        }
 
         if (change.Kind is ChangeKind.Update or ChangeKind.Delete && passes(change.Before!))
-        {
             table.Send(JoinRole.Retract, KeyOf(change.Before!), change.Before!);
-        }
 
         if (change.Kind is ChangeKind.Update or ChangeKind.Insert && passes(change.After!))
-        {
             table.Send(JoinRole.Insert, KeyOf(change.After!), change.After!);
-        }
     }
 }

@@ -61,9 +61,7 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         if (row.Role != JoinRole.Event)
         {
             if (_table.Apply(row) is { } error)
-            {
                 Flow.Fail(ReadRight(row), new InvalidOperationException(error));
-            }
         }
         else if (_settings.IsAsOf)
         {
@@ -110,12 +108,8 @@ internal sealed class TableJoinState<TEvent, TRow, T> : JoinState<TEvent, TRow, 
         }
 
         if (!item.IsMatched && _settings.IsLeft)
-        {
             Emit(item, null, item.Time, item.Clock);
-        }
         else if (!item.IsMatched)
-        {
             Flow.Outcomes.Filter();
-        }
     }
 }

@@ -42,9 +42,7 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
                 break;
             case JoinRole.Clear:
                 foreach (var row in _current.Values.SelectMany(rows => rows))
-                {
                     End(row, change.Time);
-                }
 
                 _current.Clear();
                 break;
@@ -68,13 +66,9 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
 
         _versions.Add(row);
         if (row.Until < long.MaxValue)
-        {
             _ended.Enqueue(row, row.Until);
-        }
         else if (row.Role == JoinRole.Insert)
-        {
             (CollectionsMarshal.GetValueRefOrAddDefault(_current, row.Value, out _) ??= new(1)).Push(row);
-        }
     }
 
     /// <summary>Drops the rows that have ended by a time.</summary>
@@ -84,18 +78,14 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
         {
             // A row is queued again when an out-of-order upsert shortens it.
             if (!_ended.Dequeue().IsKept)
-            {
                 continue;
-            }
 
             _versions.Remove(row);
             store.Drop(row);
             if (settings.IsAsOf && Knows(row.Key, until))
             {
                 if (_horizons.Remove(row.Key, out var horizon))
-                {
                     store.Drop(horizon);
-                }
 
                 Keep(new JoinRow(JoinRole.Horizon, row.Key, until, default, []));
             }
@@ -107,15 +97,11 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
         var before = _versions.Last(row.Key, row.Time);
         row.Until = before?.Until ?? _versions.First(row.Key)?.Time ?? long.MaxValue;
         if (before is not null)
-        {
             End(before, row.Time);
-        }
 
         // A tombstone keeps an older upsert that arrives later from restoring the row.
         if (row.Role == JoinRole.Upsert || settings.IsDated)
-        {
             Keep(row);
-        }
     }
 
     private string? Retract(JoinRow change)
@@ -130,9 +116,7 @@ internal sealed class TableVersions(JoinStore store, TableSettings settings)
 
         var row = equal.Pop();
         if (equal.Count == 0)
-        {
             _current.Remove(change.Value);
-        }
 
         End(row, change.Time);
         return change.Time < row.Time ? "A change removes this row before the time when it was added. Use WithTime(c => c.Time)." : null;

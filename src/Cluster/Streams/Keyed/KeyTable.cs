@@ -45,9 +45,7 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
     {
         var index = _keys.FindOrAdd(key, out _);
         if (index == _entries.Length)
-        {
             Array.Resize(ref _entries, index * 2);
-        }
 
         return index;
     }
@@ -57,20 +55,14 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
     {
         Span<ulong> digests = stackalloc ulong[keys.Length];
         for (var i = 0; i < keys.Length; i++)
-        {
             digests[i] = PairTable.DigestOf(block.AsSpan(keys[i].Start, keys[i].Length));
-        }
 
         _keys.Prefetch(digests);
         for (var i = 0; i < keys.Length; i++)
-        {
             indexes[i] = FindOrAdd(block.AsSpan(keys[i].Start, keys[i].Length));
-        }
 
         foreach (var index in indexes.AsSpan(0, willChange ? keys.Length : 0))
-        {
             NoteChange(index);
-        }
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -110,9 +102,7 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
             var key = from.Read(from.ReadCount());
             var entry = Read(from);
             if (isOwn(KeyGroups.Of(key)))
-            {
                 Restore(key, entry);
-            }
         }
     }
 
@@ -120,16 +110,12 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
     public bool Compact()
     {
         if (Length <= 2 * Count)
-        {
             return false;
-        }
 
         var (keys, entries) = (_keys, _entries);
         (_keys, _entries, Count) = (new(), new KeyEntry<TState>[4], 0);
         foreach (var index in Enumerable.Range(0, keys.Count).Where(index => entries[index].Exists))
-        {
             Restore(keys.KeyOf(index), entries[index]);
-        }
 
         return true;
     }
@@ -141,13 +127,9 @@ internal sealed class KeyTable<TState>(TypeShape? layout)
         to.WriteNumber((ulong)entry.LastEvent);
         to.Write((byte)entry.Kind);
         if (entry.HasState)
-        {
             _states.Write(to, entry.State);
-        }
         else
-        {
             to.Write((byte)0);
-        }
     }
 
     public KeyEntry<TState> Read(RowReader from)

@@ -56,9 +56,7 @@ public sealed class KeyedStream<TKey, T>
         foreach (var name in calls.Where(call => call.DeclaringType == context.GetType()).Select(call => call.Name))
         {
             if (name is nameof(context.SetTimer) or nameof(context.SetClockTimer))
-            {
                 context.CheckTimer(inEventTime: name == nameof(context.SetTimer));
-            }
         }
 
         return handlers.Any(handler => handler.Method.IsDefined(typeof(System.Runtime.CompilerServices.AsyncStateMachineAttribute)))

@@ -85,9 +85,7 @@ internal class ProcessNode<TKey, T, TState, TResult>(NodeParts parts) : Operator
         public override void Take(T item)
         {
             if (hasTime && LateNode<T>.CountIfLate(flow))
-            {
                 return;
-            }
 
             _key.Length = 0;
             _keys.Write(_key, keyOf(item));
@@ -139,9 +137,7 @@ internal sealed class LateNode<T>(NodeParts parts) : Node<T>(parts)
     {
         var time = flow.Time;
         if (time.Ticks >= time.Clock)
-        {
             return false;
-        }
 
         flow.Outcomes.Late(isByIdleness: time.Own > 0 && time.Ticks >= time.Own);
         return true;

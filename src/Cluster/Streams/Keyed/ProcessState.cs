@@ -71,9 +71,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         (_flow, _next, _mayUndo) = (flow, flow.BranchesOf(node), flow.Policy.MayUndo);
         _key.Clock = flow.Run.Clock();
         if (flow.Run.Rules.RestoresTimers)
-        {
             ScheduleAll();
-        }
     }
 
     public override void Add(byte[] block, byte[]? stamps)
@@ -86,9 +84,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
 
         var (list, now) = (StampList.Over(stamps), _flow.Run.Clock());
         if (list is null)
-        {
             Fire(_byClock, _key.Clock = now);
-        }
 
         for (var from = RowReader.Over(block); !from.IsAtEnd;)
         {
@@ -97,9 +93,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
             for (var i = 0; i < count; i++)
             {
                 if (list is not null)
-                {
                     AdvanceClockTo(list.Next(), now);
-                }
 
                 Take(_key.Clock, DateTimeKind.Utc, _batchIndexes[i], _batchEvents[i]);
             }
@@ -136,9 +130,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         var keys = new RowWriter();
         Table.Seal(keys, isWhole);
         if (Table.Compact())
-        {
             ScheduleAll();
-        }
 
         var stamps = _flow.Stamper is null ? null : new RowWriter();
         var stored = _waiting.Seal(isWhole, keys.Written, stamps);
@@ -161,13 +153,9 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         _stampedEvent = time;
         if (stamp.IsEmpty)
-        {
             _flow.Stamper?.BeginUnstamped(time);
-        }
         else
-        {
             _flow.Stamper?.Follow(stamp);
-        }
     }
 
     /// <summary>Stamps must rise from call to call, so a timer that was due by the last event's time continues that event.</summary>
@@ -175,13 +163,9 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         _stampedTimer = Math.Max(_stampedTimer, due);
         if (_reached is { } watermark)
-        {
             _flow.Stamper?.BeginTimerAfter(watermark, _stampedTimer);
-        }
         else if (_stampedTimer > _stampedEvent)
-        {
             _flow.Stamper?.BeginTimer(_stampedTimer, isClockTimer);
-        }
     }
 
     private int ReadBatch(RowReader from)
@@ -215,9 +199,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         var mayBeDue = _expiry.HasValue || (entry.Timer | entry.ClockTimer) != 0;
         CallEvent(item);
         if (mayBeDue || (entry.Timer | entry.ClockTimer) != 0 || _key.Emitted.Length > 0)
-        {
             EndCall(index);
-        }
     }
 
     /// <summary>Separate from <see cref="Take"/>, because a try block keeps a method's variables out of registers.</summary>
@@ -238,9 +220,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
         while (queue.TryTake(now, out var index, out var due))
         {
             if (_flow.Run.Rules.StoresFiredTimers)
-            {
                 Table.NoteChange(index);
-            }
 
             if (Table[index] is { Timer: 0, ClockTimer: 0 })
             {
@@ -269,9 +249,7 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
             _key.CheckTimer(inEventTime: false);
             _onTimer!(_key);
             if (!isClockTimer && timer > 0 && timer <= due)
-            {
                 throw new InvalidOperationException("onTimer has set a timer that is due already. Set one that is later than key.Time.");
-            }
         }
         catch (Exception e)
         {
@@ -332,8 +310,6 @@ internal sealed class ProcessState<TKey, T, TState, TResult>(ProcessNode<TKey, T
     {
         (_byTime, _byClock) = (new(), new());
         for (var index = 0; index < Table.Length; index++)
-        {
             Schedule(index);
-        }
     }
 }

@@ -12,9 +12,7 @@ internal sealed class TimerQueue
         if (index >= _times.Length)
         {
             if (due == 0)
-            {
                 return;
-            }
 
             Array.Resize(ref _times, 2 * (index + 1));
         }
@@ -22,9 +20,7 @@ internal sealed class TimerQueue
         ref var times = ref _times[index];
         times.Due = due;
         if (due > 0 && (times.Queued == 0 || due < times.Queued))
-        {
             _heap.Enqueue(index, times.Queued = due);
-        }
     }
 
     /// <summary>Removes the earliest index that is due at a time.</summary>
@@ -38,9 +34,7 @@ internal sealed class TimerQueue
                 var actual = _times[index].Due;
                 _times[index] = default;
                 if (actual == due)
-                {
                     return true;
-                }
 
                 Set(index, actual);
             }

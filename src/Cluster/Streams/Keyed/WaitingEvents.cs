@@ -47,9 +47,7 @@ internal sealed class WaitingEvents
         runs.ForEach(run => stored.Write(run.Element.Records.Rest));
         stored.Write(tail);
         if (stamps is not null)
-        {
             runs.ForEach(run => run.Element.WriteStamps(stamps, run.Priority.Stamp));
-        }
 
         _firstUnstored = _nextRun;
         return stored.GetBuffer();
@@ -100,9 +98,7 @@ internal sealed class WaitingEvents
             record.CopyTo(sorted.AsSpan(written));
             written += record.Length;
             if (stamps is not null)
-            {
                 StampList.Write(stamps, stamp);
-            }
         }
 
         return new Run(sorted, stamps?.Written.ToArray(), _records.Count);
@@ -136,9 +132,7 @@ internal sealed class WaitingEvents
             StampList.Write(to, first);
             _stamps?.CopyRestTo(to);
             for (var i = 1; _stamps is null && i < Count; i++)
-            {
                 StampList.Write(to, []);
-            }
         }
     }
 }

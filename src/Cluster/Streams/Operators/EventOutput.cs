@@ -39,18 +39,14 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     public void Discard()
     {
         while (_pending!.TryPop(out var record))
-        {
             record.Block.Length = record.Length;
-        }
     }
 
     /// <summary>Sends all blocks, each with the number of its silo and its stamps.</summary>
     public void Take(Action<int, byte[], byte[]?> send)
     {
         for (var silo = 0; silo < _blocks?.Length; silo++)
-        {
             End(silo);
-        }
 
         _full.ForEach(full => send(full.Silo, full.Block, full.Stamps));
         _full.Clear();
@@ -63,14 +59,10 @@ internal sealed class EventOutput(StreamFlow flow, EdgeOutput edge)
     {
         var block = (_blocks ??= NewBlocks())[silo];
         if (block.Length >= BlockBytes && _pending is not { Count: > 0 })
-        {
             End(silo);
-        }
 
         if (_stamper is not null)
-        {
             Stamp(silo, block.Length);
-        }
 
         _pending?.Push((block, block.Length));
         _outcomes.Used();

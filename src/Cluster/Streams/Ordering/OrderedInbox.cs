@@ -27,9 +27,7 @@ internal sealed class OrderedInbox(IOperatorNode node, Func<long> clock)
             _records.Write(_blocks[record.Block].Records.AsSpan(record.Bytes));
             StampList.Write(_stamps, record.Stamp);
             if (_records.Length + _stamps.Length >= EventOutput.BlockBytes)
-            {
                 Flush(state);
-            }
         }
 
         Flush(state);

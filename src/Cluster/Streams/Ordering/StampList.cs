@@ -34,9 +34,7 @@ internal sealed class StampList(byte[] bytes)
             {
                 var record = scan.NextRecord(block, index++);
                 if (last is null || record.CompareTo(last.Value) < 0)
-                {
                     runs.Enqueue(scan.Copy(), record);
-                }
 
                 last = record;
             }

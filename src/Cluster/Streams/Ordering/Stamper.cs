@@ -86,15 +86,11 @@ internal sealed class Stamper(StreamFlow flow, int task, StreamShare share)
     public ReadOnlySpan<byte> Next(long? time = null)
     {
         if (flow.Part is { } part && _firstEvent + part.Index != _event)
-        {
             Begin(null, epoch: 0, _readClock, share.Index + 1, _event = _firstEvent + part.Index);
-        }
 
         CopyCause(time);
         if (_isKeyed)
-        {
             _stamp.WriteEnded(flow.CurrentPart);
-        }
 
         _stamp.WriteNumber(_isKeyed ? _keyedResults++ : _results++);
         return _stamp.Written;
@@ -133,9 +129,7 @@ internal sealed class Stamper(StreamFlow flow, int task, StreamShare share)
         _cause.WriteWord((ulong)silo, sizeof(ushort));
         _cause.WriteWord((ulong)number, sizeof(uint));
         if (task > 0)
-        {
             _cause.WriteNumber((ulong)task);
-        }
 
         _cause.WriteNumber(0);
     }
@@ -149,9 +143,7 @@ internal sealed class Stamper(StreamFlow flow, int task, StreamShare share)
             _stamp.Write(Delayed);
             _stamp.WriteWord((ulong)ticks, sizeof(long));
             if (cause[0] == Immediate)
-            {
                 _stamp.WriteWord((ulong)_epoch, EpochBytes);
-            }
 
             cause = cause[(cause[0] == Immediate ? 1 : 1 + sizeof(long))..];
         }

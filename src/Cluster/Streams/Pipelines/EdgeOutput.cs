@@ -42,20 +42,14 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     public override void Emit(ReadOnlySpan<byte> key, long value)
     {
         if (Sign == 0)
-        {
             return;
-        }
 
         Emitted++;
         _outcomes.Used();
         if (flow.HasWindows)
-        {
             EmitInWindows(key, value);
-        }
         else
-        {
             Add(_running, key, value * Sign);
-        }
     }
 
     /// <summary>Applies the pending pairs of the current item.</summary>
@@ -86,24 +80,18 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         var blocks = Array.ConvertAll(share.Silos, _ => new PairBlockWriter());
         var running = _running.Complete();
         for (var i = 0; i < running.Count; i++)
-        {
             Write(TimeWindow.Forever, running.KeyOf(i), running.ValueOf(i));
-        }
 
         foreach (var windowed in new[] { _windowed.Complete(), _rows.Complete() })
         {
             for (var i = 0; i < windowed.Count; i++)
-            {
                 Write(TimeWindow.Read(windowed.KeyOf(i)), windowed.KeyOf(i)[TimeWindow.Bytes..], windowed.ValueOf(i));
-            }
 
             windowed.Clear();
         }
 
         foreach (var (silo, block) in blocks.Index().Where(block => block.Item.Length > 0))
-        {
             send(silo, block.Take());
-        }
 
         running.Clear();
 
@@ -112,9 +100,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
             var silo = share.Owners[KeyGroups.Of(Stragglers.NameOf(node, window, key))];
             blocks[silo].Write(window, key, value);
             if (blocks[silo].Length >= MessageBytes)
-            {
                 send(silo, blocks[silo].Take());
-            }
         }
     }
 
@@ -143,13 +129,9 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
     private void Add(Folding table, ReadOnlySpan<byte> key, long value)
     {
         if (_pendingKeys is null)
-        {
             table.Add(key, value);
-        }
         else
-        {
             Hold(table, key, value);
-        }
     }
 
     private void Hold(Folding table, ReadOnlySpan<byte> key, long value)
@@ -185,9 +167,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
 
             _batch.Add(key, value);
             if (_batch.IsFull)
-            {
                 Complete();
-            }
         }
 
         /// <summary>Folds the pending batch, and returns the table.</summary>
@@ -195,9 +175,7 @@ internal sealed class EdgeOutput(StreamFlow flow, StreamEdge edge, IGatheringNod
         {
             _table.Prefetch(_batch);
             for (var i = 0; i < _batch.Count; i++)
-            {
                 Fold(_batch.KeyOf(i), _batch.ValueOf(i));
-            }
 
             _batch.Clear();
             return _table;

@@ -35,9 +35,7 @@ internal static class EventJson
             info.OnSerializing += value =>
             {
                 if (value.GetType() != declared)
-                {
                     throw new ArgumentException(CannotTravelException.Derived(declared, value.GetType()).Message);
-                }
             };
         }
     }

@@ -39,14 +39,10 @@ internal sealed class ItemOutcomes
     public string? End(bool isEvent)
     {
         if (_outcome.HasFlag(Outcome.SetAside))
-        {
             return _error;
-        }
 
         if (_outcome.HasFlag(Outcome.Late))
-        {
             _counts += new EventCounts { Late = 1, LateByIdleness = _outcome.HasFlag(Outcome.LateInAnyCase) ? 0 : 1 };
-        }
 
         _filtered += isEvent && _outcome == Outcome.None ? 1 : 0;
         return null;
@@ -86,9 +82,7 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
             try
             {
                 if (TakePlain(items))
-                {
                     return;
-                }
             }
             catch (Exception e) when (flow.HandlesErrors)
             {
@@ -98,14 +92,10 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
             }
 
             if (_mayUndo)
-            {
                 flow.Accept();
-            }
 
             if (_outcomes.End(isEvent: flow.IsEvent) is { } error)
-            {
                 flow.SetAside(flow.LetterOf(items[Index], error));
-            }
         }
     }
 
@@ -118,22 +108,16 @@ internal sealed class Branches<T>(StreamFlow flow) : Receiver<T>
     {
         var (outcomes, receivers, mayUndo) = (_outcomes, _receivers, _mayUndo);
         if (mayUndo)
-        {
             flow.Mark();
-        }
 
         for (var index = Index; index < items.Length; Index = ++index)
         {
             outcomes.Begin();
             foreach (var receiver in receivers)
-            {
                 receiver.Take(items[index]);
-            }
 
             if (mayUndo || !outcomes.IsPlain)
-            {
                 return false;
-            }
         }
 
         return true;

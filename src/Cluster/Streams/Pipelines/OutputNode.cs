@@ -53,13 +53,9 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
     {
         var writing = new Writing(flow, to.Rows, to.Stamps, HasKeys, TakesDeadLetters);
         if (TakesDeadLetters)
-        {
             flow.LetterReceivers.Add((Receiver<DeadLetter>)(object)writing);
-        }
         else
-        {
             flow.Connect(Input<T>(), writing);
-        }
     }
 
     public Publisher Open(IConnections connections, int output) => new Publisher<T>(connections.Open((TSink)Sink, output));
@@ -73,25 +69,17 @@ internal sealed class OutputNode<T, TSink>(NodeParts parts) : Node<T>(parts), IO
         {
             var sign = isLetters ? 1 : flow.Sign;
             if (sign == 0 || (sign < 0 && !hasKeys))
-            {
                 return;
-            }
 
             _place.Length = 0;
             if (sign < 0)
-            {
                 _place.Write(Publisher.Removed);
-            }
 
             if (typeof(TSink) == typeof(SimulatedSink<T>) && !isLetters)
-            {
                 flow.WritePlace(_place);
-            }
 
             if (stamps is not null)
-            {
                 StampList.Write(stamps, flow.Stamper!.Next());
-            }
 
             flow.Outcomes.Used();
             to.WriteCount(_place.Length);

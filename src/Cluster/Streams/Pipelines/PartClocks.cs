@@ -62,9 +62,7 @@ internal sealed class PartClocks
     {
         (_atEnd, _hasEnded) = (atEnd, hasEnded);
         foreach (var clock in Own)
-        {
             _silentSince[clock] = atEnd is not null ? _silentSince[clock] ?? now : null;
-        }
     }
 
     public PartPosition At(string position) => new(position, Own.Min(clock => Times[clock] == None ? null : (long?)Times[clock]))
@@ -84,14 +82,10 @@ internal sealed class PartClocks
         var (time, idleTimeout) = (Times[clock], _timelines.SettingsOf(clock).IdleTimeout());
         var overdue = SilenceOf(clock) > idleTimeout ? SilenceOf(clock) : null;
         if (_isShared && overdue is null && (time != None || idleTimeout == Idleness.Never.Ticks))
-        {
             others = others.WithShared((_source * Times.Length) + clock, Math.Max(0, time));
-        }
 
         if (IsAwaited(clock) && IsIdle(clock))
-        {
             others = others with { ConfirmedAt = Math.Min(others.ConfirmedAt ?? long.MaxValue, _atEnd!.Value) };
-        }
 
         if (time == None)
         {

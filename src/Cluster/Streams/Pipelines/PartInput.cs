@@ -115,16 +115,12 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
     public override async ValueTask FillAsync(int limit, BadEvents policy, CancellationToken cancellationToken)
     {
         if (_end is not null)
-        {
             return;
-        }
 
         try
         {
             if (_isAtBad)
-            {
                 await DisposeAsync().ConfigureAwait(false);
-            }
 
             (source as IOwningSource)?.Number = Source;
             _reader ??= await source.OpenAsync(_name, Position?.Position, cancellationToken).ConfigureAwait(false);
@@ -132,14 +128,10 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
             var bad = _reader.Bad;
             _isAtBad = bad is not null && !(_reader.NeedsSkip ? policy.IsSkipped(bad) : policy.Allows(bad));
             if (_isAtBad && _read.Count == 0)
-            {
                 throw new HeldException(bad!, _reader.NeedsSkip);
-            }
 
             if (bad is not null && !_isAtBad)
-            {
                 _reader.PassBad();
-            }
 
             _end = EndOf(_reader, hasMore || bad is not null, _isAtBad ? null : bad);
         }
@@ -154,18 +146,14 @@ internal sealed class PartInput<T>(AssignedPart part, PartClocks clocks, EventNo
     public override int Take(StreamFlow flow, long now)
     {
         if (_end is not { } end)
-        {
             return 0;
-        }
 
         (flow.Part, flow.Now) = (this, now);
         _branches = flow.BranchesOf(node);
         _branches.Take(CollectionsMarshal.AsSpan(_read));
         flow.Part = null;
         if (end.Bad is not null)
-        {
             flow.SetAside(end.Bad);
-        }
 
         var count = _read.Count + (end.Bad is null ? 0 : 1);
         NoteRead(end, count, now);

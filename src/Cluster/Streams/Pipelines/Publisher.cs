@@ -72,9 +72,7 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
                 var whole = refused.Keys.Where(index => all[index].Value is DeadLetter && shortened.Add(index)).ToList();
                 whole.ForEach(index => all[index] = new([], (T)(object)BadEvents.Shorten((DeadLetter)(object)all[index].Value!)));
                 if (whole.Count == 0)
-                {
                     return refused;
-                }
             }
         }
 
@@ -94,9 +92,7 @@ internal sealed class Publisher<T>(IStreamSink<T> sink) : Publisher
         long epoch, List<KeyValuePair<byte[], T>> items, List<KeyValuePair<byte[], T>> removed, CancellationToken cancellationToken)
     {
         if (sink is IStreamTable<T> table)
-        {
             return table.PublishAsync(epoch, items, removed.Select(result => result.Key[1..]));
-        }
 
         var values = items.ConvertAll(result => result.Value);
         return removed.Count > 0

@@ -29,17 +29,13 @@ internal sealed class StreamCode
         for (var task = 1; task < Tasks; task++)
         {
             foreach (var from in ((Node)NodeOf(task)).Parts.Inputs.SelectMany(TasksOf).Distinct().Order())
-            {
                 _edges.Add(new StreamEdge(_edges.Count, from, task));
-            }
         }
 
         StateSlots = [.. slots?.Of(PieceKind.State).Select(piece => piece.Slot) ?? Enumerable.Range(0, _gatherings.Count)];
         SinkSlots = [.. slots?.Of(PieceKind.Sink).Select(piece => piece.Slot) ?? Enumerable.Range(0, Outputs.Count)];
         foreach (var (node, piece) in _gatherings.Cast<Node>().Zip(slots?.Of(PieceKind.State) ?? []))
-        {
             node.Parts.Layouts = StoredTypes.LayoutsOf(piece);
-        }
 
         Timelines = new Timelines(this, _nodes);
     }
@@ -85,9 +81,7 @@ internal sealed class StreamCode
             var code = new StreamCode(root);
             ChangingResults.Check(code);
             for (var task = 0; task < code.Tasks; task++)
-            {
                 _ = new StreamFlow(code, task, new BadEvents(hasSink: false, null));
-            }
         }
         catch (CannotTravelException e)
         {

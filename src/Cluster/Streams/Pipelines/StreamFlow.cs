@@ -147,9 +147,7 @@ internal sealed class StreamFlow : Flow
         _watermark = _edges.Where(edge => Code.Timelines.CarriesTime(edge.Edge))
             .Select(edge => watermarks.Of(Code.StateSlots[edge.Edge.To - 1])).DefaultIfEmpty(watermarks.All).Max();
         for (var clock = 0; clock < _watermarks.Length; clock++)
-        {
             _watermarks[clock] = Code.Timelines.WatermarkOf(clock, watermarks);
-        }
     }
 
     /// <summary>Converts a block of pairs from the task's state into items, and passes them downstream.</summary>
@@ -174,9 +172,7 @@ internal sealed class StreamFlow : Flow
             }
 
             if (pair.Window.HasRows)
-            {
                 TakeLate(pair.Window, pair.Key, pair.Value);
-            }
 
             draining?.Take(pair.Key, pair.Value);
         }
@@ -245,17 +241,13 @@ internal sealed class StreamFlow : Flow
     {
         var letter = LetterOf(item, error.Message);
         if (!Policy.Allows(letter))
-        {
             throw new HeldException(letter);
-        }
 
         // A retracted item was already set aside when it was added.
         if (Sign > 0 || (Sign == 0 && _setAsideInRebuild?.Contains(letter) != true))
         {
             if (Sign > 0)
-            {
                 _setAsideInRebuild?.Add(letter);
-            }
 
             SetAside(letter);
         }
@@ -272,13 +264,9 @@ internal sealed class StreamFlow : Flow
     public override void WriteArrival(RowWriter to)
     {
         if (Stamper is null)
-        {
             WritePosition(to);
-        }
         else
-        {
             Stamper.WritePosition(to);
-        }
     }
 
     /// <summary>Writes the key that identifies a result. An update has the same key. Results directly from events have none.</summary>
@@ -288,9 +276,7 @@ internal sealed class StreamFlow : Flow
         {
             // One item may have several results.
             if (order is [not Publisher.Appended, ..])
-            {
                 to.Write(Publisher.Appended);
-            }
 
             to.Write(order);
         }
@@ -333,9 +319,7 @@ internal sealed class StreamFlow : Flow
     private void TakeLate(in TimeWindow window, ReadOnlySpan<byte> key, long count)
     {
         if (Code.LatenessTaskOf(((Node)Code.NodeOf(_task)).Parts.Inputs[0]) != _task)
-        {
             return;
-        }
 
         var row = Stragglers.RowOf(key, out var isByIdleness).ToArray();
         Outcomes.Add(new EventCounts { Late = count, LateByIdleness = isByIdleness ? count : 0 });
@@ -343,9 +327,7 @@ internal sealed class StreamFlow : Flow
         window.Write(place);
         place.Write(key);
         for (Begin(place.Written); count > 0; count--)
-        {
             _late?.Invoke(row);
-        }
     }
 }
 

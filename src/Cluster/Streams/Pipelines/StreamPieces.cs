@@ -98,9 +98,7 @@ internal static class StreamPieces
     private static (string Title, object?[] Form) StateOf(Node node)
     {
         if (node is IOperatorNode own)
-        {
             return (own.Title, [OperatorOf(node), .. own.Form]);
-        }
 
         var (types, functions) = (TypesOf(node), node.Parts.Functions);
         (string Title, StoredType[] Stored, object?[] Code) state = OperatorOf(node) switch

@@ -23,9 +23,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     {
         long last = 0;
         for (var output = 0; output < code.Outputs.Count; output++)
-        {
             last = Math.Max(last, await PublisherOf(output).LastPublishedAsync(cancellationToken).ConfigureAwait(false));
-        }
 
         return last;
     }
@@ -36,9 +34,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         int output, StreamRecord record, IReadOnlyList<byte[]> documents, CancellationToken cancellationToken)
     {
         if (_published.GetValueOrDefault(output) == record.Epoch)
-        {
             return null;
-        }
 
         var (slot, isLetters) = (code.SinkSlots[output], code.Outputs[output].TakesDeadLetters);
         List<DeadLetter> letters = isLetters
@@ -56,9 +52,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
         {
             // Open a new sink for the next attempt, because this one's connection may be broken.
             if (_publishers.Remove(output, out var broken))
-            {
                 await broken.DisposeAsync().ConfigureAwait(false);
-            }
 
             throw;
         }
@@ -95,9 +89,7 @@ internal sealed class StreamSinks(StreamCode code, IConnections connections) : I
     public async ValueTask DisposeAsync()
     {
         foreach (var publisher in _publishers.Values)
-        {
             await publisher.DisposeAsync().ConfigureAwait(false);
-        }
     }
 
     private Publisher PublisherOf(int output) =>

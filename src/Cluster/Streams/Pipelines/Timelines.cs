@@ -24,9 +24,7 @@ internal sealed class Timelines
         List<int>[] ofTasks = [[], .. Enumerable.Range(1, code.Tasks - 1).Select(task => (Node)code.NodeOf(task))
             .Select(node => NeedsTime(node) ? ClocksBefore(node).ToList() : [])];
         foreach (var clocks in ofTasks)
-        {
             clocks.ForEach(clock => _lineOfClock.AsSpan().Replace(_lineOfClock[clock], _lineOfClock[clocks[0]]));
-        }
 
         _lineOfTask = [.. ofTasks.Select(clocks => clocks.Count > 0 ? _lineOfClock[clocks[0]] : (int?)null)];
     }
@@ -58,9 +56,7 @@ internal sealed class Timelines
     {
         var lines = _lineOfClock.Distinct().ToList();
         if (lines.Count < 2 && !Enumerable.Range(1, _code.Tasks - 1).Any(task => KeepsTime(_code.NodeOf(task))))
-        {
             return (Of(null), null);
-        }
 
         var slots =
             from line in lines

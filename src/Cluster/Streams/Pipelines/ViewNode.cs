@@ -54,9 +54,7 @@ internal sealed class ViewNode<T>(NodeParts parts) : Node<T>(parts), IViewNode
         try
         {
             foreach (var (task, pairs) in states)
-            {
                 new StreamFlow(code, task, flow => flow.Connect(Input<T>(), new Writing(Settings.Name, _format.Value, lines))).Drain(pairs);
-            }
 
             return new ViewRows(_format.Value.Columns, lines.Written.ToArray());
         }
@@ -141,9 +139,7 @@ internal sealed class KeptRowsNode<T>(NodeParts parts) : GatheringNode<T>(parts)
         {
             _row.Load(key);
             for (var row = rows.Read(_row); value > 0; value--)
-            {
                 next.Take(row);
-            }
         }
 
         public override void Complete() => next.Complete();

@@ -51,21 +51,15 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
             var time = flow.Time;
             _windows.Clear();
             if (_fixed is not null)
-            {
                 _fixed.AddOpen(_windows, time.Ticks, time.Kind, time.Clock);
-            }
             else
-            {
                 AddSession(item, time);
-            }
 
             if (_windows.Count == 0)
             {
                 flow.Outcomes.Late(isByIdleness: IsInTimeByItsInput(time));
                 if (settings.IsLate)
-                {
                     next.Take(item);
-                }
             }
             else if (!settings.IsLate)
             {
@@ -83,9 +77,7 @@ internal sealed class WindowNode<T>(NodeParts parts) : Node<T>(parts), IWindowNo
         {
             var mayBeLate = time.Ticks + settings.Size <= time.Clock;
             if (mayBeLate && settings.IsLate)
-            {
                 return;
-            }
 
             _windows.Add(time.Ticks >= time.Clock
                 ? new TimeWindow(time.Ticks, time.Ticks + settings.Size, time.Kind, Merges: true)

@@ -41,9 +41,7 @@ internal sealed class FixedWindows(WindowSettings settings)
         // Short windows keep their length across daylight saving changes, so a repeated hour counts as two.
         var offset = _zone is null ? 0 : TimeSpan.TicksPerDay + _zone.BaseUtcOffset.Ticks;
         for (var start = time - ((time + offset) % _step); start > time - _size && start >= 0 && start + _size > clock; start -= _step)
-        {
             to.Add(new TimeWindow(start, start + _size, _zone is null ? kind : DateTimeKind.Utc));
-        }
     }
 
     /// <summary>The start of the earliest window that is open at a watermark.</summary>
@@ -51,9 +49,7 @@ internal sealed class FixedWindows(WindowSettings settings)
     {
         List<TimeWindow> open = [];
         if (watermark <= DateTime.MaxValue.Ticks)
-        {
             AddOpen(open, Math.Max(0, watermark), default, watermark);
-        }
 
         return open.Count > 0 ? open[^1].Start : watermark;
     }
@@ -65,14 +61,10 @@ internal sealed class FixedWindows(WindowSettings settings)
         {
             var (start, end) = (MomentOf(local), MomentOf(local + _size));
             if (end <= after)
-            {
                 return;
-            }
 
             if (start <= time)
-            {
                 to.Add(new TimeWindow(Math.Max(0, start), end, DateTimeKind.Utc));
-            }
         }
     }
 

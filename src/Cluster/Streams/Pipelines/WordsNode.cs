@@ -23,9 +23,7 @@ internal sealed class WordsNode(NodeParts parts) : Node<string>(parts)
         public override void Take(string item)
         {
             foreach (var word in item.Words())
-            {
                 next.Take(word);
-            }
         }
 
         public override void Complete() => next.Complete();

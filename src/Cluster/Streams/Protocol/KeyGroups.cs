@@ -24,9 +24,7 @@ internal static class KeyGroups
         for (var i = 0; i < shares.Count; i++)
         {
             while (shares[i].Count < SizeOf(i, silos.Count))
-            {
                 shares[i].Add(free.Dequeue());
-            }
 
             shares[i].Sort();
         }
@@ -38,14 +36,10 @@ internal static class KeyGroups
     {
         var hash = (uint)bytes.Length;
         for (; bytes.Length >= sizeof(ulong); bytes = bytes[sizeof(ulong)..])
-        {
             hash = BitOperations.Crc32C(hash, BinaryPrimitives.ReadUInt64LittleEndian(bytes));
-        }
 
         foreach (var value in bytes)
-        {
             hash = BitOperations.Crc32C(hash, value);
-        }
 
         return hash;
     }

@@ -53,9 +53,7 @@ internal ref struct PairBlockReader(byte[] block)
     public bool MoveNext()
     {
         if (_bytes.IsAtEnd)
-        {
             return false;
-        }
 
         var length = _bytes.ReadCount();
         BeginsWindow = length == 0;

@@ -137,9 +137,7 @@ internal sealed class PlanChange
     private bool Fits(StreamPiece old, StreamPiece piece)
     {
         if (old.Kind != PieceKind.State || piece.Kind != PieceKind.State)
-        {
             return old.Form == piece.Form;
-        }
 
         // An operator may gain or lose its name, but a name in both builds determines the match. A view's rows may move to another view.
         var isFree = piece.Name?.StartsWith(StreamPiece.ViewPrefix, StringComparison.Ordinal) == true

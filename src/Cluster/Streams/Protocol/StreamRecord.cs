@@ -104,9 +104,7 @@ internal sealed record StreamRecord
         {
             var changed = new Dictionary<string, PartPosition>(Parts);
             foreach (var (key, position) in reports.SelectMany(report => report.Parts))
-            {
                 changed[key] = position;
-            }
 
             parts = changed;
         }

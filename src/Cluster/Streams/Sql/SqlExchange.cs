@@ -32,9 +32,7 @@ internal sealed class SqlExchange(int index, int silos, int home, Action wake)
         {
             var bytes = SqlSegment.Write(segments, []);
             for (var at = 0; at <= bytes.Length; at += MessageBytes)
-            {
                 Outbound.Enqueue((silo, bytes.Length < MessageBytes ? bytes : bytes[at..Math.Min(bytes.Length, at + MessageBytes)]));
-            }
         }
 
         wake();
@@ -48,9 +46,7 @@ internal sealed class SqlExchange(int index, int silos, int home, Action wake)
         {
             var messages = new List<byte[]>();
             while (messages is [] or [.., { Length: MessageBytes }])
-            {
                 messages.Add(await _inbound[silo].Reader.ReadAsync(cancellationToken).ConfigureAwait(false));
-            }
 
             segments.AddRange(SqlSegment.Read(StoredSections.Join(messages), []));
         }

@@ -71,9 +71,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
     public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark)
     {
         if (stored.Length > 0)
-        {
             (_state, _isHome) = (SqlSegment.Read(stored, _state), isOwn(SqlNode.Group));
-        }
     }
 
     /// <summary>Loads the stored shares that this silo takes over. Each goes to one silo, and the first epoch divides them again.</summary>
@@ -83,9 +81,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
         {
             var heir = stored.Groups.Contains(SqlNode.Group) ? share.Owners[SqlNode.Group] : Array.IndexOf(share.Silos, stored.Silo);
             if ((heir < 0 ? number % share.Silos.Length : heir) != share.Index)
-            {
                 continue;
-            }
 
             var part = new SqlState(node, share.Epoch);
             await StoredSections.LoadAsync(documents, stored, [(slot, part)], [SqlNode.Group], share.Watermarks).ConfigureAwait(false);
@@ -138,9 +134,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
     public override void Add(byte[] block, byte[]? stamps)
     {
         for (var reader = RowReader.Over(block); !reader.IsAtEnd;)
-        {
             _blocks.Add(reader.Read(reader.ReadCount()).ToArray());
-        }
     }
 
     public override bool TryClose(EpochClose close)
@@ -160,9 +154,7 @@ internal sealed class SqlState(SqlNode node, long epoch) : OperatorState(epoch)
                 Shuffle = shuffles ? new(Exchange, [.. Senders.Union([Exchange.Home]).Order()], _firstShuffle == close.Epoch) : null,
             });
         if (!_merging.IsCompleted)
-        {
             return false;
-        }
 
         var merged = _merging.GetAwaiter().GetResult();
         (_before, _blocks, _closed, _merging) = (_state, [], close.Watermark, null);

@@ -75,8 +75,10 @@ internal sealed partial class TransactionCoordinator
     public void Write(string participant, string item, byte[]? value)
     {
         if (_phase != Phase.Active || !_parts.TryGetValue(participant, out var part))
+        {
             throw new InvalidOperationException(
                 $"Transaction {_id} writes {participant}/{item}, which it has not read for an update, or is {Outcome}.");
+        }
         part.Writes = true;
         (part.Values ??= new Dictionary<string, byte[]?>(StringComparer.Ordinal))[item] = value;
     }

@@ -27,8 +27,10 @@ internal sealed class LockRequirement(LockHandle handle)
     public async Task<Exception?> EnterAsync(RegisterParticipant work, ClusterRegisters registers, CancellationToken cancellationToken)
     {
         if (!handle.IsHeld)
+        {
             return new LeaseLostException(
                 $"The transaction requires lock '{handle.Name}', which is not held any more. Nothing was changed.");
+        }
         var (newest, token) = (await work.ReadAsync<long>(Fence, cancellationToken).ConfigureAwait(false), handle.FencingToken);
         if (newest.Exists && newest.Value > token)
             return new StaleTokenException($"Lock '{handle.Name}', required by the transaction,", token, newest.Value);

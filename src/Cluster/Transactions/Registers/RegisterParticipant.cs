@@ -67,8 +67,10 @@ internal sealed class RegisterParticipant(ClusterRegisters registers, RegisterPr
         {
             _used.Add(register);
             if (_work.TryGetWritten(register, out var written))
+            {
                 return registers.Value<T>(
                     new RegisterReply(RegisterReplyKind.Done, _read.GetValueOrDefault(register)?.Version ?? default, written), null);
+            }
             if (_read.TryGetValue(register, out var known))
                 return registers.Value<T>(known, null);
         }

@@ -27,10 +27,12 @@ internal sealed class TransactionOutbox(ClusterRegisters registers)
         var content = TypedValue.Write(registers.Serializer, message);
         var bytes = TypedValue.LengthOf(content) + _messages.Sum(other => TypedValue.LengthOf(other.Content));
         if (bytes > MaxBytes)
+        {
             throw new ArgumentException(
                 $"The messages of a transaction may have at most {MaxBytes:N0} bytes together when they are serialized; "
                     + $"these would have {bytes:N0}.",
                 nameof(message));
+        }
         _messages.Add(new OutgoingMessage(key, content));
     }
 

@@ -48,10 +48,12 @@ internal sealed class NonGrainParticipants(
         get
         {
             lock (_gate)
+            {
                 return
                 [
                     .. _all.SelectMany(participant => participant is RegisterParticipant registers ? registers.Names : [participant.Name]),
                 ];
+            }
         }
     }
 
@@ -99,8 +101,10 @@ internal sealed class NonGrainParticipants(
         var answers = await preparing.ConfigureAwait(true);
         cancellationToken.ThrowIfCancellationRequested();
         if (!Array.Exists(answers, answer => answer.Vote == TransactionVote.No))
+        {
             return new OuterVote(
                 Array.Exists(answers, answer => answer.Vote == TransactionVote.Yes) ? TransactionVote.Yes : TransactionVote.ReadOnly);
+        }
         var refusal = asked.OfType<IBuiltInParticipant>().Select(participant => participant.Refusal)
             .FirstOrDefault(refusal => refusal is not null);
         if (refusal is not null)
@@ -200,13 +204,17 @@ internal sealed class NonGrainParticipants(
     private void AddUnderGate(ITransactionParticipant participant)
     {
         if (_isClosed)
+        {
             throw new InvalidOperationException(
                 "The transaction is being committed, or has finished: it accepts no more participants. "
                 + "Await every operation in a transaction.");
+        }
         if (participant is not IBuiltInParticipant
             && _all.Exists(other => other is not IBuiltInParticipant && other.Name == participant.Name))
+        {
             throw new ArgumentException(
                 $"Transaction {transaction} has a participant named '{participant.Name}' already.", nameof(participant));
+        }
         _all.Add(participant);
     }
 }

@@ -36,10 +36,12 @@ internal sealed class TransactionOutgoingFilter(ILogger<TransactionRunner> logge
             if (context.Response.Exception is not { } failure)
                 return;
             if (enlistments is { HasWritten: true })
+            {
                 scope.Refuse(
                     enlistments.FailedCall
                         ?? FailedCall.Describe($"{context.InterfaceName}.{context.MethodName} of {context.TargetId}", failure),
                     failure);
+            }
             ExceptionDispatchInfo.Throw(failure);
         }
         finally

@@ -159,9 +159,11 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             }
 
             if (context.IsReadOnly)
+            {
                 throw new InvalidOperationException(
                     $"Participant '{participant.Name}' can't be enlisted in a transaction that only reads: "
                     + $"use RunAsync rather than ReadAsync.");
+            }
         }
 
         NonGrain!.Add(participant);
@@ -211,7 +213,9 @@ internal sealed class TransactionScope(TransactionContext context, bool isRoot, 
             _isClosed = true;
             if (!isFirst
                 || (_joined.Count == 0 && _observed is null && _doom is null && _failedCall is null && !_isUnfinished && _calls == 0))
+            {
                 return Enlistments.None;
+            }
             return new Enlistments(
                 [.. _joined.Values], _observed is null ? [] : [.. _observed], _doom, _isUnfinished || _calls > 0, _failedCall);
         }

@@ -32,11 +32,13 @@ internal sealed class CoordinatorWatch : IDisposable
         (_grains, _journal, _time, _logger) = (grains, journal, time, logger);
         _counts = journal?.Counts ?? new OutcomeCounts();
         if (journal is null)
+        {
             _timer = time.CreateTimer(
                 _ => _ = SendReportAsync(static (inspector, report) => inspector.ReportAsync(report)),
                 null,
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan);
+        }
     }
 
     public IGrainFactory Grains => _grains;

@@ -118,7 +118,9 @@ internal sealed class TransactionJournal(int capacity, TimeProvider time, string
             IsOver |= seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted;
             if (_events.Count < MaxEvents
                 || (seen.Kind is TransactionEventKind.Committed or TransactionEventKind.Aborted && _events.Count < 2 * MaxEvents))
+            {
                 _events.Add(seen);
+            }
         }
 
         public AttemptMark Mark(string name, TransactionFilter filter) => AttemptMark.Of(name, _events, Participants, filter);

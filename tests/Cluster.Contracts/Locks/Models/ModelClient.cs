@@ -52,7 +52,9 @@ internal sealed class ModelClient(
                 return;
             if (!Read()
                 || (_deliveries.TryDequeue(out var delivery) && !Do(turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered))))
+            {
                 return;
+            }
             if (turn.State() == TurnState.Overtaken)
                 return;
         }

@@ -23,9 +23,11 @@ public sealed partial class RabbitMqLockTests(RabbitMqLockTests.Provider setting
 
         await using var next = await waiting;
         if (next.FencingToken <= held.FencingToken)
+        {
             Assert.Fail(
                 $"The token {next.FencingToken} came after {held.FencingToken}. "
                 + $"The broker's log says which queues and messages it recovered:\n{await Setting.Broker.LogAsync()}");
+        }
     }
 
     public class Provider : LockProviderSetting

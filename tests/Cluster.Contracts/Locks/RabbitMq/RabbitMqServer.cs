@@ -186,10 +186,12 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     private static string? FindProgram()
     {
         if (Environment.GetEnvironmentVariable("CLUSTER_RABBITMQ") is { Length: > 0 } named)
+        {
             return File.Exists(named)
                 ? Path.GetFullPath(named)
                 : throw new FileNotFoundException(
                     $"CLUSTER_RABBITMQ should name the program rabbitmq-server of a broker. There is no file {named}.");
+        }
 
         // Debian's command in the path changes the user; the broker's own script, which it calls, does not.
         return (Environment.GetEnvironmentVariable("PATH") ?? "")

@@ -159,7 +159,9 @@ internal sealed class EventualWorld
         {
             if (first.Count != other.Count
                 || first.Any(register => !other.TryGetValue(register.Key, out var state) || value(state) != value(register.Value)))
+            {
                 throw new SimulationFailedException("The trees of two replicas agree and their values do not.");
+            }
         }
     }
 }

@@ -89,11 +89,15 @@ internal sealed class Session
         }
 
         if (state.Version < _read.GetValueOrDefault(register))
+        {
             throw new SimulationFailedException(
                 $"Session {_number} read {register} at {state.Version} after {_read[register]}: reads are not monotonic.");
+        }
         if (state.Version < _written.GetValueOrDefault(register))
+        {
             throw new SimulationFailedException(
                 $"Session {_number} read {register} at {state.Version} after writing {_written[register]}: it does not read its writes.");
+        }
         _read[register] = state.Version;
         Saw(register, state.Version);
     }
@@ -102,11 +106,15 @@ internal sealed class Session
     {
         World.Trace($"session {_number} wrote {value} to {register} at {version}");
         if (version <= _written.GetValueOrDefault(register))
+        {
             throw new SimulationFailedException(
                 $"Session {_number} wrote {register} at {version} after {_written[register]}: writes are not monotonic.");
+        }
         if (version <= _read.GetValueOrDefault(register) || version.At <= _newestSeen)
+        {
             throw new SimulationFailedException(
                 $"Session {_number} wrote {register} at {version} after seeing {_newestSeen}: writes do not follow reads.");
+        }
         _written[register] = version;
         Saw(register, version);
     }

@@ -15,9 +15,7 @@ public sealed class RegisterScaleTests(ITestOutputHelper output)
     public async Task StrongOperations_OnNineSilosPlacedByRank_NeedMoreMessages()
     {
         foreach (var (small, large) in (await MeasureAsync(3, byRank: true)).Zip(await MeasureAsync(9, byRank: true)))
-        {
             Assert.True(large.Messages > small.Messages * MaxGrowth);
-        }
     }
 
     private async Task AssertFlatAsync(params int[] sizes)

@@ -52,9 +52,7 @@ internal sealed class ScaleWorld
     {
         var hosts = _hosts.Values;
         foreach (var host in hosts)
-        {
             (host.Messages, host.Bytes, host.Syncs) = (0, 0, 0);
-        }
 
         Run(Enumerable.Range(0, hosts.Count * CallersPerSilo).Select(async _ =>
         {
@@ -84,9 +82,7 @@ internal sealed class ScaleWorld
         var all = Task.WhenAll(callers);
         _world.RunUntil(_world.Now + TimeSpan.FromMinutes(1));
         foreach (var host in _hosts.Values)
-        {
             host.Flush();
-        }
 
         _world.RunUntil(_world.Now + TimeSpan.FromMinutes(1));
         Assert.True(all.IsCompletedSuccessfully, $"Not all operations ended. {all.Exception}");
@@ -152,9 +148,7 @@ internal sealed class ScaleWorld
             await _owner.TravelAsync();
             var (left, answered) = (operations.Length, new TaskCompletionSource());
             foreach (var (key, isWrite, _) in operations)
-            {
                 _ = isWrite ? key.Proposer.Write(new byte[16], End) : key.Proposer.Read(End);
-            }
 
             Send(operations.Select(operation => operation.Key));
             await answered.Task;
@@ -163,9 +157,7 @@ internal sealed class ScaleWorld
             void End(RegisterOperation ended)
             {
                 if (--left == 0)
-                {
                     _owner.After(100, answered.SetResult);
-                }
             }
         }
 
@@ -197,15 +189,11 @@ internal sealed class ScaleWorld
             var results = Array.ConvertAll(requests, request => to._replicas[request.Shard].Handle(request.Request));
             ReplicaResponse?[] responses = [.. requests.Zip(results, (sent, got) => sent.Request is CommitRequest ? null : got.Response)];
             if (results.Where((result, index) => responses[index] is not null && result.Entries.Length > 0).Any())
-            {
                 await to.SyncAsync();
-            }
 
             await TransmitAsync(to, ReplicaMessages.Encode(requests, responses));
             foreach (var ((key, call), response) in batch.Zip(responses).Where(pair => pair.Second is not null))
-            {
                 key.Proposer.Receive(call.Replica, call.Attempt, response!);
-            }
 
             Send(batch.Select(request => request.Key));
         }
@@ -213,9 +201,7 @@ internal sealed class ScaleWorld
         private Task TransmitAsync(Host other, byte[] message)
         {
             if (other == this)
-            {
                 return Task.CompletedTask;
-            }
 
             (Messages, other.Messages) = (Messages + 1, other.Messages + 1);
             (Bytes, other.Bytes) = (Bytes + message.Length, other.Bytes + message.Length);
@@ -227,9 +213,7 @@ internal sealed class ScaleWorld
         {
             _unsynced.Add(new TaskCompletionSource());
             if (_unsynced.Count == 1)
-            {
                 BeginSync();
-            }
 
             return _unsynced[^1].Task;
         }
@@ -242,9 +226,7 @@ internal sealed class ScaleWorld
             {
                 _unsynced.RemoveRange(0, batch.Count);
                 if (_unsynced.Count > 0)
-                {
                     BeginSync();
-                }
 
                 batch.ForEach(waiter => waiter.SetResult());
             });

@@ -33,14 +33,20 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
         {
             var current = RegisterTransactionWorld.Versioned(held, eTag);
             if (home.Change(current, call) is { } change)
+            {
                 World.Store.Write(
                     home.Node, call.Register, change.Value, eTag,
                     written => Answer(RegisterTransactionWorld.Versioned(change.Value, written), changed: true), Begin, Unknown);
+            }
             else if (call.Kind is not (RegisterCallKind.Settle or RegisterCallKind.Decide or RegisterCallKind.Forget)
                 && home._rules.IsBlocked(RegisterContent.Of(current), call.Kind == RegisterCallKind.Read, call.Promise))
+            {
                 new Settling(home, this, call, RegisterContent.Of(current)).Start();
+            }
             else
+            {
                 Answer(current, changed: false);
+            }
         }, Failed);
 
         private void Answer(Versioned result, bool changed)
@@ -112,13 +118,9 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             World.Store.Read(home.Node, call.Register, (held, eTag) =>
             {
                 if (home._rules.Settle(RegisterTransactionWorld.Versioned(held, eTag), Promise, isCommitted) is { } change)
-                {
                     World.Store.Write(home.Node, call.Register, change.Value, eTag, _ => done(true), () => done(false), () => done(false));
-                }
                 else
-                {
                     done(true);
-                }
             }, () => done(false)));
 
         protected override void Answer(RegisterContent content)
@@ -148,9 +150,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             {
                 _loop.GetAwaiter().GetResult();
                 if (!World.CrashesAt(home.Node, "Over"))
-                {
                     blocked.Begin();
-                }
             }
         }
     }

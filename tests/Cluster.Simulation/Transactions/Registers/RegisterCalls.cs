@@ -27,8 +27,10 @@ internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
         node.After(world.CallTimeout, () =>
         {
             if (_pending.Remove(numbered.Id))
+            {
                 then(new RegisterAnswerMessage(
                     numbered.Id, call.Kind == RegisterCallKind.Read ? RegisterAnswer.Failed : RegisterAnswer.Unknown, Carstamp.Zero, null));
+            }
         });
     }
 

@@ -63,9 +63,7 @@ public sealed class JsonRecordTests
         {
             var record = new JsonRecord(typeof(User), JsonOrigin.Input);
             foreach (var other in others.Concat(others).Take(count))
-            {
                 Assert.Equal(new User(1, null), record.Parse(Encoding.UTF8.GetBytes(other)));
-            }
 
             Assert.Throws<JsonException>(() => record.Parse("""{"b":1}"""u8));
             Assert.Throws<JsonException>(() => record.Parse("""{"userId":1,"margin":1,"MARGIN":2}"""u8));

@@ -61,9 +61,7 @@ public sealed class LargeResultTests(DataCluster cluster) : IDisposable
         var error = await Assert.ThrowsAsync<ClusterException>(async () =>
         {
             await foreach (var _ in Texts().ToAsyncEnumerable(Token))
-            {
                 Array.ForEach(Pages, File.Delete);
-            }
         });
 
         Assert.Contains("of the result is gone", error.Message, StringComparison.Ordinal);

@@ -66,12 +66,8 @@ public sealed class PipelineFunctionAnalyzerTests
             .GetAnalyzerDiagnosticsAsync(TestContext.Current.CancellationToken);
 
         if (expected is null)
-        {
             Assert.Empty(found);
-        }
         else
-        {
             Assert.Contains(expected, Assert.Single(found).GetMessage(CultureInfo.InvariantCulture), StringComparison.Ordinal);
-        }
     }
 }

@@ -133,9 +133,7 @@ public sealed class PipelineTableTests(DataCluster cluster) : IDisposable
                 await host.CloseAsync((string)call.Request.GetArgument(0)!, long.MaxValue);
                 call.Result = new HostReport(Standing.Unknown, 0, [], 0);
                 if (repeatFails)
-                {
                     File.Delete(input);
-                }
             }
         }
     }

@@ -76,9 +76,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
         Dataset<string> Words(Dataset<string> texts) => texts.SelectMany((line, words) =>
         {
             foreach (var word in line.Split(separator))
-            {
                 words.Add(line[word]);
-            }
         });
     }
 

@@ -121,9 +121,7 @@ public sealed class RoundTripTests : IDisposable
         using var chunks = new LineReader(range, chunkBytes, MaxLineBytes);
         reader.Begin(range);
         while (chunks.TryRead(out var lines))
-        {
             reader.Read(lines);
-        }
 
         reader.End();
         return records.Items;

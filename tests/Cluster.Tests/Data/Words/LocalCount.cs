@@ -34,9 +34,7 @@ internal static class LocalCount
                 for (var partition = 0; partition < partitions; partition++)
                 {
                     for (var block = 0; block < output.BlockCount(partition); block++)
-                    {
                         merges[partition].Add(output.Read(partition, block));
-                    }
                 }
             }
 

@@ -20,9 +20,7 @@ public sealed class WordCountCoreTests : IDisposable
     {
         var options = new WordCountOptions { Paths = [Golden.PathOf(text)], Words = words, Top = 20 };
         foreach (var (splitBytes, partitions) in new[] { (1L << 30, 1), (333_333, 5), (10_007, 3) })
-        {
             Golden.Of(text, words).Check(LocalCount.Run(options, splitBytes, partitions));
-        }
     }
 
     [Theory]
@@ -53,9 +51,7 @@ public sealed class WordCountCoreTests : IDisposable
                 var whole = LocalCount.Run(options, 1 << 20, 1);
                 var split = LocalCount.Run(options, splitBytes, partitions);
                 if (words != WordDefinition.Text)
-                {
                     Assert.Equal(NaiveWords.Count(bytes, words).OrderBy(pair => pair.Key, StringComparer.Ordinal), CountsOf(bytes, words));
-                }
 
                 Assert.Equivalent(whole, split);
                 Assert.Equal(whole.Sha256, split.Sha256);
@@ -170,9 +166,7 @@ public sealed class WordCountCoreTests : IDisposable
         var result = Count(text, new WordCountOptions { Paths = [], Words = words, Top = 10_000 });
         var counts = NaiveWords.Merge(result.Top.Select(entry => KeyValuePair.Create(entry.Key, entry.Value)));
         if (result.Empty > 0)
-        {
             counts[""] = result.Empty;
-        }
 
         return counts.OrderBy(pair => pair.Key, StringComparer.Ordinal);
     }

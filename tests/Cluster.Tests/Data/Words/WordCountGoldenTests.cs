@@ -14,9 +14,7 @@ public sealed class WordCountGoldenTests(DataCluster cluster)
         foreach (var text in Golden.Texts)
         {
             foreach (var words in Enum.GetValues<WordDefinition>())
-            {
                 cases.Add(text, words);
-            }
         }
 
         return cases;

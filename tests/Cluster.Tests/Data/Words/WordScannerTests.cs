@@ -40,9 +40,7 @@ public sealed class WordScannerTests
         mapper.Configure(new Dictionary<string, string> { ["words"] = words.ToString() });
         var output = new Combiner(table, new WordCountReducer(), long.MaxValue, _ => { });
         if (text.Length > 0)
-        {
             mapper.Map(text, output);
-        }
 
         mapper.EndFile(text.Length == 0 || text[^1] == (byte)'\n', output);
 
@@ -58,9 +56,7 @@ public sealed class WordScannerTests
         for (var i = 0; i < table.Capacity; i++)
         {
             if (table.At(i, out var entry))
-            {
                 entries.Add(new(Encoding.UTF8.GetString(entry.Key), entry.Value));
-            }
         }
 
         return entries;

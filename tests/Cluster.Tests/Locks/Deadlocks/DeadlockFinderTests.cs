@@ -36,7 +36,9 @@ public sealed class DeadlockFinderTests
                 found += deadlocked.Count;
                 if (new WaitGraph(collected.SelectMany(GraphEntry.Of)).Deadlocked() is { } atOnce
                     && !atOnce.Entries.OfType<ClaimEntry>().All(e => really.Contains(e.Contender.Owner)))
+                {
                     circlesThatNeverWere++;
+                }
             }
         }, iter: 3_000, threads: 1);
 

@@ -36,9 +36,7 @@ public sealed class ReclaimTests
         Break(older);
         var newer = Acquire(1, "0");
         for (var i = 0; i < new LockShardSettings().BreaksKept; i++)
-        {
             Break(Acquire(2, "1"));
-        }
 
         Do(ShardStepKind.Silence, 1);
         Do(ShardStepKind.Crash);

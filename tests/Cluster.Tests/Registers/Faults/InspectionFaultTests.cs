@@ -33,9 +33,7 @@ public sealed class InspectionFaultTests
         {
             await call.Invoke();
             if (call is { MethodName: nameof(IReplicaHost.NamesAsync), Result: string[] keys })
-            {
                 call.Result = keys.Prepend(RegisterKeys.Of(ReservedNames.Locks + 1)[0]).Take((int)call.Request.GetArgument(1)!).ToArray();
-            }
         });
 
         Assert.Equal("kept", Assert.Single(await registers.ListAsync(limit: 1, cancellationToken: Token)).Name);

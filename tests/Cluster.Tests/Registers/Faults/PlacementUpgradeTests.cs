@@ -64,8 +64,6 @@ public sealed class PlacementUpgradeTests
     {
         await call.Invoke();
         if (!_isUpgraded && call.Response?.Exception is null && call.Result is ReplicaHostStatus status)
-        {
             call.Result = status with { Voting = null };
-        }
     }
 }

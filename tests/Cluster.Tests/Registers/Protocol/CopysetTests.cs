@@ -181,9 +181,7 @@ public sealed class CopysetTests
                 .Where(plan => plan.members is not null).Take(16)
                 .ToDictionary(plan => plan.shard, plan => map.Shards[plan.shard].Next(plan.members!).Activate());
             if (changes.Count == 0 && !planner.ChangesRing)
-            {
                 return map;
-            }
 
             map = map.With(changes, planner.Zones, planner.Ring);
         }

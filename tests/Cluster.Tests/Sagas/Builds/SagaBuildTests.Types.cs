@@ -51,9 +51,7 @@ public sealed partial class SagaBuildTests
             var status = await ContinueAsync(id);
             change.Verify(_read.GetValueOrDefault(id), status.Problem);
             if (!status.IsFinal)
-            {
                 left.Add((id, change.Old));
-            }
         }
     }
 

@@ -114,9 +114,7 @@ public sealed partial class SagaBuildTests : IAsyncDisposable
     private async Task DeployAsync(bool isNew, Action<ISiloBuilder, bool> addSagas)
     {
         if (_silo is not null)
-        {
             await _cluster.StopAsync(_silo);
-        }
 
         _silo = await _cluster.StartSiloAsync(
             "silo-1",

@@ -79,9 +79,7 @@ public sealed partial class SagaTests
         var stuck = await Eventually.GivesAsync(() => AtAsync(parent, step), at => at.IsStuck);
         Assert.Contains(error, stuck.Error, StringComparison.Ordinal);
         if (step == "early")
-        {
             await parent.CancelAsync("not wanted", cancellationToken: Token);
-        }
 
         await parent.SkipAsync(step, "settled by phone", cancellationToken: Token);
         Assert.Equal(step == "early" ? SagaState.Compensated : SagaState.Completed, (await parent.WaitAsync(Token)).State);

@@ -30,9 +30,7 @@ public sealed class StoreQueryTests(SplittingCluster cluster) : InputTests(clust
     public async Task Path_InAStore_MeansTheSameFilesAsALocalOne(string from)
     {
         foreach (var file in new[] { "a.csv", "b.csv", ".hidden.csv", "it's [ü 26-01].csv", "y=1/c.csv", "_temporary/d.csv" })
-        {
             Write(file, $"n,name\n{file.Length},x\n");
-        }
 
         Assert.Equal(await RowsAsync(Local), await RowsAsync(Root));
 

@@ -56,9 +56,7 @@ internal sealed class TestTable(SqlCluster cluster)
             using var reader = command.ExecuteReader();
             var result = new List<string?[]>();
             while (reader.Read())
-            {
                 result.Add([.. Enumerable.Range(0, reader.FieldCount).Select(i => reader.IsDBNull(i) ? null : $"{reader.GetValue(i)}")]);
-            }
 
             return result;
         }

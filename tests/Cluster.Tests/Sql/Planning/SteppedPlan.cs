@@ -38,9 +38,7 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
         {
             Assert.Equal(orders.Lines(Orders.Batch(query, read)), orders.Lines(result));
             if (read == Orders.Count)
-            {
                 break;
-            }
 
             var end = Math.Min(Orders.Count, read + _random.Next(_random.Next(4) == 0 ? 3 : Orders.Count));
             Epoch(read, end);
@@ -58,9 +56,7 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
             orders.Run($"CREATE OR REPLACE VIEW \"{SourceTable}\" AS FROM orders WHERE {share}");
             orders.Run($"INSERT INTO {State} FROM ({plan.Partial})");
             if (plan.Combine is not null && _random.Next(3) > 0)
-            {
                 orders.Run($"CREATE OR REPLACE TABLE {State} AS {plan.Combine}");
-            }
         }
     }
 
@@ -69,9 +65,7 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
     {
         Assert.Equal(plan.PartialColumns, orders.Describe(State));
         if (plan.Key is { } key)
-        {
             Assert.Distinct(orders.Lines($"SELECT {string.Concat(key.Select(column => $"\"{column}\", "))} 1 FROM ({result})"));
-        }
 
         // The second is the plan as version 0.3 stored it.
         foreach (var stored in new[] { plan, plan with { Spread = null } }.Where(one => KeyShuffle.HashOf(one) is not null))

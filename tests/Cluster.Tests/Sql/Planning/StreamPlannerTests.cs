@@ -184,9 +184,7 @@ public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
         async random =>
         {
             if (await Record.ExceptionAsync(() => CheckAsync(random.Query, random.Seed)) is { } failure)
-            {
                 Assert.Fail($"{random.Query}\n{failure.Message}");
-            }
         });
 
     private async Task<(ContinuousPlan Plan, SteppedPlan Steps)> CheckAsync(string query, int seed = 1)

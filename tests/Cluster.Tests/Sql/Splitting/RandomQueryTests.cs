@@ -80,9 +80,7 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
             });
 
         if (!failures.IsEmpty)
-        {
             throw new AggregateException(failures);
-        }
 
         Assert.True(split > count * leastSplit, $"Only {split} of {count} queries were split.");
     }

@@ -85,9 +85,7 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
     private static string Rounded(double number)
     {
         if (number == 0 || !double.IsFinite(number))
-        {
             return number.ToString(CultureInfo.InvariantCulture);
-        }
 
         var step = Math.Pow(10, Math.Floor(Math.Log10(Math.Abs(number)))) * Precision;
         return (Math.Round(number / step) * step).ToString("G9", CultureInfo.InvariantCulture);

@@ -55,9 +55,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         var folder = Path.Combine(_cluster.StoreFolder, _name);
         string[] texts = ["id,p,version,amount,note\n-1,a,1,1,x\n", await File.ReadAllTextAsync(_input, Token)];
         foreach (var (index, text) in texts.Append("p,id,version,amount,note\nb,-2,1,1,y").Index())
-        {
             await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory($"{folder}/k={index}").FullName, "a.csv"), text, Token);
-        }
 
         await CompareAsync($"CREATE TABLE # AS FROM 'store://main/{_name}'");
 

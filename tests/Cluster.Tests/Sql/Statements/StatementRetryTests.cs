@@ -115,9 +115,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
             {
                 var progress = await grain.RunAsync(order, wait, Token);
                 if (isLost || progress?.Result is null)
-                {
                     return progress;
-                }
 
                 (grain, isLost) = (NewGrain(), true);
                 await (meanwhile is null ? Task.CompletedTask : cluster.ExecuteAsync(meanwhile));

@@ -75,9 +75,7 @@ public sealed class FileSourceTests : IDisposable
             Rotate(Log, rotation);
             File.AppendAllText(Log, "four\n");
             if (isRestarted)
-            {
                 await run.RestartAsync();
-            }
 
             Assert.Equal(["four", "three"], (await ReadAsync(run)).Order());
             Assert.Empty(await ReadAsync(run));
@@ -350,9 +348,7 @@ public sealed class FileSourceTests : IDisposable
         for (var age = 40; age > 0; age--)
         {
             foreach (var name in new[] { $"{log}.{age}", $"{log}.{age}.gz" }.Where(File.Exists))
-            {
                 File.Move(name, name.Replace($".log.{age}", $".log.{age + 1}", StringComparison.Ordinal));
-            }
         }
 
         if (way == "rename")
@@ -376,9 +372,7 @@ public sealed class FileSourceTests : IDisposable
     {
         using var compressed = new MemoryStream();
         using (var gzip = new GZipStream(compressed, CompressionLevel.Fastest))
-        {
             gzip.Write(Encoding.UTF8.GetBytes(text));
-        }
 
         return compressed.ToArray();
     }

@@ -19,9 +19,7 @@ public sealed class KafkaSourceTests : IDisposable
     public async Task Message_ThatDoesNotParse_IsBad_AndCanBePassed()
     {
         foreach (var value in new[] { """{"shop":"a","price":1}""", "oops", null, """{"shop":"b","price":2}""" })
-        {
             await _kafka.ProduceAsync("sales", 0, value);
-        }
 
         await using var reader = await Source("sales").OpenAsync("0", null, Ended);
         await ReadUntilAsync(reader, _ => reader.Bad is not null);
@@ -44,13 +42,9 @@ public sealed class KafkaSourceTests : IDisposable
         await ReadUntilAsync(reader, hasMore => !hasMore);
 
         if (isDown)
-        {
             await relay.StopAsync();
-        }
         else
-        {
             _kafka.Delay(TimeSpan.FromMinutes(10));
-        }
 
         await ReadUntilAsync(reader, _ => reader.Waiting is not null);
         Assert.Contains("ConnectionStrings:kafka", reader.Waiting);

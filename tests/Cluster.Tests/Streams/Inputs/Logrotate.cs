@@ -17,9 +17,7 @@ internal static class Logrotate
         string[] lines = ["rotate 9", "createolddir", $"dateformat -202401{day:00}", .. directives.Split(", ")];
         File.WriteAllText(own.File("config"), $"{log} {{\n{string.Join('\n', lines)}\n}}\n");
         if (!OperatingSystem.IsWindows())
-        {
             File.SetUnixFileMode(own.File("config"), UnixFileMode.UserRead);
-        }
 
         using var process = Process.Start(
             new ProcessStartInfo(Program, ["--force", "--state", own.File("state"), own.File("config")]) { RedirectStandardError = true })!;

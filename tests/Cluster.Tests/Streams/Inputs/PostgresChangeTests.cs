@@ -179,9 +179,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
         await using var run = await StartAsync(isPartitioned ? Partitioned : Plain);
         await StopAsync(run);
         foreach (var transaction in transactions.Split('|'))
-        {
             await RunAsync(transaction.Replace("@", SlotOf(run), StringComparison.Ordinal));
-        }
 
         await AssertGapAsync(run, reason);
     }

@@ -116,9 +116,7 @@ public sealed class RotatedLogTests : IDisposable
     {
         Directory.CreateDirectory(_folder.File("other"));
         foreach (var name in new[] { "app.log.1", "app.log.bak", "app-2.log", "other/app.log", "other/app.log.1" })
-        {
             File.WriteAllText(_folder.File(name), $"{name}\n");
-        }
 
         File.SetLastWriteTimeUtc(_folder.File("app.log.1"), DateTime.UtcNow.AddDays(-1));
         Rotate("create, compress");

@@ -24,9 +24,7 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
         foreach (var part in await _source.FindPartsAsync(default))
         {
             if (!_readers.ContainsKey(part))
-            {
                 _readers.Add(part, await _source.OpenAsync(part, null, default));
-            }
         }
 
         var events = new List<T>();
@@ -53,17 +51,13 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
         meanwhile();
         _source = create();
         foreach (var (part, position) in positions)
-        {
             _readers.Add(part, await _source.OpenAsync(part, stored?.Invoke(position) ?? position, default));
-        }
     }
 
     public async ValueTask DisposeAsync()
     {
         foreach (var reader in _readers.Values)
-        {
             await reader.DisposeAsync();
-        }
 
         _readers.Clear();
     }

@@ -170,9 +170,7 @@ public sealed class StoredSourceTests : IDisposable
     {
         var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionLevel.Fastest))
-        {
             gzip.Write(bytes);
-        }
 
         return packed.ToArray();
     }

@@ -19,9 +19,7 @@ public sealed class UpsertOrderTests(StreamSilos silos, PostgresForStreams serve
     {
         using var kafka = new MockKafka(("enriched", 2));
         foreach (var silo in silos.Silos)
-        {
             silo.Services.GetRequiredService<IConfiguration>()["ConnectionStrings:upserts"] = kafka.Address;
-        }
 
         await ExecuteAsync($"""
             CREATE TABLE customers (id int PRIMARY KEY, city text);

@@ -20,9 +20,7 @@ public sealed class ProcessTests
                 {
                     key.State = new Tries(key.State.Count + 1);
                     if (key.State.Count == 3)
-                    {
                         key.Emit(new Login(key.Key, key.Time));
-                    }
 
                     key.SetTimer(login.Time.AddMinutes(5));
                 },

@@ -75,17 +75,13 @@ public sealed class SpreadStateTests : IAsyncDisposable
         await _cluster.StopAsync(first);
         await CheckAsync(silos: 2);
         foreach (var i in Enumerable.Range(0, Streams.Length))
-        {
             await _client.Streams.Get($"s{i}").StopAsync(Token);
-        }
 
         await CheckAsync(silos: 2);
         Assert.Equal(published, File.ReadAllText(SinkOf(2)));
         Grow(3000, minute: 2);
         foreach (var i in Enumerable.Range(0, Streams.Length))
-        {
             await _client.Sql.ExecuteAsync(SqlQuery.FromText($"ALTER STREAM s{i} START"), Token);
-        }
 
         await CheckAsync(silos: 2);
         await _cluster.StopAsync(second);

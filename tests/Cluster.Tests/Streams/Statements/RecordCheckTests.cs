@@ -62,9 +62,7 @@ public sealed class RecordCheckTests
             var (at, from) = (random.Next(original.Length - 1), random.Next(letters.Length - 1));
             byte[] damaged = [.. original[..at], .. letters.Slice(from, random.Next(3)), .. original[(at + random.Next(3))..]];
             if (System.Text.Unicode.Utf8.IsValid(damaged) && PlainJson.Fits(damaged, type))
-            {
                 plain.Add(new SqlEvent(damaged));
-            }
         }
 
         Assert.InRange(plain.Count, 5_000, 15_000);

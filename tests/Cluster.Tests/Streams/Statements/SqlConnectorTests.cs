@@ -128,9 +128,7 @@ public sealed class SqlConnectorTests(StreamSilos cluster)
                 position = reader.Position;
                 Assert.Null(reader.Bad);
                 if (!hasMore)
-                {
                     return reader.Waiting;
-                }
             }
         }
     }

@@ -43,9 +43,7 @@ internal static class StreamSql
     public static void Connect(this StreamSilos cluster, string name, string? connection)
     {
         foreach (var silo in cluster.Silos)
-        {
             silo.Services.GetRequiredService<IConfiguration>()[$"ConnectionStrings:{name}"] = connection;
-        }
     }
 
     private static async Task<string> RowsAsync(ClusterSql sql, string query) => string.Join("; ",

@@ -217,9 +217,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
         ];
 
         foreach (var (text, reason) in refused)
-        {
             await Sql.RefusesAsync($"CREATE STREAM unfit {text}", reason);
-        }
 
         await Sql.RefusesAsync($"INSERT INTO occupied FROM follow('{input}')", "Put CREATE STREAM");
         await Sql.RefusesAsync($"CREATE STREAM IF NOT EXISTS occupied AS {Numbers}", "The table occupied already exists");

@@ -92,7 +92,9 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         await using var branch = await BeginAsync();
         await using (var command = new NpgsqlCommand(
             "INSERT INTO account_elsewhere SELECT id, 1 FROM generate_series(2, 20) id", branch.Connection))
+        {
             Assert.Equal(19, await command.ExecuteNonQueryAsync(Token));
+        }
 
         await RefusedAsync(branch, "postgres_fdw");
         await using var count = _source.CreateCommand("SELECT count(*) FROM account");

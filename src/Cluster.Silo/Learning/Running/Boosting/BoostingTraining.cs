@@ -81,9 +81,11 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
 
         int?[] categories = [.. Enumerable.Range(0, features.Width).Select(features.CategoriesOf)];
         if (Array.FindIndex(categories, count => count > options.MaxBins) is >= 0 and var large)
+        {
             throw new TableException(
                 $"Column '{source.Columns[features.SourceOf(large)].Name}' has {categories[large]} categories, and MaxBins is "
                 + $"{options.MaxBins} (at most 255). Put a OneHotEncoder into the pipeline, or drop the column.");
+        }
         return BoostingPlan.MakeAsync(_settings, categories, selected is null ? null : Learner.Places(selected), async pass =>
             (ColumnPieces)await ComputeAsync(new PassWork<ColumnPieces>(_view, pass), source.Parts.Length));
     }
@@ -104,9 +106,11 @@ internal sealed class BoostingTraining(HistGradientBoosting options, Trainer tra
     private void CheckMemory(long bytes, string what, string remedy)
     {
         if (bytes > Services.Options.MemoryBytes)
+        {
             throw new TableException(
                 $"Gradient boosting needs up to {(bytes >> 20) + 1:N0} MB for {what} on a silo, and the limit is "
                 + $"{Services.Options.MemoryBytes >> 20:N0} MB. {remedy}, or raise Cluster:Learning:MemoryBytes.");
+        }
     }
 
     // Handing a single shard to another thread would take longer than its work.

@@ -39,8 +39,10 @@ internal sealed record DateFeature(string Column, DateParts Part)
         if (double.IsNaN(days))
             return days;
         if (days is < First or > Last)
+        {
             throw new TableException(
                 $"Column '{Column}' has {Scores.Text(days)}, which is not a date. Write dates such as 2025-01-31.");
+        }
         var day = (int)Math.Floor(days);
         var minute = Math.Min((int)((days - day) * MinutesPerDay + Rounding), MinutesPerDay - 1);
 

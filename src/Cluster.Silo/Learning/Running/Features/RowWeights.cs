@@ -75,8 +75,10 @@ internal sealed record RowWeights(int? Column, double[]? Classes)
         {
             var number = match.IndexOf(name);
             if (number < 0)
+            {
                 throw new TableException(
                     $"ClassWeight names '{name}', which is not a class of the training rows. They are {string.Join(", ", classes)}.");
+            }
             if (factors[number] is not null)
                 throw new TableException($"ClassWeight names class '{classes[number]}' twice. Give it one weight.");
             factors[number] = weight is >= 0 and <= Largest

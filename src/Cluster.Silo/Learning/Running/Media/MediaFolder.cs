@@ -63,14 +63,18 @@ internal sealed record MediaFolder(string Root, InputFile[] Files, MediaFormat F
     public OpenTable ForTraining(OpenTable table, IReadOnlyList<PipelineStep> steps, string target)
     {
         if (Format.Values > MaxFeatures)
+        {
             throw new TableException(
                 $"Each {Format.Column} has {Format.Values:N0} numbers, and training takes up to {MaxFeatures:N0}. "
                 + $"Read the folder with {(Format is ImageFormat ? "a smaller Width and Height" : "fewer Seconds, or 1 to 40 MelBands")}.");
+        }
         if (steps[^1] is not UnsupervisedEstimator && target != Label)
             throw new TableException($"The target of a folder is the column '{Label}', which needs a subfolder for each class.");
         if (steps[0] is ColumnTransformer || steps[^1] is IWeighted { SampleWeight: not null } || table.Dropped.Contains(Format.Column))
+        {
             throw new TableException(
                 $"Column '{Format.Column}' is the only feature of a folder. Keep it, and use no ColumnTransformer or SampleWeight.");
+        }
         return table with { Dropped = [Label] };
     }
 

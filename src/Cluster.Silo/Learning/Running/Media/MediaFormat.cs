@@ -22,8 +22,10 @@ internal abstract record MediaFormat(string Column, int[] Shape)
     {
         const string Columns = "a table of columns";
         if (model?.Describe() != table?.Describe())
+        {
             throw new TableException(
                 $"The model was trained on {model?.Describe() ?? Columns}, and is given {table?.Describe() ?? Columns}. Read both alike.");
+        }
     }
 
     protected static void Check(bool holds, string otherwise)

@@ -58,8 +58,10 @@ internal static class MediaListing
         if (Array.Find(folder.Files, file => folder.LabelOf(file) is null) is { } loose)
             throw new TableException($"{loose.Path} has no class. Move it into a subfolder such as '{classes[0]}', or out of the folder.");
         if (classes.Length > ColumnProfile.MaxCategories)
+        {
             throw new TableException(
                 $"{folder.Root} has {classes.Length:N0} subfolders. Each is a class, and the limit is {ColumnProfile.MaxCategories:N0}.");
+        }
 
         // A network's shard is a range of rows. In name order it would hold one class, whose mean BatchNorm would subtract.
         var mixed = folder.Files.OrderBy(file => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(folder.NameOf(file))));
@@ -74,7 +76,9 @@ internal static class MediaListing
             yield return $"{folder.NameOf(deep)} has the label '{folder.LabelOf(deep)}': only the first level of subfolders names classes.";
         var unread = subfolders.Select(path => Path.GetFileName(path)).Where(name => !IsHidden(name)).Except(folder.Classes).ToList();
         if (unread.Count > 0)
+        {
             yield return $"Subfolder {MediaFindings.Naming(unread.Min(StringComparer.Ordinal)!, unread.Count)} is not a class: "
                 + $"it holds no {folder.Format.Column}s, or it is a link.";
+        }
     }
 }

@@ -48,9 +48,11 @@ internal sealed record MediaFindings(List<MediaFindings.Finding> All) : Partial
     {
         var sorted = All.OrderBy(one => one.File, StringComparer.Ordinal).ToList();
         if (sorted.FindAll(one => one.IsError) is [_, ..] errors)
+        {
             throw new TableException(
                 $"{errors.Count:N0} of the files in {root} cannot be read. Convert or remove them:"
                 + string.Concat(errors.Take(MaxNamed).Select(one => $"\n{one.File} {one.Text}")));
+        }
         return sorted.GroupBy(one => one.Text).Select(same => $"{Naming(same.First().File, same.Count())} {same.Key}");
     }
 

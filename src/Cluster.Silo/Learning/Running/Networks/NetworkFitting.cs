@@ -47,8 +47,10 @@ internal sealed class NetworkFitting(Trainer trainer, NeuralNet options)
     private async Task<RowSplit> SetAsideAsync()
     {
         if (options is not { ValidationFraction: > 0 and < 1, NIterNoChange: >= 1, Tol: >= 0 })
+        {
             throw new TableException(
                 "EarlyStopping needs a ValidationFraction between 0 and 1, an NIterNoChange of 1 or more, and a Tol of 0 or more.");
+        }
         // The targets are too large to journal at every step, so a new driver gathers them again. That must not reset the reported round.
         int[] parts = [.. Enumerable.Range(0, trainer.View.Source.Parts.Length)];
         var targets = (Predictions)(await trainer.Workers.ComputeAsync(new TargetsWork(trainer.View), parts, parts.Length, _cancellation))!;
@@ -66,9 +68,11 @@ internal sealed class NetworkFitting(Trainer trainer, NeuralNet options)
             throw new TableException("A class has a single row, which EarlyStopping cannot divide. Remove it, or turn EarlyStopping off.");
         var (aside, fewest) = ((int)Math.Ceiling(options.ValidationFraction * targets.Length), Math.Max(2, counts.Count));
         if (Math.Min(aside, targets.Length - aside) < fewest)
+        {
             throw new TableException(
                 $"EarlyStopping sets {aside:N0} of {targets.Length:N0} rows aside, and needs {fewest} on each side. "
                 + "Change ValidationFraction, or turn EarlyStopping off.");
+        }
 
         var split = Splits.TrainTest(targets.Length, options.RandomState, options.ValidationFraction, classes: classes);
         // Such rows give every epoch the same score, and the first one would count as the best.

@@ -81,9 +81,11 @@ internal sealed record NetworkTraining(Batches Batches, int Steps, NetworkState 
         var gradient = sums.Total();
         var (weights, optimizer) = Optimizer.Step(State.Weights, gradient);
         if (!double.IsFinite(gradient.Loss) || !Array.TrueForAll(weights, float.IsFinite))
+        {
             throw new TableException(
                 $"The training diverged in step {Step + 1}: the loss or a weight is not finite. "
                 + $"Lower LearningRate, or put a StandardScaler into the pipeline.");
+        }
         // A mask may hold infinities from the start.
         if (gradient.Buffers.Where((value, i) => !float.IsFinite(value) && value != State.Buffers[i]).Any())
         {

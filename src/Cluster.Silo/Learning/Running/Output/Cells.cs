@@ -43,7 +43,9 @@ internal abstract class Cells(DataField described)
         // The library silently rounds long decimals and nanosecond timestamps.
         if (cells is Cells<decimal> decimals && column is DecimalDataField { Precision: > DecimalDigits, Scale: var scale }
             && (decimal)Math.Pow(10, DecimalDigits - scale) is var limit && decimals.Values.Exists(value => Math.Abs(value ?? 0) >= limit))
+        {
             throw new ParquetTypeException($"holds decimals of more than {DecimalDigits} digits.");
+        }
         if (column is DateTimeDataField { Unit: DateTimeTimeUnit.Nanos })
         {
             var integers = new ParquetSchema(new DataField(column.Name, typeof(long), column.IsNullable)).Fields[0];

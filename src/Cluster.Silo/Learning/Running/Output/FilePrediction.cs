@@ -40,8 +40,10 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
         await Task.Run(output.Commit, cancellationToken);
         _warnings.AddRange(_unknown.Select(values => values.ToWarning(output.Rows)));
         if (output.Formulas > 0)
+        {
             _warnings.Add($"A spreadsheet may run {output.Formulas:N0} of the output's cells as formulas. "
                 + "PredictionOptions.EscapeFormulas (--spreadsheet) keeps them as text.");
+        }
         return new PredictFileResult(new PredictionFile(path, output.Rows, output.Names, task.Version?.Number, _warnings));
     }
 
@@ -102,8 +104,10 @@ internal sealed class FilePrediction(Learner learner, TrainingWorkers workers, P
     {
         var (source, features) = (plan.View.Source, plan.View.Features);
         if (plan.Inputs is { IsPositional: true })
+        {
             yield return "The model has no names for its inputs. It was given these columns, in this order: "
                 + $"{string.Join(", ", plan.Inputs.Columns.Select(column => column.Name))}.";
+        }
         var used = plan.Inputs?.Columns.Select(column => column.Index) ?? features.UsedColumns();
         foreach (var column in used.Distinct().Select(index => source.Columns[index]))
         {

@@ -61,17 +61,27 @@ internal sealed record OnnxInputs(NamedColumn[] Columns, bool[] AreTexts, bool I
             var index = Columns[place].Index;
             var isNumber = !AreTexts[place] && source.Columns[index].Kind == SourceColumnKind.Number;
             if (isNumber && Math.Abs(numbers[index][row]) < 1L << 53)
+            {
                 json.WriteNumberValue(numbers[index][row]);
+            }
             else if (numbers[index].Length > 0 ? double.IsNaN(numbers[index][row]) : IsMissing(cells.Value[place].Text(row)))
+            {
                 json.WriteNullValue();
+            }
             else if (!AreTexts[place] && model is ServedTrainedModel && source.Columns[index].Categories is [_, ..] categories
                 && FeatureText.TryNumber(categories[(int)numbers[index][row]], out var days, out var isDate) && isDate)
+            {
                 json.WriteNumberValue(days);
+            }
             // A double has lost the last digits of a long integer.
             else if (cells.Value[place].Text(row) is var text && (!isNumber || long.TryParse(text, out _)))
+            {
                 json.WriteStringValue(text);
+            }
             else
+            {
                 json.WriteStringValue(Scores.Text(numbers[index][row]));
+            }
         }
 
         bool IsMissing(string? text) =>

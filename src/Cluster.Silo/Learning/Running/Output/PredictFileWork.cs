@@ -60,7 +60,9 @@ internal sealed record PredictFileWork(PredictionPlan Plan, TableSlice[] Slices)
         // SQL engines ignore the case of names.
         if (Plan.Kept.IntersectBy(added.Select(column => column.Field.Name), column => column.Name, StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault() is { } taken)
+        {
             throw new TableException($"The table has a column '{taken.Name}', and the output adds one. Leave it out (--keep, --drop).");
+        }
         var piece = TableOutput.Encode(Plan.Format, [.. kept, .. added], Plan.EscapeFormulas);
         return new PredictedSlices([new PredictedSlice(unit, piece, [.. UnknownValues.Find(view, columns, rows, Plan.MissingNumbers)])]);
     }

@@ -83,15 +83,19 @@ internal sealed class Fitting(Learner learner, TrainingWorkers workers, Cancella
         var source = table.Source;
         var index = Array.FindIndex(source.Columns, column => column.Name == task.Target);
         if (index < 0 || task.Train.Dropped.Contains(task.Target))
+        {
             throw new TableException(
                 $"The table has no column '{task.Target}'. "
                 + $"Its columns are {string.Join(", ", source.Columns.Select(column => column.Name).Except(task.Train.Dropped))}.");
+        }
         var column = source.Columns[index];
         if (column.Kind is not (SourceColumnKind.Number or SourceColumnKind.Category))
+        {
             throw new TableException(column.IsFreeText ? $"Column '{column.Name}' is free text, which can be a feature but not the target."
                 : column.Kind == SourceColumnKind.Text
                 ? $"Column '{column.Name}' has more than {ColumnProfile.MaxCategories:N0} different strings and cannot be predicted."
                 : $"Column '{column.Name}' has no values and cannot be predicted.");
+        }
         if (!isClassifier)
         {
             return column.Kind == SourceColumnKind.Number

@@ -83,8 +83,10 @@ internal sealed class ModelTasks(Learner learner, TrainingWorkers workers, Cance
             model = model with { Model = new TransformPredictor(clusters.Model) };
         var width = task.WantsScores ? Math.Max(1, Math.Max(model.Classes.Length, model.Model.Outputs.Length)) : 1;
         if ((rows?.Length ?? source.Rows) is var count && count > MaxPredictions / width)
+        {
             throw new TableException(
                 $"The table has {count:N0} rows; at most {MaxPredictions / width:N0} can be predicted at once. Use PredictToFileAsync.");
+        }
         Work work = task.WantsScores ? new PredictScoresWork(view, model.Model, model.Classes.Length) : new PredictWork(view, model.Model);
         var predictions = (Predictions?)await learner.ComputeAsync(workers, work, source);
         double[] values = [.. (predictions?.Parts ?? []).OrderBy(part => part.FirstRow).SelectMany(part => part.Values)];

@@ -15,9 +15,11 @@ internal static class NaiveBayesTraining
             throw new TableException($"Alpha is {options.Alpha}; it must be a positive number.");
         var (features, classes) = (trainer.View.Features, trainer.View.Target!.Others);
         if (classes * features.Width > MaxCoefficients)
+        {
             throw new TableException(
                 $"{classes:N0} classes and {features.Width:N0} features need more than the {MaxCoefficients:N0} coefficients that "
                 + "MultinomialNB can have. Set MaxFeatures or MinDf of the TfidfVectorizer, or drop columns.");
+        }
         try
         {
             return new LinearClassPredictor(await trainer.RunAsync(new NaiveBayesPass(options.Alpha, options.FitPrior)));

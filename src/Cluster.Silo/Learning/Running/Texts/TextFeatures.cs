@@ -19,9 +19,11 @@ internal sealed record TextFeatures(int[] Columns, Vocabulary[] Vocabularies, bo
         if (Vocabularies.Length == 0)
             return block with { ReadTexts = () => texts(Columns[0]) };
         if (!IsSparse && (long)block.Rows * Width > MaxDenseValues)
+        {
             throw new TableException(
                 $"This estimator needs a column for each of {Width:N0} terms, and a silo reads {block.Rows:N0} rows at once: more than "
                 + $"{MaxDenseValues:N0} values. Lower MaxFeatures of the TfidfVectorizer, or use smaller files or row groups.");
+        }
         var rows = Columns.Zip(Vocabularies, (column, terms) => terms.Transform(texts(column))).Aggregate((all, next) => all.Append(next));
         return IsSparse ? block with { Sparse = rows } : block with { Columns = [.. block.Columns, .. rows.ToColumns()] };
     }

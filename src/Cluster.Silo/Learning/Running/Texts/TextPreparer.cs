@@ -30,8 +30,10 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
         var isEntry = pipeline[0] is ColumnTransformer;
         var texts = Array.FindAll(columns, i => isEntry ? source.Columns[i].Kind != SourceColumnKind.Empty : source.Columns[i].IsFreeText);
         if (texts.Length == 0 && !isEntry)
+        {
             throw new TableException(
                 "The pipeline has a TfidfVectorizer, but no feature column looks like free text. Name one in TableOptions.Texts (--text).");
+        }
 
         var estimator = pipeline.OfType<Estimator>().First();
         var isSparse = estimator is LogisticRegression or LinearSVC or MultinomialNB;
@@ -41,9 +43,11 @@ internal sealed class TextPreparer(TableSource source, IReadOnlyList<PipelineSte
             var vocabulary = await trainer("vocabulary", view).RunAsync(Start(source.Columns[column].Name, options));
             Features = new TextFeatures([.. Features?.Columns ?? [], column], [.. Features?.Vocabularies ?? [], vocabulary], isSparse);
             if ((isSparse ? MaxSparseTerms : MaxDenseTerms) is var max && Features.Width > max)
+            {
                 throw new TableException(
                     $"The texts have {Features.Width:N0} terms, and {estimator.GetType().Name} takes up to {max:N0}. Set MaxFeatures or "
                     + $"MinDf of the TfidfVectorizer{(isSparse ? "" : ", or use LogisticRegression, LinearSVC or MultinomialNB")}.");
+            }
         }
         return [.. columns.Except(texts)];
     }

@@ -191,9 +191,7 @@ internal sealed partial class RegisterDispatcher
         private async Task<RegisterReply?> TryAsync(RegisterOp request)
         {
             if (await dispatcher.RunAsync(request) is { Kind: RegisterReplyKind.Done } reply)
-            {
                 return reply;
-            }
 
             await Task.Delay(RetryDelay, time);
             return null;

@@ -96,8 +96,10 @@ internal sealed partial class RegisterDispatcher(
     {
         var (now, begun) = (Now, new HostedRegister?[ops.Count]);
         for (var index = 0; index < begun.Length; index++)
+        {
             begun[index] = Begin(
                 new LocalOp(ops[index].Op, now + ops[index].Op.Timeout, hosts.Local, time) { OnCompleted = ops[index].Ended }, now);
+        }
         Send(begun);
     }
 

@@ -32,9 +32,7 @@ internal sealed partial class QuorumWatch(
         {
             await clock.NextTick((lostAt.Count == 0 ? Schedule.OwnVotes : Schedule.AllVotes).Interval).WaitAsync(stopping);
             if (clock.IsQuiet && !clock.IsDue(Schedule.AllVotes, countedAt) && await IsSettledAsync(stopping))
-            {
                 continue;
-            }
 
             var votes = await CountAsync().WaitAsync(stopping);
             var now = countedAt = time.GetTimestamp();
@@ -62,9 +60,7 @@ internal sealed partial class QuorumWatch(
     {
         var isSettled = configurations.Problem is null && votes?.IsSettled(hosts.Local) == true;
         if (!isSettled || !configurations.Latest!.NeededNames.All(votes!.IsSettled))
-        {
             clock.Alert();
-        }
 
         if (!isSettled && time.GetElapsedTime(_alertedAt) >= AlertInterval)
         {
@@ -81,9 +77,7 @@ internal sealed partial class QuorumWatch(
     private async Task<VoteCount?> CountAsync()
     {
         if (configurations.Latest is not { IsDisputed: false } map)
-        {
             return null;
-        }
 
         var answers = await Task.WhenAll(map.NeededNames.Union([hosts.Local]).Select(AskAsync));
         return new VoteCount(map.Shards, [.. answers.OfType<ReplicaHostStatus>()]);

@@ -20,9 +20,11 @@ internal sealed class RegisterHealthCheck(
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         if (configurations.Problem is { } problem)
+        {
             return problem.IsLasting
                 ? new HealthCheckResult(context.Registration.FailureStatus, problem.Reason)
                 : HealthCheckResult.Degraded(problem.Reason);
+        }
         if (configurations.Latest is not { } map)
             return HealthCheckResult.Degraded("This silo does not know yet which registers it holds.");
         if (!storage.IsOpen)

@@ -103,7 +103,9 @@ internal sealed class HostedRegister(ShardProposers owner, string name, ReplicaC
             blocking(op);
         if (op.Op is { IsRead: true, Level: ConsistencyKind.BoundedStaleness, MaxVersions: null }
             && op.Ended is { Kind: RegisterReplyKind.Done } reply)
+        {
             _lastRead = (reply, began);
+        }
     }
 
     private void GiveUp(LocalOp op)

@@ -39,7 +39,9 @@ internal sealed class ReplicaJoiner(
         {
             if (_joining.TryGetValue(target.Shard, out var known) && known.Epoch == target.Configuration.Epoch
                 && !known.Joining.IsCompleted)
+            {
                 return;
+            }
             _joining[target.Shard] = (target.Configuration.Epoch, Task.Run(() => JoinAsync(target)));
         }
     }

@@ -243,9 +243,11 @@ internal sealed class ConvergentReplicas : SiloLoop
             return;
         var (draw, present) = (Random.Shared.Next(), _hosts.Names.Where(name => name != _hosts.Local).ToHashSet(StringComparer.Ordinal));
         for (var shard = 0; shard < _shards.Length; shard++)
+        {
             _shards[shard]?.Tick(Members(shard).Where(present.Contains).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } others
                 ? others[draw % others.Count]
                 : null);
+        }
     }
 
     /// <summary>Applies a map. While it is disputed, no silo has a replica that weaker operations can use.</summary>

@@ -297,9 +297,7 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
     private bool HasWeakWrites()
     {
         if (!_scanned.HasWeakWrites && _scanned.Root != Store.Tree.Root)
-        {
             _scanned = (Store.Tree.Root, Store.Registers.Any(register => IsWeakWrite(register.Value)));
-        }
 
         return _scanned.HasWeakWrites && !Store.IsEmpty;
     }
@@ -361,7 +359,9 @@ internal sealed class ConvergentShard : IThreadPoolWorkItem
             left.SetResult();
             foreach (var to in messages.Where(message => message.To.Length > 0)
                 .GroupBy(message => message.To, message => message.Message, StringComparer.Ordinal))
+            {
                 _owner.Send(to.Key, to.Select(message => new Messages.ConvergentItem(_shard, ConvergentCodec.Encode(message))));
+            }
         }
     }
 

@@ -90,8 +90,10 @@ internal sealed class RegisterProposer(string register, long id, ReplicaConfigur
     public void Configure(ReplicaConfiguration configuration)
     {
         if (!configuration.IsActive)
+        {
             throw new ArgumentException(
                 $"Configuration {configuration.Epoch} is not active: its replicas have not caught up.", nameof(configuration));
+        }
         if (configuration.Epoch <= Configuration.Epoch)
             return;
 

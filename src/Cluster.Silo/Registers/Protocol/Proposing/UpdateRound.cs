@@ -152,11 +152,17 @@ internal sealed partial class UpdateRound(RegisterProposer proposer, RegisterOpe
     {
         _known = _other!.Result;
         if (_ownProposal is null)
+        {
             ProposeOwn(isGuarded: false);
+        }
         else if (_known.Author == _ownProposal.Result.Author)
+        {
             Complete();
+        }
         else if (_known.Version == _ownProposal.Base)
+        {
             ProposeAgain();
+        }
         else
         {
             // Another proposal was chosen on our base, so ours never was and never will be.

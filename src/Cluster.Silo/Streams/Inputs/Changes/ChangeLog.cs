@@ -102,9 +102,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
     private async Task WatchAsync()
     {
         do
-        {
             await Task.Delay(WatchInterval, time, _closed.Token);
-        }
         while (time.GetElapsedTime(_lastRead) < WatchInterval || await slot.CheckWhileBlockedAsync(_closed.Token));
 
         await _reading.WaitAsync(_closed.Token);
@@ -134,9 +132,7 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
             if (_transaction is null && !_next.IsCompleted)
             {
                 if (hasWaited)
-                {
                     break;
-                }
 
                 await Task.Delay(Pause, time, cancellationToken);
                 hasWaited = true;
@@ -146,14 +142,10 @@ internal sealed class ChangeLog(ChangeSlot slot, ReplicatedTable table, LogPosit
             var message = await _next ? _messages.Current : throw Ended();
             _next = null;
             if (await DecodeAsync(message) is not { } change)
-            {
                 continue;
-            }
 
             if ((change.Lsn, 0L).CompareTo((start.Lsn, start.Steps)) < 0)
-            {
                 _replayed = new(change.Lsn, change.Time);
-            }
 
             if ((change.Lsn, change.Steps).CompareTo((start.Lsn, start.Steps)) > 0)
             {

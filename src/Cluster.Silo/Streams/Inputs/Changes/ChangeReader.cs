@@ -64,9 +64,7 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
     public async ValueTask<bool> ReadAsync(ICollection<RowChange<T>> events, int limit, CancellationToken cancellationToken)
     {
         if (Bad is not null || !(_next ??= AskAsync()).IsCompleted)
-        {
             return false;
-        }
 
         await _next;
         _last = _batches!.Current;
@@ -78,14 +76,10 @@ internal sealed class ChangeReader<T>(IChangeFeed<T> feed, string title, string?
 
         ChangeCut cut;
         while (_last.Cuts.TryPeek(out cut) && cut.Count - _given < limit)
-        {
             _last.Cuts.Dequeue();
-        }
 
         for (var end = _last.Cuts.Count > 0 ? cut.Count : _last.Changes.Count; _given < end; _given++)
-        {
             events.Add(_last.Changes[_given]);
-        }
 
         if (_given < _last.Changes.Count)
         {

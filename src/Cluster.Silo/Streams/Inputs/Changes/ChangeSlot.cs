@@ -62,9 +62,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
 
         _timeoutSettings = await connection.FindAsync(DisableTimeouts, [], cancellationToken) as string;
         if (await connection.FindAsync("SHOW wal_level", [], cancellationToken) is not "logical")
-        {
             throw new ClusterException("PostgreSQL does not log changed rows. Run ALTER SYSTEM SET wal_level = logical, and restart it.");
-        }
 
         try
         {
@@ -91,9 +89,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
     {
         var state = await FindAsync(connection, table, cancellationToken);
         if (state.Publication is null)
-        {
             await Publication.CreateAsync(connection, table, cancellationToken);
-        }
 
         if (state.Confirmed is null)
         {
@@ -173,9 +169,7 @@ internal sealed class ChangeSlot(string connectionString, string name, TimeProvi
     private async Task EvictAsync(NpgsqlConnection connection, string slot, CancellationToken cancellationToken)
     {
         while (await connection.FindAsync(Evict, [slot], cancellationToken) is not null)
-        {
             await Task.Delay(Pause, time, cancellationToken);
-        }
     }
 
     private string Adjusted(int preparedStatements)

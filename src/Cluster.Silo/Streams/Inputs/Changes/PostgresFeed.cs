@@ -46,9 +46,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
                 : _at.IsCopied ? FollowAsync(connection, ulong.MaxValue, cancellationToken)
                 : CopyAsync(connection, cancellationToken);
             await foreach (var batch in batches)
-            {
                 yield return batch;
-            }
 
             if (_gap is not null)
             {
@@ -68,9 +66,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         yield return new(
             [], _at.Write(), $"The snapshot of {name} waits for writing transactions. See pg_stat_activity and pg_prepared_xacts.");
         if (_at.Mark is null)
-        {
             await slot.CreateAsync(connection, _table.Table, cancellationToken);
-        }
 
         await using var snapshot = slot.NewConnection();
         await snapshot.OpenAsync(cancellationToken);
@@ -86,27 +82,19 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         else
         {
             await foreach (var batch in FollowAsync(connection, point, cancellationToken))
-            {
                 yield return batch;
-            }
         }
 
         if (!await CheckAsync(connection, cancellationToken))
-        {
             yield break;
-        }
 
         await foreach (var rows in (await RowsAsync(connection, cancellationToken)).CopyAsync(snapshot, _at.Key, cancellationToken))
         {
             if (!await CheckAsync(connection, cancellationToken))
-            {
                 yield break;
-            }
 
             foreach (var batch in await ApplyAsync(connection, rows, null, cancellationToken))
-            {
                 yield return batch;
-            }
         }
 
         _at = _at with { IsCopied = true, Key = null };
@@ -128,15 +116,11 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             var isDue = time.GetElapsedTime(goalSet) >= CheckInterval;
             var canConfirm = confirmedAt < nextGoal.AskedAt && log.Reached >= nextGoal.End;
             if (changes.Count == 0 && !isDue && !isBehind && !canConfirm)
-            {
                 continue;
-            }
 
             // Check after the read: the server silently starts later if the slot has advanced, and the table may have been altered.
             if (!await CheckAsync(connection, cancellationToken))
-            {
                 yield break;
-            }
 
             if (log.HasDiverged(_slot.Confirmed!.Value))
             {
@@ -146,9 +130,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
 
             var committed = LogPosition.Parse(_committed).Lsn;
             if (log.HasReplayed && committed > _slot.Confirmed && committed <= _at.Lsn)
-            {
                 log.Confirm(committed);
-            }
 
             var batches = await ApplyAsync(connection, changes, _at.Key, cancellationToken);
             var reached = Math.Min(log.Reached, until);
@@ -156,15 +138,11 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             isBehind = !_at.IsCopied || !log.HasReplayed || _at.Lsn < goal.End || _gap is not null;
             confirmedAt = Math.Max(confirmedAt, Array.Find([_slot, nextGoal, goal], seen => seen.End <= _at.Lsn)?.AskedAt ?? 0);
             if (isDue && !isBehind)
-            {
                 (goal, nextGoal, goalSet) = (nextGoal, _slot, time.GetTimestamp());
-            }
 
             batches[^1] = batches[^1] with { Position = _at.Write(), Waiting = isBehind ? Behind : null, ConfirmedAt = confirmedAt };
             foreach (var batch in batches)
-            {
                 yield return batch;
-            }
         }
     }
 
@@ -191,9 +169,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
             }
 
             if (isCopy || change.Lsn != _at.Lsn)
-            {
                 cuts.Enqueue(new(events.Count, _at.Write));
-            }
 
             var next = isCopy ? _at with { Key = _rows.KeyOf(change.After!) } : _at with
             {
@@ -259,9 +235,7 @@ internal sealed class PostgresFeed<T>(ChangeSlot slot, string name, RecordShape 
         await _table.RequireOldRowsAsync(connection, _at.Mark, cancellationToken);
         _slot = await slot.FindAsync(connection, _table.Table, cancellationToken);
         if (_at.Mark is null && _table.Unlogged is { } unlogged)
-        {
             throw new ClusterException(unlogged);
-        }
 
         if (_gap is null && _at.Mark is { } before)
         {

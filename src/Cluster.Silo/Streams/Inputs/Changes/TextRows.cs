@@ -41,9 +41,7 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
         await snapshot.ExecuteAsync($"SELECT FROM {table.Table.Quoted} LIMIT 0", [], cancellationToken);
         const string FindRewritten = "SELECT 1 FROM pg_class WHERE oid = ANY($1::oid[]) AND relfilenode <> pg_relation_filenode(oid)";
         if (await snapshot.FindAsync(FindRewritten, [table.Leaves.Select(id => (long)id).ToArray()], cancellationToken) is not null)
-        {
             throw new ClusterException($"{table.Table.Quoted} was truncated or rewritten as its snapshot began. The stream tries again.");
-        }
 
         var order = List(_keys, (key, _) => $"t.{key.Column.Quoted}");
         for (var count = ChangeLog.MaxRows; count == ChangeLog.MaxRows;)
@@ -78,9 +76,7 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
     {
         var parsed = new Dictionary<string?[], (T? Row, string? Error)>(rows.Count, ReferenceEqualityComparer.Instance);
         if (rows.Count == 0)
-        {
             return parsed;
-        }
 
         var columns = table.Columns;
         var typed = List(columns, (read, i) => $"u.c{i}::{(read.IsEnum ? "text" : read.Column.Type)} AS {read.Column.Quoted}");
@@ -105,9 +101,7 @@ internal sealed class TextRows<T>(RecordShape shape, ReplicatedTable table, RowM
     private static IEnumerable<string> NestedNamesOf(Type type, HashSet<Type> seen)
     {
         if (!seen.Add(type) || (CellValue.IsPlain(type) && !type.IsArray))
-        {
             return NamesOf(type);
-        }
 
         Type[] elements = type.IsArray ? [type.GetElementType()!] : type.GenericTypeArguments;
         var members = type.IsAssignableTo(typeof(IEnumerable)) ? [] : type.GetMembers().Where(one => one is PropertyInfo or FieldInfo);

@@ -69,9 +69,7 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
             var pause = Pause + (2 * services.Time.GetElapsedTime(began));
             yield return new(changes, JsonSerializer.Serialize(at)) { ConfirmedAt = began };
             if (feed.Committed != trimmed)
-            {
                 await journal.TrimAsync(ViewPosition.Parse(trimmed = feed.Committed).Documents);
-            }
 
             await Task.Delay(pause < 12 * Pause ? pause : 12 * Pause, services.Time, cancellationToken);
         }
@@ -82,15 +80,11 @@ internal sealed class ViewChangeSource<T>(ViewChanges<T> view, StreamServices se
         var rows = new Dictionary<string, int>(before.Count);
         ReadOnlySpan<byte> lines = read.Lines;
         foreach (var line in lines.Split((byte)'\n'))
-        {
             ViewJournal.Add(rows, Encoding.UTF8.GetString(lines[line]), lines[line].IsEmpty ? 0 : 1);
-        }
 
         var difference = new Dictionary<string, int>(rows);
         foreach (var (row, count) in before)
-        {
             ViewJournal.Add(difference, row, -count);
-        }
 
         return (rows, difference);
     }

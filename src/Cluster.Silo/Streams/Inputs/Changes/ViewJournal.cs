@@ -18,9 +18,7 @@ internal sealed class ViewJournal(StreamDocuments documents, StreamPlan plan, St
     public static void Add(Dictionary<string, int> rows, string row, int count)
     {
         if ((rows[row] = rows.GetValueOrDefault(row) + count) == 0)
-        {
             rows.Remove(row);
-        }
     }
 
     public async Task<Dictionary<string, int>> ReadAsync(string[] names)
@@ -30,9 +28,7 @@ internal sealed class ViewJournal(StreamDocuments documents, StreamPlan plan, St
         {
             using var reader = new BinaryReader(new MemoryStream(await documents.ReadAsync(PathOf(name))));
             while (reader.BaseStream.Position < reader.BaseStream.Length)
-            {
                 Add(rows, reader.ReadString(), reader.ReadInt32());
-            }
         }
 
         return rows;

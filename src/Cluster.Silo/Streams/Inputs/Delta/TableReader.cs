@@ -59,9 +59,7 @@ internal sealed class TableReader<T>(
     public async ValueTask<bool> ReadAsync(ICollection<T> events, int limit, CancellationToken cancellationToken)
     {
         if (_page is null && !await TryOpenPageAsync(cancellationToken))
-        {
             return false;
-        }
 
         _readFrom = _at;
         var count = 0;
@@ -98,9 +96,7 @@ internal sealed class TableReader<T>(
     private async Task<bool> TryOpenPageAsync(CancellationToken cancellationToken)
     {
         if (_idleSince is { } since && time.GetElapsedTime(since) < Period)
-        {
             return false;
-        }
 
         try
         {
@@ -144,24 +140,18 @@ internal sealed class TableReader<T>(
         }
 
         if (_newest.Version < _at.Version)
-        {
             return null;
-        }
 
         var actions = _at.IsFirst ? [] : await _newest.Log.ReadCommitAsync(_at.Version, cancellationToken);
         var obstacle = actions.Any(action => action.Remove is { DataChange: true })
             ? "deletes or replaces rows, and a stream can follow only appended rows"
             : actions.Count == 0 && !_at.IsFirst ? "was deleted from the log before the stream had read it" : null;
         if (obstacle is not null)
-        {
             throw new TableException($"Version {_at.Version} of the table {source.Name} {obstacle}. {Remedy}");
-        }
 
         TableSubset.ThrowIfOutside(_newest.Location, actions);
         if (_table is null || actions.Any(action => action.MetaData is not null || action.Protocol is not null))
-        {
             _table = await tables.ReadAsync(_newest.Location, _at.Version, cancellationToken);
-        }
 
         // Compaction adds files without changing data.
         var added = actions.Select(action => action.Add).OfType<AddAction>().Where(add => add.DataChange)

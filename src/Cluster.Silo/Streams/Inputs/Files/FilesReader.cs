@@ -75,9 +75,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         foreach (var (places, from, count) in _given)
         {
             if (index < count)
-            {
                 return places.Of(from + index);
-            }
 
             index -= count;
         }
@@ -135,9 +133,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     {
         var all = _files.Find(refresh, cancellationToken);
         if (ReferenceEquals(all, _found) && !refresh)
-        {
             return;
-        }
 
         _found = all;
         var own = all[_part].ToList();
@@ -145,9 +141,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         {
             var found = own.Find(found => found.Key == file.Progress.Key);
             if (file.IsReplaced())
-            {
                 file.Close();
-            }
 
             if (file.IsOpen && found is not null)
             {
@@ -162,9 +156,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
 
         _unopened = own.Find(found => found.Waiting is not null)?.Waiting;
         foreach (var found in own.Where(found => found.Waiting is null && !IsTracked(found.Key) && !IsCopy(found, own)))
-        {
             Begin(found);
-        }
 
         var gone = _tracked.Where(file => file is { IsSettled: true, Settled: null }).ToList();
         _tracked.RemoveAll(gone.Take(gone.Count - MaxGone).Contains);
@@ -174,9 +166,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
     {
         // A search can miss a file while logrotate is running. When the file reappears, it must not be read again as a new one.
         if (_tracked.Exists(known => WasRotatedTo(known, found.Path)))
-        {
             return;
-        }
 
         if (found.IsUnnamed && found.Modified.Ticks <= _takenOver)
         {
@@ -215,9 +205,7 @@ internal sealed class FilesReader<T> : IStreamReader<T>
         var path = found?.Path ?? progress.Path;
         var state = FileKey.Of(path) == progress.Key ? file.Follow(path) : FileState.Replaced;
         if (state == FileState.Continues || (state == FileState.Replaced && progress.Key != default && Heirs().Any(Continues)))
-        {
             return;
-        }
 
         var isInPlace = FileKey.Of(path) == progress.Key;
         if (state == FileState.Ended || (found is not null && !isInPlace))

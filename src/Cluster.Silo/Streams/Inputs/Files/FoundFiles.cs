@@ -100,9 +100,7 @@ internal sealed class FoundFiles(
                 }
 
                 if (!found.SequenceEqual(_found))
-                {
                     (_found, _parts) = (found, found.ToLookup(file => file.Waiting is null ? file.Part : WaitingPart));
-                }
 
                 _scannedAt = time.GetTimestamp();
             }
@@ -145,9 +143,7 @@ internal sealed class FoundFiles(
     public bool IsOverdue(FileKey file, long at)
     {
         if (!_openQuotes.TryGetValue(file, out var open) || open.At != at)
-        {
             open = _openQuotes[file] = (at, time.GetTimestamp());
-        }
 
         return time.GetElapsedTime(open.Since) >= TextFile.QuiescentAfter;
     }
@@ -158,9 +154,7 @@ internal sealed class FoundFiles(
         lock (_lock)
         {
             if (_warned.Add(message))
-            {
                 logger.FileNoticed(message);
-            }
         }
     }
 
@@ -177,9 +171,7 @@ internal sealed class FoundFiles(
             cancellationToken.ThrowIfCancellationRequested();
             var isUnnamed = index >= files.Count;
             if (FileKey.Of(listed.Path) is not { } key || (!keys.Add(key) && isUnnamed))
-            {
                 continue;
-            }
 
             var modified = new DateTime(listed.ModifiedTicks, DateTimeKind.Utc);
             var known = before.GetValueOrDefault(listed.Path);
@@ -227,15 +219,11 @@ internal sealed class FoundFiles(
             catch (InputException e) when (e.InnerException is null or FileNotFoundException or DirectoryNotFoundException)
             {
                 if (IsEmpty(cancellationToken))
-                {
                     return [];
-                }
 
                 // A listed file disappeared a moment later, which is normal during rotation.
                 if (attempt == Attempts)
-                {
                     throw;
-                }
             }
         }
     }
@@ -247,9 +235,7 @@ internal sealed class FoundFiles(
         if (!Directory.Exists(folder))
         {
             do
-            {
                 folder = Path.GetDirectoryName(folder) ?? folder;
-            }
             while (folder.AsSpan().ContainsAny('*', '?'));
         }
 
@@ -316,9 +302,7 @@ internal sealed class FoundFiles(
             // A file that is still being written may become readable, unless it is not text. A deleted file is ignored.
             var exists = File.Exists(file.Path);
             if (file.IsQuiescent && exists)
-            {
                 Warn($"{e.Message} It is left out.");
-            }
 
             var mayBeRead = exists && !file.IsQuiescent && (e.InnerException is not null || RotatedLogs.IsCompressed(file.Path));
             return file with { Waiting = mayBeRead ? e.Message : null };

@@ -11,9 +11,7 @@ internal static class LineFeeds
         for (var from = 0; text[from..].IndexOf(lineFeed) is >= 0 and var found; from += found + 1)
         {
             if ((from + found) % lineFeed.Length == 0)
-            {
                 return from + found + lineFeed.Length;
-            }
         }
 
         return 0;
@@ -24,9 +22,7 @@ internal static class LineFeeds
     {
         var end = 0;
         for (var line = 0; line < lines; line++)
-        {
             end += EndOfFirst(text[end..], lineFeed);
-        }
 
         return end;
     }
@@ -44,9 +40,7 @@ internal static class LineFeeds
         for (var to = text.Length; text[..to].LastIndexOf(lineFeed) is >= 0 and var found; to = found + lineFeed.Length - 1)
         {
             if (found % lineFeed.Length == 0)
-            {
                 return found + lineFeed.Length;
-            }
         }
 
         return 0;

@@ -80,24 +80,18 @@ internal sealed class CsvLines<T>(CsvOptions options, CsvShape<T>? shape = null)
     {
         var firstLine = EndOfLine(lines);
         if (lines[..firstLine].Count(Quote) % 2 == 0)
-        {
             return firstLine;
-        }
 
         for (var at = 0; ;)
         {
             var lineEnd = at + EndOfLine(lines[at..]);
             var open = at + lines[at..lineEnd].IndexOf(Quote);
             if (open < at || (lines[..open].TrimEnd((byte)' ') is [.., var before] && !_borders.Contains(before)))
-            {
                 return lineEnd;
-            }
 
             at = open + 1 + lines[(open + 1)..].IndexOf(Quote) + 1;
             if (at == open + 1)
-            {
                 return 0;
-            }
 
             if (lines[at..].TrimStart((byte)' ') is [var after, ..] && !_borders.Contains(after))
             {

@@ -54,14 +54,10 @@ internal sealed partial class RecordParser<T>
         {
             ReadOnlySpan<byte> rest = readHead((int)Math.Min(size, position));
             while (_head.WrittenCount < HeadBytes && Parse(rest, [], isFinal: false).Length is > 0 and var length)
-            {
                 rest = rest[length..];
-            }
 
             if (size >= position)
-            {
                 return;
-            }
         }
     }
 
@@ -74,9 +70,7 @@ internal sealed partial class RecordParser<T>
     public (int Length, string? Error) Parse(ReadOnlySpan<byte> lines, List<T> records, bool isFinal)
     {
         if (!_sawBadRecord && _format.EndOfRegular(lines) is > 0 and var whole && Read(lines[..whole], records) is null)
-        {
             return (whole, null);
-        }
 
         var (good, end, rows) = (0, 0, 0);
         string? error = null;
@@ -84,9 +78,7 @@ internal sealed partial class RecordParser<T>
         {
             var length = _format.EndOfRecord(lines[end..]);
             if (length == 0 && (good > 0 || !isFinal))
-            {
                 break;
-            }
 
             end += length > 0 ? length : LineFormat<T>.EndOfLine(lines[end..]);
             error = Read(lines[good..end], records);
@@ -169,9 +161,7 @@ internal sealed partial class RecordParser<T>
     private void Begin()
     {
         if (_isBegun)
-        {
             return;
-        }
 
         _collector.Records = [];
         _reader.Begin(new FileRange(new InputFile(_path, 0, 0) { Format = TextFormat.Plain with { CanSplit = false } }, 0, 0));

@@ -18,9 +18,7 @@ internal sealed partial class RotatedLogs
     public static bool MayBeCopy(string path, string log)
     {
         if (path.Length > log.Length && path.StartsWith(log, StringComparison.Ordinal) && path[log.Length] is '.' or '-' or '_' or '~')
-        {
             return true;
-        }
 
         // The directive renamecopy moves the log to a temporary name, and copies it from there.
         var name = Path.GetFileName(log.AsSpan(0, log.Length - (log.EndsWith(".tmp", StringComparison.Ordinal) ? 4 : 0)));
@@ -51,9 +49,7 @@ internal sealed partial class RotatedLogs
     {
         var modified = Directory.GetLastWriteTimeUtc(folder);
         if (_quiet.TryGetValue(folder, out var listing) && listing.Modified == modified)
-        {
             return listing;
-        }
 
         // The times of files are those of the system's clock.
         var isQuiet = TimeProvider.System.GetUtcNow() - modified > TimeGranularity;

@@ -65,9 +65,7 @@ internal sealed partial class TextFile : IDisposable
             }
 
             if (TextDetection.Refusal(head) is var (name, remedy))
-            {
                 throw new InputException($"The input file {path} is {name}. {remedy}");
-            }
 
             var (encoding, markBytes) = TextDetection.EncodingOf(head, declared);
             if (!TextEncodings.KeepsLines(encoding))
@@ -140,9 +138,7 @@ internal sealed partial class TextFile : IDisposable
         {
             var skipped = _text.Read(_recent.GetSpan(ChunkBytes)[..(int)Math.Min(ChunkBytes, at - _textAt)]);
             if (skipped == 0)
-            {
                 return 0;
-            }
 
             _textAt += skipped;
         }
@@ -164,9 +160,7 @@ internal sealed partial class TextFile : IDisposable
     public ReadOnlySpan<byte> ToUtf8(ReadOnlySpan<byte> lines)
     {
         if (Format.CodePage == TextEncodings.Utf8)
-        {
             return lines;
-        }
 
         var encoding = (Encoding)Format.Encoding.Clone();
         encoding.DecoderFallback = new DecoderReplacementFallback("\uFFFD");
@@ -178,9 +172,7 @@ internal sealed partial class TextFile : IDisposable
     {
         var (lines, buffer) = (0L, new byte[Math.Min(ChunkBytes, end)]);
         for (var at = 0L; at < end; at += ChunkBytes)
-        {
             lines += LineFeeds.Count(buffer.AsSpan(0, Read(buffer.AsSpan(0, (int)Math.Min(ChunkBytes, end - at)), at)), Format.LineFeed);
-        }
 
         return lines;
     }
@@ -192,9 +184,7 @@ internal sealed partial class TextFile : IDisposable
         for (int read; (read = Read(buffer, at)) > 0; at += read)
         {
             if (LineFeeds.EndOfFirst(buffer.AsSpan(0, read), Format.LineFeed) is > 0 and var end)
-            {
                 return at + end;
-            }
         }
 
         return at;
@@ -228,9 +218,7 @@ internal sealed partial class TextFile : IDisposable
         try
         {
             for (int read; filled < buffer.Length && (read = RandomAccess.Read(file, buffer[filled..], at + filled)) > 0;)
-            {
                 filled += read;
-            }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -244,9 +232,7 @@ internal sealed partial class TextFile : IDisposable
     private static SafeFileHandle OpenShared(string path)
     {
         if (!OperatingSystem.IsLinux())
-        {
             return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-        }
 
         // O_CLOEXEC | O_NONBLOCK. Opening a pipe would otherwise block until it has a writer.
         const int ClosedInChildrenAndNoWaiting = 0x80800;

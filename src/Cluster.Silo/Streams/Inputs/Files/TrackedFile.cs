@@ -76,9 +76,7 @@ internal sealed class TrackedFile<T>(
 
             file.ThrowIfCut();
             foreach (var warning in file.Warnings)
-            {
                 files.Warn(WorkbookWarning.WithRemedy(warning));
-            }
 
             Close();
             (_file, _before) = (file, (Before(file, Progress.At), Before(file, Progress.Seen)));
@@ -91,9 +89,7 @@ internal sealed class TrackedFile<T>(
             var isDamaged = file?.IsQuiescent(time) == true;
             Waiting = isDamaged || !File.Exists(path) ? null : e.Message;
             if (isDamaged)
-            {
                 files.Warn($"{e.Message} It is left out.");
-            }
 
             file?.Dispose();
             return FileState.Ended;
@@ -107,9 +103,7 @@ internal sealed class TrackedFile<T>(
     public void Rename(string path)
     {
         if (path != Progress.Path)
-        {
             (Progress, _afterBuffer.Progress) = (Progress with { Path = path }, _afterBuffer.Progress with { Path = path });
-        }
     }
 
     public void Close()
@@ -156,18 +150,12 @@ internal sealed class TrackedFile<T>(
 
             given.Add((_places!, _next, Math.Min(room, _records.Count - _next)));
             for (; room > 0 && _next < _records.Count; room--)
-            {
                 records.Add(_records[_next++]);
-            }
 
             if (_next < _records.Count)
-            {
                 Progress = Progress with { Taken = _next };
-            }
             else
-            {
                 Pass();
-            }
         }
 
         return _file is null ? FileState.Ended : FileState.Continues;
@@ -191,28 +179,20 @@ internal sealed class TrackedFile<T>(
             {
                 var read = file.Read(buffer.AsSpan(0, before.Length + size), Progress.At - before.Length);
                 if (read < before.Length || !buffer.AsSpan(0, before.Length).SequenceEqual(before))
-                {
                     return FileState.Replaced;
-                }
 
                 // Before the first record, the preceding bytes cannot identify the file: there are none, or they are a header.
                 if (read > before.Length && Progress.At < FoundFiles.HeadBytes && !file.Format.IsCompressed && files.PartOf(file) != part)
-                {
                     return FileState.Replaced;
-                }
 
                 Waiting = null;
                 var (isEnd, isLimit) = (read < before.Length + size, size >= maxLineBytes);
                 var state = read == before.Length ? FileState.Ended : Take(file, buffer.AsSpan(0, read), isEnd, isLimit && !isEnd);
                 if (state != FileState.Ended || isEnd)
-                {
                     return state;
-                }
 
                 if (isLimit)
-                {
                     return RefuseLongLine(file);
-                }
             }
             finally
             {
@@ -242,17 +222,13 @@ internal sealed class TrackedFile<T>(
         var skipped = Skipped(file, text);
         var lines = text[skipped..];
         if (lines.IsEmpty)
-        {
             return FileState.Ended;
-        }
 
         var line = FirstLine(file, text[..skipped]);
         lines = lines[..(isFinal ? lines.Length : LineFeeds.EndOfLast(lines, lineFeed))];
         var decoded = file.ToUtf8(lines);
         if (file.Format.CodePage == Encoding.UTF8.CodePage ? !Utf8.IsValid(decoded) : decoded.IndexOf("\uFFFD"u8) >= 0)
-        {
             files.Warn(RecordParser<T>.Garbled(Progress.Path));
-        }
 
         var parser = _parser ??= CreateParser(file);
         var (length, error) = parser.Parse(decoded, _records, isFinal || isLimit);
@@ -273,9 +249,7 @@ internal sealed class TrackedFile<T>(
         bytes = bytes[..(_before.At.Length + taken)];
         Plan(Progress.At + taken, bytes, bytes, LineFeeds.Count(text[..taken], lineFeed), lineFeed);
         if (error is not null)
-        {
             return Refuse(decoded[..length], line, error);
-        }
 
         var (kept, count) = (format.IsRecordPerLine ? null : decoded[..length].ToArray(), _records.Count);
         _places = new RecordPlaces(Progress.Path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
@@ -295,9 +269,7 @@ internal sealed class TrackedFile<T>(
         var last = Before(file, end);
         var isWhole = last.AsSpan().EndsWith(lineFeed);
         if (!isWhole && !IsComplete(file))
-        {
             return FileState.Ended;
-        }
 
         Plan(end, file.Read(0, SampleBytes), last, LineFeeds.Count(text[..skipped], lineFeed) + (isWhole ? 1 : 0), lineFeed);
         return Refuse(
@@ -350,9 +322,7 @@ internal sealed class TrackedFile<T>(
     private long FirstLine(TextFile file, ReadOnlySpan<byte> skipped)
     {
         if (Progress.Lines is not { } lines)
-        {
             Progress = Progress with { Lines = lines = file.LinesBefore(Progress.At) };
-        }
 
         return lines + LineFeeds.Count(skipped, file.Format.LineFeed) + 1;
     }

@@ -18,9 +18,7 @@ internal readonly record struct KeyRestart(RowPosition Position, bool IsInDoubt 
         var isSetBack = hasNewSequence || now.LastKey < at.Key;
         var same = new KeyRestart(at with { Mark = now.Mark with { Writer = before.Writer } });
         if (at.Key == long.MinValue || (at.Mark is not null && !isSetBack && !hasNewFiles))
-        {
             return same;
-        }
 
         // A row is old if its writer is no younger than the mark's. VACUUM FULL keeps the writers; TRUNCATE leaves no old row.
         var read = $"FROM {table.Quoted} t WHERE t.{key.Quoted} <= $1";

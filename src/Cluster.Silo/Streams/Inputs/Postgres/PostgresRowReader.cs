@@ -80,9 +80,7 @@ internal sealed class PostgresRowReader<T>(
         var greatest = await connection.FindAsync($"SELECT max({_key})::bigint {Unread}", [_at.Key], cancellationToken) as long?;
         var state = await TableState.FindAsync(connection, table, key, cancellationToken);
         if (await RewindAsync(connection, state, cancellationToken))
-        {
             return true;
-        }
 
         if (!IsUnread(_horizon.Key))
         {
@@ -161,9 +159,7 @@ internal sealed class PostgresRowReader<T>(
         await using var rows = await select.ExecuteReaderAsync(cancellationToken);
         var hasRow = await rows.ReadAsync(cancellationToken);
         for (var taken = 0; taken < _at.Taken && hasRow && KeyOfRow() == _at.Key; taken++)
-        {
             hasRow = await rows.ReadAsync(cancellationToken);
-        }
 
         while (hasRow && _keys.Count < limit)
         {

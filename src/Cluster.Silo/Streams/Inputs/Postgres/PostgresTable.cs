@@ -62,9 +62,7 @@ internal sealed record PostgresTable(string Quoted, IReadOnlyList<PostgresColumn
         try
         {
             if (await connection.FindAsync(Find, [table], cancellationToken) is not string quoted)
-            {
                 return null;
-            }
 
             var columns = await connection.QueryAsync(FindColumns, [quoted], cancellationToken);
             return new(quoted, columns.ConvertAll(row => new PostgresColumn($"{row[0]}", $"{row[1]}", $"{row[2]}", $"{row[3]}")));

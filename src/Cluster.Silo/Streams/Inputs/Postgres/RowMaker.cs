@@ -38,9 +38,7 @@ internal sealed class RowMaker<T>
         try
         {
             for (; i < values.Length; i++)
-            {
                 values[i] = Readers[i].Read(row.IsDBNull(i) ? null : row.GetValue(i));
-            }
 
             events.Add(_make(values));
             return null;

@@ -64,9 +64,7 @@ internal sealed record TableState(long[] Relations, bool IsUnique, string? Seque
                 (long[])found["relations"], (bool)found["is_unique"], found["sequence"] as string, found["last_key"] as long?, mark);
             isNullable = (bool)found["is_nullable"];
             if (state.FaultOf(found, table.Quoted, key.Name) is { } fault)
-            {
                 throw new ClusterException(fault);
-            }
         }
 
         var findNull = $"SELECT true FROM {table.Quoted} WHERE {key.Quoted} IS NULL LIMIT 1";

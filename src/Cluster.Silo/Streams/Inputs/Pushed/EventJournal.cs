@@ -27,9 +27,7 @@ internal sealed class EventJournal : IAsyncDisposable
     {
         var last = _durable;
         foreach (var pushed in events.Where(Kept.Add))
-        {
             last = _log.AppendLaterAsync(Event, Encode(pushed.Log, pushed.Number, pushed.Content));
-        }
 
         _durable = last;
         _log.RequestFlush(last);
@@ -57,13 +55,9 @@ internal sealed class EventJournal : IAsyncDisposable
         var log = Encoding.UTF8.GetString(payload.Slice(sizeof(int), name));
         var number = BinaryPrimitives.ReadInt64LittleEndian(payload[(sizeof(int) + name)..]);
         if (kind == Event)
-        {
             Kept.Add(new PushedEvent(log, number, payload[(sizeof(int) + name + sizeof(long))..].ToArray()));
-        }
         else
-        {
             Kept.Forget(log, number);
-        }
     }
 
     private static byte[] Encode(string log, long number, ReadOnlySpan<byte> content)

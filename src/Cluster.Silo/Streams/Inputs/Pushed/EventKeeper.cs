@@ -68,9 +68,7 @@ internal sealed class EventKeeper : SiloLoop
             taken = [.. contents.Select(content => _intake.Take(name, content, () =>
             {
                 if (--left == 0)
-                {
                     done.SetResult();
-                }
             }))];
             durable = Journal.AddAsync(taken.Select(one => one.Event));
             _readers.Remove(PushedEvent.LogOf(name, _hosts.Local), out var reader);
@@ -78,31 +76,23 @@ internal sealed class EventKeeper : SiloLoop
         }
 
         if (contents.Count == 0)
-        {
             return;
-        }
 
         _news.Release();
         await durable;
         lock (_gate)
-        {
             taken.ForEach(_intake.Keep);
-        }
 
         await Task.WhenAny(done.Task, _stopped.Task).WaitAsync(cancellationToken);
         if (!done.Task.IsCompleted)
-        {
             throw new OutcomeUnknownException("The silo is stopping before the pushed events were replicated. They may be lost.");
-        }
     }
 
     public async Task StoreAsync(IReadOnlyList<PushedEvent> events)
     {
         Task durable;
         lock (_gate)
-        {
             durable = Journal.AddAsync(events);
-        }
 
         await durable;
     }
@@ -115,9 +105,7 @@ internal sealed class EventKeeper : SiloLoop
         {
             var events = _journal?.Kept.Read(log, after, limit) ?? [];
             if (events.Count > 0 || wait == TimeSpan.Zero)
-            {
                 return events;
-            }
 
             _readers.TryAdd(log, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
             pushed = _readers[log].Task;
@@ -131,17 +119,13 @@ internal sealed class EventKeeper : SiloLoop
     public List<string> Logs()
     {
         lock (_gate)
-        {
             return [.. _journal?.Kept.Logs ?? []];
-        }
     }
 
     public void Forget(string log, long through)
     {
         lock (_gate)
-        {
             _journal?.Forget(log, through, other => !_hosts.All.ContainsKey(PushedEvent.Parts(other).Silo));
-        }
     }
 
     public override void Dispose()
@@ -163,9 +147,7 @@ internal sealed class EventKeeper : SiloLoop
                     if (await TrySendAsync([.. events.Select(taken => taken.Event)]))
                     {
                         lock (_gate)
-                        {
                             _intake.Confirm(events);
-                        }
                     }
                     else
                     {
@@ -183,18 +165,14 @@ internal sealed class EventKeeper : SiloLoop
     private IReadOnlyList<TakenEvent> Unconfirmed()
     {
         lock (_gate)
-        {
             return _intake.Unconfirmed(MessageBytes);
-        }
     }
 
     private async Task<bool> TrySendAsync(IReadOnlyList<PushedEvent> events)
     {
         var others = _hosts.All.Where(host => host.Key != _hosts.Local).ToDictionary();
         if (others.Count == 0)
-        {
             return true;
-        }
 
         // Keep using the silo that has the previous events, as long as it responds.
         _partner = _partner is not null && others.ContainsKey(_partner)
@@ -216,9 +194,7 @@ internal sealed class EventKeeper : SiloLoop
     private Task OpenAsync(CancellationToken cancellationToken)
     {
         if (Directory.Exists(_folder))
-        {
             _ = Journal;
-        }
 
         return Task.CompletedTask;
     }

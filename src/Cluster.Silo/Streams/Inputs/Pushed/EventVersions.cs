@@ -54,9 +54,7 @@ internal sealed class EventVersions(StreamPiece input)
     private void Check(JsonElement value, TypeShape earlier, int stored, int own)
     {
         if (value.ValueKind != JsonValueKind.Null && TupleNames.Moved(earlier.Parts[stored], _own.Parts[own]) is { } moved)
-        {
             throw new JsonException($"The tuple element {moved} has moved.");
-        }
 
         (stored, own) = (earlier.First(stored), _own.First(own));
         var (oldItem, item) = (earlier.PartsOf(stored).FirstOrDefault(), _own.PartsOf(own).FirstOrDefault());
@@ -70,17 +68,13 @@ internal sealed class EventVersions(StreamPiece input)
                 break;
             case (JsonValueKind.Array, ValueKind.Generic, ValueKind.Generic):
                 foreach (var element in value.EnumerateArray())
-                {
                     Check(element, earlier, oldItem, item);
-                }
 
                 break;
             case (JsonValueKind.Object, ValueKind.Generic, ValueKind.Generic):
                 // A dictionary is described as a collection of pairs.
                 foreach (var entry in value.EnumerateObject())
-                {
                     Check(JsonSerializer.SerializeToElement(KeyValuePair.Create(entry.Name, entry.Value)), earlier, oldItem, item);
-                }
 
                 break;
         }

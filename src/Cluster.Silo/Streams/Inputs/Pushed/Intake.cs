@@ -36,9 +36,7 @@ internal sealed class Intake(string silo)
         foreach (var taken in _waiting.Where(taken => !taken.IsConfirmed))
         {
             if (bytes <= 0)
-            {
                 break;
-            }
 
             events.Add(taken);
             bytes -= taken.Event.Content.Length + taken.Event.Log.Length;
@@ -51,9 +49,7 @@ internal sealed class Intake(string silo)
     public void Confirm(IReadOnlyList<TakenEvent> events)
     {
         foreach (var taken in events)
-        {
             taken.IsConfirmed = true;
-        }
 
         Acknowledge();
     }
@@ -68,9 +64,7 @@ internal sealed class Intake(string silo)
     private void Acknowledge()
     {
         while (_waiting.TryPeek(out var first) && first is { IsKept: true, IsConfirmed: true })
-        {
             _waiting.Dequeue().Acknowledge();
-        }
     }
 }
 

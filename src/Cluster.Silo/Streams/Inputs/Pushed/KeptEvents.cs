@@ -22,14 +22,10 @@ internal sealed class KeptEvents
     public bool Add(PushedEvent pushed)
     {
         if (!_logs.TryGetValue(pushed.Log, out var log))
-        {
             _logs.Add(pushed.Log, log = new KeptLog());
-        }
 
         if (pushed.Number <= log.Forgotten || !log.Events.TryAdd(pushed.Number, pushed.Content))
-        {
             return false;
-        }
 
         Bytes += pushed.Content.Length + Overhead;
         return true;
@@ -55,9 +51,7 @@ internal sealed class KeptEvents
     public void Forget(string log, long through)
     {
         if (!_logs.TryGetValue(log, out var kept) || through <= kept.Forgotten)
-        {
             return;
-        }
 
         foreach (var number in kept.Events.Keys.Where(number => number <= through).ToList())
         {
@@ -72,9 +66,7 @@ internal sealed class KeptEvents
     public void Drop(Func<string, bool> hasEnded)
     {
         foreach (var log in _logs.Where(log => log.Value.Events.Count == 0 && hasEnded(log.Key)).Select(log => log.Key).ToList())
-        {
             _logs.Remove(log);
-        }
     }
 
     private sealed class KeptLog

@@ -9,9 +9,7 @@ internal static class PushedEventsSiloBuilderExtensions
     public static ISiloBuilder AddPushedEvents(this ISiloBuilder builder)
     {
         if (builder.Services.Any(service => service.ServiceType == typeof(EventKeeper)))
-        {
             return builder;
-        }
 
         builder.Services.AddSingleton<EventHosts>();
         builder.Services.AddLifecycleParticipant<EventKeeper>();

@@ -49,14 +49,10 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
     {
         (_bad, _places) = (null, null);
         if (_position.IsDone && (await source.RecentVersionAsync(path, cancellationToken) ?? _position.Version) == _position.Version)
-        {
             return false;
-        }
 
         if (_text?.Position == _position || Open())
-        {
             Read(_text!, events, limit);
-        }
 
         return _bad is not null || !_position.IsDone;
     }
@@ -74,9 +70,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
     {
         var end = 0;
         for (; count > 0 && text[end..].IndexOf((byte)'\n') is >= 0 and var length; count--)
-        {
             end += length + 1;
-        }
 
         return count > 0 && isEnd ? text.Length : end;
     }
@@ -87,9 +81,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         Close();
         var found = source.Inputs.Find(path);
         if (_position.IsDone && (found is null || found.Version == _position.Version))
-        {
             return false;
-        }
 
         if (source.Held.TryGetValue(path, out var held) && held.Before == _position && held.After.Version == found?.Version)
         {
@@ -137,9 +129,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
             // A record may have more lines than the limit, and more bytes than a chunk.
             long lines = text.Position.At == 0 ? Math.Max(FirstLines, limit) : limit;
             for (long bytes = StoredText.ChunkBytes; !TryRead(text, events, lines, (int)Math.Min(bytes, source.MaxLineBytes));)
-            {
                 (lines, bytes) = (lines * 2, bytes * 2);
-            }
         }
         catch (Exception e) when (IsDamage(e))
         {
@@ -178,9 +168,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
         else if (length > 0)
         {
             if (!Utf8.IsValid(lines) || lines.IndexOf("\uFFFD"u8) >= 0)
-            {
                 source.Warn(RecordParser<T>.Garbled(path));
-            }
 
             var (kept, count) = (source.Format.IsRecordPerLine ? null : lines.ToArray(), records.Count);
             _places = new RecordPlaces(path, line, kept is null ? null : new(() => parser.LinesOf(kept, count)));
@@ -208,9 +196,7 @@ internal sealed class StoredFileReader<T>(StoredFileSource<T> source, string pat
     {
         (_position, _json) = (position, null);
         if (position.IsDone)
-        {
             Close();
-        }
     }
 
     private void Close()

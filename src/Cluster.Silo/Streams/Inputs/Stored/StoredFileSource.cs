@@ -45,9 +45,7 @@ internal sealed class StoredFileSource<T>(
     public async ValueTask<string?> RecentVersionAsync(string part, CancellationToken cancellationToken)
     {
         if (_versions is null || time.GetElapsedTime(_listedAt) >= ListingLifetime)
-        {
             _versions = ListAsync(cancellationToken);
-        }
 
         return (await _versions).GetValueOrDefault(part);
     }
@@ -61,9 +59,7 @@ internal sealed class StoredFileSource<T>(
     public void Warn(string message)
     {
         if (_warned.TryAdd(message, true))
-        {
             logger.FileNoticed(message);
-        }
     }
 
     private async Task<Dictionary<string, string>> ListAsync(CancellationToken cancellationToken)

@@ -29,14 +29,10 @@ internal sealed record StoredPosition
         var checksum = Checksum;
         var rest = text;
         for (; rest.Length >= sizeof(ulong); rest = rest[sizeof(ulong)..])
-        {
             checksum = BitOperations.Crc32C(checksum, BinaryPrimitives.ReadUInt64LittleEndian(rest));
-        }
 
         foreach (var last in rest)
-        {
             checksum = BitOperations.Crc32C(checksum, last);
-        }
 
         return text.IsEmpty
             ? this

@@ -52,9 +52,7 @@ internal sealed class StoredText : IDisposable
     public bool TrySkipTo(StoredPosition wanted)
     {
         while (Peek((int)Math.Min(ChunkBytes, wanted.At - Position.At)).Length is > 0 and var length)
-        {
             Advance(length);
-        }
 
         if (Position.At != wanted.At || Position.Checksum != wanted.Checksum
             || (wanted.IsCut && Peek(2) is not ([] or [(byte)'\n', ..] or [(byte)'\r', (byte)'\n'])))
@@ -63,9 +61,7 @@ internal sealed class StoredText : IDisposable
         }
 
         if (wanted.IsCut)
-        {
             SkipLine();
-        }
 
         return true;
     }

@@ -90,9 +90,7 @@ internal sealed class SinkCheck(
                 var schema = TableRecords.SchemaFor(typeof(string[]), sink.PartitionBy, write.Schema, TableFields.Of(sink.Columns));
                 attempt.Warnings.AddRange(write.Schema is null ? schema.Warnings() : []);
                 if (source.Kind == SqlSourceKind.Table && (await catalog.FindAsync(source.Name, stop))?.Location == write.Location)
-                {
                     throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another table.");
-                }
 
                 if (await catalog.FindAsync(sink.Name, stop) is not null
                     && (await catalog.ReadAsync(sink.Name, null, stop)).Files.Count > 0)
@@ -107,26 +105,20 @@ internal sealed class SinkCheck(
                 throw new SqlFailedException($"The stream would read its own results from {source.Name}. Write to another topic.");
             case SqlSinkKind.Kafka:
                 await using (var topic = SqlSinks.Create(sink, output, services))
-                {
                     await topic.LastPublishedAsync(stop);
-                }
 
                 break;
             case SqlSinkKind.Postgres when Array.Find(sink.Columns, column => column.Type == "BLOB") is { } binary:
                 throw new SqlFailedException($"PostgreSQL would misread the BLOB {binary.Name}. Select '\\x' || hex({binary.Name}).");
             case SqlSinkKind.Postgres:
                 await using (var table = SqlSinks.Postgres(sink, output, services))
-                {
                     await table.CheckAsync(stop);
-                }
 
                 break;
             default:
                 CheckFile(sink.Name, attempt);
                 if (source.Kind is SqlSourceKind.Json or SqlSourceKind.Csv or SqlSourceKind.Text)
-                {
                     FileLoops.ThrowIfOutputIsRead([new TextFiles(source.Name)], [new TextOutput(sink.Name)]);
-                }
 
                 break;
         }
@@ -135,20 +127,14 @@ internal sealed class SinkCheck(
     private void CheckFile(string path, StatementAttempt attempt)
     {
         if (StorePaths.IsStorePath(path))
-        {
             throw new SqlFailedException($"{path} is in a store, where a file cannot grow. Use INTO TABLE name.");
-        }
 
         rules.CheckLocal(attempt.Program);
         guard.CheckWrite(path);
         if (Directory.Exists(path) || !Directory.Exists(Path.GetDirectoryName(path)))
-        {
             throw new SqlFailedException($"{path} is not a file in a folder that exists. Create a folder that all silos share.");
-        }
 
         if (new FileInfo(path) is { Exists: true, Length: > 0 })
-        {
             throw new SqlFailedException($"The file {path} already exists. Move it away, or name another file.");
-        }
     }
 }

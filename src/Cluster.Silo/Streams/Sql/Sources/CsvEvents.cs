@@ -33,9 +33,7 @@ internal static class CsvEvents
                 }
 
                 for (var i = 0; i < columns.Length; i++)
-                {
                     to.WriteString(columns[i].Utf8Name, values.Folder(i) is { } folder ? OfFolder(i, folder) : readers[i](values));
-                }
             }));
 
         string? OfFolder(int column, string folder)
@@ -97,9 +95,7 @@ internal static class CsvEvents
         for (var i = 0; i < Math.Min(count, layout.Titles.Length); i++)
         {
             if (Array.IndexOf(layout.Columns, i) < 0 && !new CsvField(row.Reader.Current[i].Span).Text.IsEmpty)
-            {
                 return row.Options.HasTitles ? layout.Titles[i] : $"column{i}";
-            }
         }
 
         return null;

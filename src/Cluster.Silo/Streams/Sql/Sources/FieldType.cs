@@ -154,9 +154,7 @@ internal sealed partial class FieldType
     private static BigInteger? Unscaled(string text, int scale)
     {
         if (text.Length > MaxNumberLength || Number().Match(text) is not { Success: true, Groups: var parts })
-        {
             return null;
-        }
 
         var digits = BigInteger.Parse(parts[1].Value + parts[2].Value, CultureInfo.InvariantCulture);
         var shift = scale - parts[2].Length + (parts[3].Success ? int.Parse(parts[3].ValueSpan, CultureInfo.InvariantCulture) : 0);
@@ -171,9 +169,7 @@ internal sealed partial class FieldType
     private bool IsFloating(string text)
     {
         if (!IsNumber(text))
-        {
             return false;
-        }
 
         var value = Text == "FLOAT" ? float.Parse(text, CultureInfo.InvariantCulture) : double.Parse(text, CultureInfo.InvariantCulture);
         return double.IsFinite(value) && (text.Length <= SafeDigits || text.AsSpan().ContainsAny(".eE")

@@ -31,15 +31,11 @@ internal static class PlainJson
             var found = Vector128.Equals(bytes, Vector128.Create((byte)'"')) | Vector128.Equals(bytes, Vector128.Create((byte)'\\'))
                 | Vector128.LessThan(bytes, Vector128.Create((byte)' '));
             if (found.ExtractMostSignificantBits() is not 0 and var bits)
-            {
                 return at + BitOperations.TrailingZeroCount(bits);
-            }
         }
 
         while (Peek(json, at) is >= ' ' and not ('"' or '\\'))
-        {
             at++;
-        }
 
         return at;
     }
@@ -66,14 +62,10 @@ internal static class PlainJson
         for (var i = 0; i < fields.Length; i++)
         {
             if (key.SequenceEqual(fields[i].Utf8Name))
-            {
                 return i;
-            }
 
             if (Ascii.EqualsIgnoreCase(key, fields[i].Utf8Name))
-            {
                 return -1;
-            }
         }
 
         return Ascii.IsValid(key) ? fields.Length : -1;
@@ -87,13 +79,9 @@ internal static class PlainJson
         {
             var index = expected;
             if (index < fields.Length && fields[index].Key is var key && json[at..].StartsWith(key))
-            {
                 at += key.Length;
-            }
             else
-            {
                 (index, at) = OtherKey(json, at, fields);
-            }
 
             at = Take(json, at, ':');
             if (index == fields.Length)
@@ -107,9 +95,7 @@ internal static class PlainJson
             }
 
             if (Peek(json, at) == '}')
-            {
                 return Take(json, at, '}');
-            }
         }
 
         return No;
@@ -156,9 +142,7 @@ internal static class PlainJson
     {
         at = Take(json, at, '[');
         for (var isFirst = true; at != No && Peek(json, at) != ']'; isFirst = false)
-        {
             at = Value(json, isFirst ? at : Take(json, at, ','), type);
-        }
 
         return Take(json, at, ']');
     }
@@ -175,9 +159,7 @@ internal static class PlainJson
     {
         var at = start;
         while ((uint)at < (uint)json.Length && (uint)(json[at] - '0') < 10)
-        {
             at++;
-        }
 
         return at > start && at - start <= max ? at : No;
     }
@@ -188,9 +170,7 @@ internal static class PlainJson
         {
             at = NextSpecial(json, at + 1);
             if (Peek(json, at) == '"')
-            {
                 return at + 1;
-            }
         }
 
         return No;

@@ -72,13 +72,9 @@ internal sealed class RecordCheck(SqlField[] columns, params string[] whole)
                 : Array.FindIndex(
                     fields, one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && !value.TryGetProperty(one.Utf8Name, out _));
             if (index >= 0)
-            {
                 values[index] = values[index] is null ? member.Value : throw new JsonException($"It has {fields[index].Path} twice.");
-            }
             else if (type.IsWhole && member.Value.ValueKind != JsonValueKind.Null)
-            {
                 throw new JsonException(type.Unknown(name));
-            }
         }
 
         for (var i = 0; i < fields.Length; i++)
@@ -121,9 +117,7 @@ internal sealed class RecordCheck(SqlField[] columns, params string[] whole)
             case (FieldKind.List, JsonValueKind.Array):
                 to.WriteStartArray();
                 foreach (var item in value.EnumerateArray())
-                {
                     WriteValue(to, item, type.Children[0]);
-                }
 
                 to.WriteEndArray();
                 break;

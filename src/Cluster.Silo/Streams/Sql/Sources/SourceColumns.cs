@@ -40,15 +40,11 @@ internal sealed class SourceColumns(
             _ => await OfJsonAsync(source, attempt, stop),
         };
         if (source.Kind == SqlSourceKind.Csv && Array.Find(FieldType.Of(columns).Children, one => one.IsNested) is { } deep)
-        {
             throw new SqlFailedException($"A CSV file cannot hold {deep.Name} as {deep.Text}. Make it VARCHAR, and cast it in the query.");
-        }
 
         var tree = given.Length > 0 ? null : await new PlanningSession(workers, newBinder, query.Folder, stop).ParseAsync(query.Text);
         if (tree is not null && source.Kind is not (SqlSourceKind.Table or SqlSourceKind.Text))
-        {
             columns = TargetColumns.Apply(columns, tree, await findTargets(), attempt.Warnings);
-        }
 
         source = source with { Columns = columns, IsInferred = given.Length == 0, Whole = tree is null ? [] : WholeNames.Of(tree) };
         await SqlSources.Create(source, services).FindPartsAsync(stop);
@@ -84,9 +80,7 @@ internal sealed class SourceColumns(
         var chosen = given.Length == 0 ? schema.Columns : given.Select(column => schema.Find(column.Name)).OfType<TableColumn>();
         SqlField[] columns = [.. chosen.Select(column => new SqlField(column.Name, column.SqlType))];
         if (given.Length > 0 && !(await NormalizeAsync(columns, stop)).Select(one => one.Type).SequenceEqual(given.Select(one => one.Type)))
-        {
             throw new SqlFailedException($"columns must list columns of {name}, with their types. DESCRIBE {name} shows them.");
-        }
 
         return Array.Find(columns, column => new SqlType(column.Type).Has("BLOB")) is { } binary
             ? throw new SqlFailedException($"A stream cannot read the BLOB column {binary.Name}. List the others in columns = {{...}}.")
@@ -97,9 +91,7 @@ internal sealed class SourceColumns(
     private async Task<SqlField[]> OfCsvAsync(SqlSource source, StatementAttempt attempt, CancellationToken stop)
     {
         if (source.Options with { Separator = null, HasTitles = true } != new Cluster.Data.CsvOptions())
-        {
             throw new SqlFailedException($"With encoding, decimal_separator or day_first, no columns are inferred. {Remedy}");
-        }
 
         var options = (source.Options.Separator is { } separator ? $", delim = {SqlText.Quoted($"{separator}")}" : "")
             + (source.Options.HasTitles ? "" : ", header = false");
@@ -110,9 +102,7 @@ internal sealed class SourceColumns(
         // A header alone would make every column VARCHAR.
         var first = await queries.RunAsync(Question($"SELECT 1 FROM {rows} LIMIT 1"), stop);
         if (SqlTable.Read(attempt.TableOf(first)).Rows.Count == 0)
-        {
             throw Empty(source);
-        }
 
         try
         {
@@ -132,18 +122,14 @@ internal sealed class SourceColumns(
     {
         var (sample, keys, folders) = await SampleAsync(SqlSources.Create(source, services), stop);
         if (sample.Length == 0)
-        {
             throw Empty(source);
-        }
 
         var answer = await workers.UseAsync(Question(""), DescribeAsync, error => new SqlAnswer(null, error), stop);
         var columns = Described(answer, NotInferred(source));
 
         // DuckDB makes up a name for such a key, and the column would always be NULL.
         if (keys.Except(columns.Select(column => column.Name)).FirstOrDefault() is { } renamed)
-        {
             throw new SqlFailedException($"The field '{renamed}' is unnamed, or differs from another only in case. {NotInferred(source)}");
-        }
 
         attempt.Warnings.AddRange(folders.Except(keys, StringComparer.OrdinalIgnoreCase).Select(name =>
             $"The folders {name}=... are a column only if columns lists {name}. {Remedy}"));

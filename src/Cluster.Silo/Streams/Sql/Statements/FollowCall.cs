@@ -27,17 +27,13 @@ internal static class FollowCall
         {
             var option = reader.Name().ToLowerInvariant();
             if (!reader.Take("=", ">") && !reader.Take(":", "="))
-            {
                 reader.Expect("=");
-            }
 
             source = given.Add(option) ? With(source, option, reader) : throw reader.Error($"The option {option} is given twice.");
         }
 
         if (function == "follow" && !given.Contains("format"))
-        {
             source = source with { Kind = FormatOf(ExtensionOf(source.Name), reader) };
-        }
 
         string[] allowed = source.Kind switch
         {
@@ -47,9 +43,7 @@ internal static class FollowCall
             _ => ["format", "encoding"],
         };
         if (given.Except(allowed).FirstOrDefault() is { } unknown)
-        {
             throw reader.Error($"This source has no option {unknown}. It has {string.Join(", ", allowed)}.");
-        }
 
         reader.Expect(")");
         return source;
@@ -89,9 +83,7 @@ internal static class FollowCall
             var name = reader.NameOrText();
             reader.Expect(":");
             if (!columns.TryAdd(name, reader.Text()))
-            {
                 throw reader.Error($"The column {name} is given twice.");
-            }
         }
         while (reader.Take(",") && !reader.Sees("}"));
         reader.Expect("}");

@@ -23,29 +23,21 @@ internal sealed class StreamCatalog(StreamFinder finder, TableCatalog tables)
     public async Task ThrowIfClashAsync(CreateStream create, CancellationToken stop)
     {
         if (await tables.FindAsync(create.Name, stop) is { } entry)
-        {
             throw TableCatalog.Exists(entry);
-        }
 
         var sinks = new[] { create.Sink, create.DeadLetters }.OfType<SqlSink>().ToList();
         if (sinks is [var first, var second] && first.Kind == second.Kind && IsSame(first.Name, second.Name))
-        {
             throw new SqlFailedException($"The results and the dead letters both go to {first.Name}. Give each its own sink.");
-        }
 
         var written = sinks.Where(sink => sink.Kind == SqlSinkKind.Table).Select(sink => sink.Name).ToList();
         if (written.Exists(table => IsSame(table, create.Name)))
-        {
             throw new SqlFailedException($"The stream's result is the view {create.Name}, so its table needs another name.");
-        }
 
         foreach (var name in written.Append(create.Name))
         {
             // The grain decides between two statements that create the same stream.
             if (await finder.FindViewAsync(name, stop) is { Stream.Plan.Name: var owner } && owner != create.Name)
-            {
                 throw new SqlFailedException($"{name} is a view of the stream {owner}. Choose another name, or drop that stream.");
-            }
         }
 
         static bool IsSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);

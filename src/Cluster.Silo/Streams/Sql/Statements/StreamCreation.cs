@@ -24,9 +24,7 @@ internal sealed class StreamCreation(
     public async Task<string> RunAsync(CreateStream create, StatementAttempt attempt, CancellationToken stop)
     {
         if (await catalog.FindAsync(create.Name, stop) is { } existing)
-        {
             return Outcome(existing, "");
-        }
 
         await catalog.ThrowIfClashAsync(create, stop);
         var copiedAt = time.GetUtcNow();
@@ -93,21 +91,15 @@ internal sealed class StreamCreation(
         var plan = await planner.PlanAsync(create.Query, FollowCall.Functions, _ => Task.FromResult(columns), stop);
         attempt.Warnings.AddRange(plan.Warnings);
         if (create.Keep is not null && !plan.IsAppendOnly)
-        {
             throw new SqlFailedException("KEEP limits appended rows and closed windows, but the rows of this result change. Remove KEEP.");
-        }
 
         if (create is { Keep.Ticks: 0, Sink: null, DeadLetters: null } && plan.Final is null)
-        {
             throw new SqlFailedException("With KEEP NOTHING and no sink, the stream would discard every row. Add INTO, or remove KEEP.");
-        }
 
         var sink = create.Sink is null ? null : SinkCheck.Fit(create.Sink, plan, attempt.Warnings);
         var letters = create.DeadLetters is null ? null : create.DeadLetters with { Columns = LetterColumns };
         foreach (var target in new[] { sink, letters }.OfType<SqlSink>())
-        {
             await sinks.RunAsync(target, source, attempt, stop);
-        }
 
         return (source, plan, sink);
     }
@@ -119,9 +111,7 @@ internal sealed class StreamCreation(
         {
             var stored = await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(plan.Name).CreateAsync(plan, stop), stop);
             if (stored.Revision != plan.Revision)
-            {
                 await pipelines.DiscardAsync(plan);
-            }
 
             return stored;
         }

@@ -84,17 +84,13 @@ internal static class StreamParser
     {
         var (mayExist, name) = (reader.Take("IF", "NOT", "EXISTS"), reader.TableName());
         if (name.Length is 0 or > MaxNameLength || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter == '_'))
-        {
             throw new SqlFailedException($"'{name}' cannot name a stream. Use 1 to {MaxNameLength} ASCII letters, digits and _.");
-        }
 
         var sink = reader.Take("INTO") ? WithKeysAndChanges(reader, Sink(reader, question.Folder)) : null;
         var letters = reader.Take("DEAD", "LETTERS", "INTO") ? Sink(reader, question.Folder) : null;
         TimeSpan? keep = reader.Take("KEEP") ? Duration(reader) : null;
         if (!reader.Take("AS"))
-        {
             throw reader.Expected("INTO, DEAD LETTERS INTO, KEEP or AS, in this order");
-        }
 
         var (source, query) = Query(reader, question);
         return new CreateStream(name, mayExist, source, query) { Sink = sink, DeadLetters = letters, Keep = keep };
@@ -144,9 +140,7 @@ internal static class StreamParser
     private static SqlSink Sink(StatementReader reader, string folder)
     {
         if (reader.Take("TABLE"))
-        {
             return new(SqlSinkKind.Table, reader.TableName()) { PartitionBy = reader.Take("PARTITIONED", "BY") ? [.. reader.Names()] : [] };
-        }
 
         var isKafka = reader.Take("KAFKA", "(");
         if (isKafka || reader.Take("POSTGRES", "("))

@@ -59,9 +59,7 @@ internal sealed class StreamStatements(
     public async Task ThrowIfStreamAsync(string name, CancellationToken stop)
     {
         if (await catalog.FindAsync(name, stop) is { Sql: not null } stream)
-        {
             throw new SqlFailedException($"{stream.Name} is a stream. Choose another name, or remove it with DROP STREAM.");
-        }
     }
 
     private static SqlFailedException Missing(string name) => new($"There is no stream {name}. SHOW STREAMS lists the streams.");
@@ -69,15 +67,11 @@ internal sealed class StreamStatements(
     private async Task<string> ChangeAsync(StreamOrder order, StreamPlan plan, StatementAttempt attempt, CancellationToken stop)
     {
         if (order is RefreshTables)
-        {
             return await refresh.RunAsync(plan, attempt, stop);
-        }
 
         var (name, grain) = (plan.Name, grains.GetGrain<IStreamGrain>(plan.Name));
         if (order is StartStream && plan.Sql is null)
-        {
             throw new SqlFailedException($"A program started the stream {name}. Resume it with StartAsync from that program.");
-        }
 
         // A second attempt could drop a new stream of the same name, or skip a second event.
         await attempt.WaitForPermitAsync(isIdempotent: order is StartStream or StopStream, stop);
@@ -103,9 +97,7 @@ internal sealed class StreamStatements(
         async Task UntilAsync(Func<Task<bool>> isDone)
         {
             while (!await finder.RepeatAsync(isDone, stop))
-            {
                 stop.ThrowIfCancellationRequested();
-            }
         }
     }
 }

@@ -23,9 +23,7 @@ internal sealed class TableRefresh(
     {
         var code = stream.Sql is null ? null : await services.CodeOfAsync(stream);
         if (code?.NodeOf(1) is not SqlNode { Settings: { Tables.Length: > 0 } settings })
-        {
             throw new SqlFailedException($"The stream {stream.Name} joins no copy of a table or file, so there is nothing to refresh.");
-        }
 
         var copiedAt = services.Time.GetUtcNow();
         var query = await planner.RefreshAsync(JsonSerializer.Deserialize<ContinuousPlan>(settings.Plan)!, stop);
@@ -45,9 +43,7 @@ internal sealed class TableRefresh(
             Documents = [.. fresh.Documents!, .. settings.Tables],
         };
         if (await finder.RepeatAsync(() => grains.GetGrain<IStreamGrain>(stream.Name).ReviseAsync(stream.Revision, next, stop), stop))
-        {
             return $"The stream {stream.Name} now joins the current rows of {Origins(query)}. Events that it has joined stay as they are.";
-        }
 
         await pipelines.DiscardAsync(fresh);
         throw new SqlFailedException($"Another statement refreshed or dropped the stream {stream.Name} at the same time. Try again.");

@@ -19,8 +19,10 @@ internal sealed class DeclaredProcedure : DeclaredTransaction
         (_code, _serializer) = (code, serializer);
         Items = [.. code.States.Select(ItemOf).Distinct()];
         if (Items.Count is 0 or > ClusterTransactions.MaxDeclaredStates)
+        {
             throw new InvalidOperationException(
                 $"A declared transaction must name 1 to {ClusterTransactions.MaxDeclaredStates} states; this one names {Items.Count}.");
+        }
     }
 
     public override IReadOnlyCollection<DeclaredItem> Items { get; }

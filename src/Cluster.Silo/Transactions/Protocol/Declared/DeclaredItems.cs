@@ -20,7 +20,9 @@ internal sealed class DeclaredItems(IReadOnlyDictionary<DeclaredItem, byte[]?> b
     private void Check(DeclaredItem item)
     {
         if (!declared.Contains(item))
+        {
             throw new InvalidOperationException(
                 $"The transaction touches {item.Participant}/{item.Item}, which it has not declared: name it in Items.");
+        }
     }
 }

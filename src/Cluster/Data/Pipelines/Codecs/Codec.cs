@@ -55,9 +55,7 @@ internal sealed class NullableCodec<T>(Codec<T> inner) : Codec<T?>
     {
         to.Write((byte)(value.HasValue ? 1 : 0));
         if (value.HasValue)
-        {
             inner.Write(to, value.GetValueOrDefault());
-        }
     }
 
     public override T? Read(RowReader from) => from.ReadByte() == 0 ? null : inner.Read(from);

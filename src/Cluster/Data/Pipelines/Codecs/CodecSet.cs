@@ -47,9 +47,7 @@ internal sealed class CodecSet(bool forKeys)
     public object Get(Type type)
     {
         if (_codecs.TryGetValue(type, out var codec))
-        {
             return codec ?? Activator.CreateInstance(typeof(DeferredCodec<>).MakeGenericType(type), this)!;
-        }
 
         _codecs.Add(type, null);
         try
@@ -105,39 +103,25 @@ internal sealed class CodecSet(bool forKeys)
         }
 
         if (type == typeof(DateOnly))
-        {
             return new ConvertedCodec<DateOnly, int>(Get<int>(), value => value.DayNumber, DateOnly.FromDayNumber);
-        }
 
         if (type == typeof(TimeOnly))
-        {
             return new ConvertedCodec<TimeOnly, long>(Get<long>(), value => value.Ticks, ticks => new TimeOnly(ticks));
-        }
 
         if (type == typeof(TimeSpan))
-        {
             return new ConvertedCodec<TimeSpan, long>(Get<long>(), value => value.Ticks, ticks => new TimeSpan(ticks));
-        }
 
         if (type == typeof(Guid))
-        {
             return new GuidCodec();
-        }
 
         if (type.IsEnum)
-        {
             return Make(nameof(OfEnum), type, type.GetEnumUnderlyingType());
-        }
 
         if (Nullable.GetUnderlyingType(type) is { } value)
-        {
             return Make(nameof(OfNullable), value);
-        }
 
         if (type == typeof(object))
-        {
             throw new CannotTravelException(type, "the type object does not describe its contents. Use the type of the value.");
-        }
 
         if (FollowsEquals && type.GetMethods().Any(IsCustomEquals))
         {
@@ -162,9 +146,7 @@ internal sealed class CodecSet(bool forKeys)
         }
 
         if (!type.IsGenericType)
-        {
             return null;
-        }
 
         var arguments = type.GetGenericArguments();
         var definition = type.GetGenericTypeDefinition();
@@ -222,9 +204,7 @@ internal sealed class CodecSet(bool forKeys)
     private ulong Sortable(double value)
     {
         if (double.IsNaN(value))
-        {
             return 0;
-        }
 
         var bits = BitConverter.DoubleToUInt64Bits(forKeys && value == 0 ? 0 : value);
         return bits >= SignOfLong ? ~bits : bits | SignOfLong;
@@ -257,18 +237,14 @@ internal sealed class DecimalCodec : Codec<decimal>
         Span<int> bits = stackalloc int[4];
         decimal.GetBits(value, bits);
         foreach (var part in bits)
-        {
             to.WriteWord((uint)part, sizeof(int));
-        }
     }
 
     public override decimal Read(RowReader from)
     {
         Span<int> bits = stackalloc int[4];
         foreach (ref var part in bits)
-        {
             part = (int)(uint)from.ReadWord(sizeof(int));
-        }
 
         return new decimal(bits);
     }

@@ -16,24 +16,18 @@ internal sealed class SequenceCodec<TSequence, T>(Codec<T> items, Func<T[], TSeq
         var all = value as IReadOnlyCollection<T> ?? value.ToArray();
         to.WriteCount(all.Count + 1);
         foreach (var item in all)
-        {
             items.Write(to, item);
-        }
     }
 
     public override TSequence? Read(RowReader from)
     {
         var count = from.ReadCount();
         if (count == 0)
-        {
             return null;
-        }
 
         var all = new List<T>();
         while (all.Count < count - 1)
-        {
             all.Add(items.Read(from));
-        }
 
         return make([.. all]);
     }
@@ -64,25 +58,19 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
         to.WriteCount(all.Count + 1);
         to.Write(CodeOf(comparerOf(value)));
         foreach (var item in all)
-        {
             items.Write(to, item);
-        }
     }
 
     public override TLookup? Read(RowReader from)
     {
         var count = from.ReadCount();
         if (count == 0)
-        {
             return null;
-        }
 
         var code = from.ReadByte();
         var all = new List<T>();
         while (all.Count < count - 1)
-        {
             all.Add(items.Read(from));
-        }
 
         return make(all, code == 0 ? null : (IEqualityComparer<TKey>)Comparers.Single(known => known.Code == code).Comparer);
     }
@@ -90,9 +78,7 @@ internal sealed class LookupCodec<TLookup, T, TKey>(
     private static byte CodeOf(IEqualityComparer<TKey>? comparer)
     {
         if (comparer is null || comparer.Equals(EqualityComparer<TKey>.Default))
-        {
             return 0;
-        }
 
         var known = Comparers.FirstOrDefault(known => known.Comparer.Equals(comparer));
         return known.Code > 0

@@ -52,9 +52,7 @@ internal static class Decimals
         {
             var (quotient, digit) = BigInteger.DivRem(mantissa, 10);
             if (!digit.IsZero)
-            {
                 break;
-            }
 
             (mantissa, places) = (quotient, places - 1);
         }
@@ -62,9 +60,7 @@ internal static class Decimals
         for (var dropped = 1; mantissa.GetBitLength() > MantissaBits || places > DecimalKeyCodec.Places; dropped++)
         {
             if (dropped > places)
-            {
                 throw new OverflowException("A sum exceeds the range of decimal.");
-            }
 
             var divisor = BigInteger.Pow(10, dropped);
             var (quotient, rest) = BigInteger.DivRem(mantissa, divisor);

@@ -47,9 +47,7 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
     private GrownCodec<T> OfRecord<T>(int part, bool isMarked)
     {
         if (_records.TryGetValue((part, isMarked), out var known))
-        {
             return (GrownCodec<T>)known;
-        }
 
         // The codec is listed before it is complete, because a record may hold records of its own type.
         var codec = new GrownCodec<T>(isMarked);
@@ -93,14 +91,10 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
         {
             var start = to.Length;
             if (isMarked)
-            {
                 to.Write((byte)(value is null ? 0 : 1));
-            }
 
             if (value is null)
-            {
                 return;
-            }
 
             CannotTravelException.ThrowIfDerived(value);
             var (end, mark) = (to.Length, 1);
@@ -113,9 +107,7 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
                 {
                     end = to.Length;
                     if (mark > 1)
-                    {
                         to.Overwrite(start, checked((byte)mark));
-                    }
                 }
             }
 
@@ -131,13 +123,9 @@ internal sealed class LayoutCodecs(CodecSet codecs, TypeShape layout)
         public override void Write(RowWriter to, T? value)
         {
             if (value is { } present)
-            {
                 marked.Write(to, present);
-            }
             else
-            {
                 to.Write((byte)0);
-            }
         }
 
         public override T? Read(RowReader from) => from.TrySkipZero() ? null : marked.Read(from);

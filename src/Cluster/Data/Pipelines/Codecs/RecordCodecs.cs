@@ -15,9 +15,7 @@ internal static class RecordCodecs
         }
 
         if (forKeys && !type.IsValueType && type.GetMethod(nameof(Equals), [typeof(object)])!.DeclaringType == typeof(object))
-        {
             throw new CannotTravelException(type, "two objects of this class are never equal, so it cannot be a key. Make it a record.");
-        }
 
         var shape = RecordShape.Of(type);
         var from = Expression.Parameter(typeof(RowReader));
@@ -61,9 +59,7 @@ internal sealed class RecordCodec<T>(LambdaExpression write, LambdaExpression re
         {
             to.Write((byte)(value is null ? 0 : 1));
             if (value is null)
-            {
                 return;
-            }
 
             CannotTravelException.ThrowIfDerived(value);
         }

@@ -23,9 +23,7 @@ internal sealed class RecordShape
         _constructor = ConstructorOf(type, members, out _arguments);
         _rest = members.Except(_arguments).ToList();
         if (_rest.Find(member => member is PropertyInfo { CanWrite: false } or FieldInfo { IsInitOnly: true }) is { } unset)
-        {
             throw new CannotTravelException(type, $"its property {unset.Name} cannot be set again. Make the type a record.");
-        }
     }
 
     /// <summary>The properties and public fields: those that the constructor takes, in its order, and the others.</summary>
@@ -52,9 +50,7 @@ internal sealed class RecordShape
     private static List<MemberInfo> MembersOf(Type type)
     {
         if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>))
-        {
             return [type.GetProperty("Key")!, type.GetProperty("Value")!];
-        }
 
         var members = new List<MemberInfo>();
         for (var at = type; at is not null && at != typeof(object) && at != typeof(ValueType); at = at.BaseType)

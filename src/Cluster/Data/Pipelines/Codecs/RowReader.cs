@@ -23,9 +23,7 @@ internal sealed class RowReader
     public void Load(ReadOnlySpan<byte> bytes)
     {
         if (_buffer.Length < bytes.Length)
-        {
             _buffer = new byte[bytes.Length * 2];
-        }
 
         bytes.CopyTo(_buffer);
         _length = bytes.Length;
@@ -46,15 +44,11 @@ internal sealed class RowReader
     public ulong ReadWord(int bytes)
     {
         if (bytes == sizeof(ulong))
-        {
             return BinaryPrimitives.ReadUInt64BigEndian(Take(bytes));
-        }
 
         ulong value = 0;
         foreach (var part in Take(bytes))
-        {
             value = (value << 8) | part;
-        }
 
         return value;
     }
@@ -68,9 +62,7 @@ internal sealed class RowReader
             var part = ReadByte();
             value |= (uint)(part & 0x7F) << shift;
             if (part < 0x80)
-            {
                 return (int)value;
-            }
         }
     }
 
@@ -89,9 +81,7 @@ internal sealed class RowReader
     private ReadOnlySpan<byte> Take(int bytes)
     {
         if (bytes < 0 || bytes > _length - Position)
-        {
             throw Damaged();
-        }
 
         Position += bytes;
         return _buffer.AsSpan(Position - bytes, bytes);

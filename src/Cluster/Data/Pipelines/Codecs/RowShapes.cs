@@ -50,14 +50,10 @@ internal static class RowShapes
             var kept = stored is null ? [] : change.Match(stored.Value, own);
             var key = 0u;
             foreach (var (old, continued) in kept.OrderBy(member => member.Key))
-            {
                 Add(old, continued, change.Stored.Parts[old] with { Parent = index, Key = key++ });
-            }
 
             foreach (var added in change.Own.PartsOf(own).Except(kept.Values))
-            {
                 Add(null, added, change.Own.Parts[added] with { Parent = index, Key = key++, IsAdded = stored is not null });
-            }
         }
     }
 

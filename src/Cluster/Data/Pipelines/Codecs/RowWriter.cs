@@ -126,17 +126,13 @@ internal sealed class RowWriter
     public void Invert(int from)
     {
         foreach (ref var value in _buffer.AsSpan(from, Length - from))
-        {
             value = (byte)~value;
-        }
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Reserve(int bytes)
     {
         if (_buffer.Length - Length < bytes)
-        {
             Array.Resize(ref _buffer, Math.Max(Length + bytes, _buffer.Length * 2));
-        }
     }
 }

@@ -37,9 +37,7 @@ internal sealed class TextKeyCodec : Codec<string?>
     {
         to.Write((byte)(value is null ? 0 : 1));
         if (value is null)
-        {
             return;
-        }
 
         _text.Length = 0;
         _text.WriteText(value);
@@ -49,18 +47,14 @@ internal sealed class TextKeyCodec : Codec<string?>
     public override string? Read(RowReader from)
     {
         if (from.ReadByte() == 0)
-        {
             return null;
-        }
 
         _text.Length = 0;
         while (true)
         {
             _text.Write(from.ReadUntil(0));
             if (from.ReadByte() == 0)
-            {
                 return System.Text.Encoding.UTF8.GetString(_text.Written);
-            }
 
             _text.Write((byte)0);
         }
@@ -75,13 +69,9 @@ internal sealed class WholeTextCodec : Codec<string?>
     public override void Write(RowWriter to, string? value)
     {
         if (value is null)
-        {
             to.Write(Null);
-        }
         else
-        {
             to.WriteText(value);
-        }
     }
 
     public override string? Read(RowReader from)

@@ -25,24 +25,16 @@ internal static class TypeNames
     public static string Of(Type type)
     {
         if (Keywords.TryGetValue(type, out var keyword))
-        {
             return keyword;
-        }
 
         if (Nullable.GetUnderlyingType(type) is { } value)
-        {
             return $"{Of(value)}?";
-        }
 
         if (type.IsArray)
-        {
             return $"{Of(type.GetElementType()!)}[]";
-        }
 
         if (type.Name.Contains("AnonymousType", StringComparison.Ordinal))
-        {
             return "an anonymous type";
-        }
 
         return type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(Of))}>" : type.Name;
     }

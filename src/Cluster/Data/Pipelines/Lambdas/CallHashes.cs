@@ -67,9 +67,7 @@ internal sealed class CallHashes
     {
         var hash = 1UL;
         foreach (var letter in text)
-        {
             hash = Mix(hash, letter);
-        }
 
         return hash;
     }
@@ -129,14 +127,10 @@ internal sealed class CallHashes
     private ulong OfObject(object value, Layout layout, Selector selector)
     {
         if (Large.TryGetValue(value, out var known) && known.Run != _run)
-        {
             return known.Hash;
-        }
 
         if (!_open.Add(value))
-        {
             return 1;
-        }
 
         RuntimeHelpers.EnsureSufficientExecutionStack();
         var (before, type) = (_values, value.GetType());
@@ -153,9 +147,7 @@ internal sealed class CallHashes
         };
         _open.Remove(value);
         if (_values - before > ManyValues)
-        {
             Large.AddOrUpdate(value, new(_run ??= new(), hash));
-        }
 
         return hash;
     }
@@ -166,9 +158,7 @@ internal sealed class CallHashes
         var isUnordered = items is IDictionary || items.GetType().Name.Contains("Set", StringComparison.Ordinal);
         var hash = 1UL;
         foreach (var item in items)
-        {
             hash = isUnordered ? hash + Mix(1, OfValue(item, selector)) : Mix(hash, OfValue(item, selector));
-        }
 
         return hash;
     }
@@ -178,9 +168,7 @@ internal sealed class CallHashes
         foreach (var field in fields)
         {
             if (!onlyUsed || selector.Fields.Contains(MethodCode.Definition(field)))
-            {
                 hash = Mix(hash, OfValue(field.GetValue(owner), selector));
-            }
         }
 
         return hash;

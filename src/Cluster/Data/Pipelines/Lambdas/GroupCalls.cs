@@ -17,9 +17,7 @@ internal static class GroupCalls
     public static void ThrowIfPicks(Delegate selector)
     {
         if (CallsOf(selector).FirstOrDefault(called => IsPick(called)) is { } pick)
-        {
             throw Unordered(pick.Name);
-        }
     }
 
     /// <summary>How many aggregates the function's code names. An average is a sum and a count.</summary>

@@ -31,19 +31,13 @@ internal static class MethodCode
         while (next.TryPop(out var at))
         {
             if (!seen.Add(at))
-            {
                 continue;
-            }
 
             if (Instructions(at) is not { } instructions)
-            {
                 return null;
-            }
 
             if (AsyncBodyOf(at) is { } body)
-            {
                 next.Push(body);
-            }
 
             foreach (var (code, token) in instructions)
             {
@@ -59,9 +53,7 @@ internal static class MethodCode
                     // A nested function or an iterator. An iterator's code is in the other methods of the constructed type.
                     next.Push(called);
                     foreach (var beside in called.IsConstructor && !IsClosure(type) ? type.GetMethods(Everything) : [])
-                    {
                         next.Push(beside);
-                    }
                 }
             }
         }
@@ -80,9 +72,7 @@ internal static class MethodCode
     public static bool IsCallOf(Delegate function, MethodInfo method)
     {
         if (function.Method == method)
-        {
             return true;
-        }
 
         return Instructions(function.Method) is [var (load, _), var (call, token), var (end, _)]
             && load == (function.Method.IsStatic ? OpCodes.Ldarg_0 : OpCodes.Ldarg_1) && call == OpCodes.Call && end == OpCodes.Ret
@@ -111,9 +101,7 @@ internal static class MethodCode
     private static List<(OpCode Code, long Operand)>? Instructions(MethodBase method)
     {
         if (method.GetMethodBody()?.GetILAsByteArray() is not { } code)
-        {
             return null;
-        }
 
         var instructions = new List<(OpCode, long)>();
         for (var at = 0; at < code.Length;)

@@ -22,9 +22,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
     public Node Read(PlanNode node)
     {
         if (!joinsEqual)
-        {
             return Make(node);
-        }
 
         var text = JsonSerializer.Serialize(node);
         return _known.TryGetValue(text, out var known) ? known : _known[text] = Make(node);
@@ -41,9 +39,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
     private Type ReadType(PlanType type)
     {
         if (type.Name == "[]")
-        {
             return ReadType(type.Arguments![0]).MakeArrayType();
-        }
 
         var definition = type.Assembly is { } assembly
             ? assemblies[assembly].ManifestModule.ResolveType(type.Number)
@@ -57,9 +53,7 @@ internal sealed class PlanReader(IReadOnlyList<Assembly> assemblies, PlanNames? 
         var named = assemblies[function.Assembly].ManifestModule.ResolveMethod(function.Number)!;
         var method = (MethodInfo)MethodBase.GetMethodFromHandle(named.MethodHandle, declaring.TypeHandle)!;
         if (function.Arguments is { } arguments)
-        {
             method = method.MakeGenericMethod([.. arguments.Select(ReadType)]);
-        }
 
         return Delegate.CreateDelegate(ReadType(function.Type), function.Closure is { } closure ? ReadClosure(closure) : null, method);
     }

@@ -51,16 +51,12 @@ internal sealed class PlanWriter(PlanNames? names = null)
     private PlanType WriteType(Type type)
     {
         if (type.IsArray)
-        {
             return new PlanType("[]", null, 0, [WriteType(type.GetElementType()!)]);
-        }
 
         var definition = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
         var arguments = type.IsGenericType ? type.GetGenericArguments().Select(WriteType).ToArray() : null;
         if (definition.FullName is { } name && _names.Types.GetValueOrDefault(name) == definition)
-        {
             return new PlanType(name, null, 0, arguments);
-        }
 
         return IsPlatform(type.Assembly)
             ? throw new ArgumentException(

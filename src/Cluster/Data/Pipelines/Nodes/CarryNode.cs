@@ -31,9 +31,7 @@ internal sealed class CarryNode<T>(NodeParts parts) : GatheringNode<T>(parts)
             {
                 var taken = _taken.GetValueOrDefault(flow.Origin);
                 if (taken == limit)
-                {
                     return;
-                }
 
                 _taken[flow.Origin] = taken + 1;
             }

@@ -46,9 +46,7 @@ internal sealed class DistinctByNode<T, TKey>(NodeParts parts) : GatheringNode<T
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(key[^sizeof(int)..]);
             if (_key is not null && key[..length].SequenceEqual(_key.Written))
-            {
                 return;
-            }
 
             (_key ??= new RowWriter()).Length = 0;
             _key.Write(key[..length]);

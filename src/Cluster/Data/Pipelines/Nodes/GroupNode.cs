@@ -51,16 +51,12 @@ internal sealed class GroupNode<TKey, T, TResult>(NodeParts parts) : GatheringNo
             _aggregates.Key.Length = 0;
             keys.Write(_aggregates.Key, key);
             if (withKinds is not null)
-            {
                 EmitKinds(withKinds, key, _aggregates.Key.Written);
-            }
 
             _aggregates.Begin(item);
             var mayDiffer = !TrySelect(key) || hashes.AreNeeded;
             if (mayDiffer && _aggregates.TryBeginAgain())
-            {
                 TrySelect(key);
-            }
 
             _aggregates.End(listsCalls: mayDiffer);
         }

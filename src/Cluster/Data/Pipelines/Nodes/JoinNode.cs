@@ -38,9 +38,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             // As in LINQ, null matches nothing.
             var key = selector(item);
             if (key is null && !keepsNull)
-            {
                 return;
-            }
 
             Key.Length = 0;
             keys.Write(Key, key);
@@ -76,9 +74,7 @@ internal class JoinNode<TLeft, TRight, TKey, T>(NodeParts parts) : GatheringNode
             if (!isLeft && _left.Count == 0)
             {
                 if (!isOuter)
-                {
                     return;
-                }
 
                 _left.Add(default!);
             }

@@ -29,17 +29,13 @@ internal sealed class SelectManyNode<TSource, T>(NodeParts parts) : Node<T>(part
             {
                 // Avoids an enumerator and its two calls per item.
                 foreach (var selected in array)
-                {
                     next.Take(selected);
-                }
 
                 return;
             }
 
             foreach (var selected in items)
-            {
                 next.Take(selected);
-            }
         }
 
         public override void Complete() => next.Complete();
@@ -81,9 +77,7 @@ internal sealed class WhereNode<T>(NodeParts parts) : Node<T>(parts)
         public override void Take(T item)
         {
             if (predicate(item))
-            {
                 next.Take(item);
-            }
         }
 
         public override void Complete() => next.Complete();
@@ -96,8 +90,6 @@ internal sealed class ConcatNode<T>(NodeParts parts) : Node<T>(parts)
     public override void Connect(Flow flow, Receiver<T> next)
     {
         foreach (var input in Parts.Inputs)
-        {
             flow.Connect((Node<T>)input, next);
-        }
     }
 }

@@ -151,9 +151,7 @@ internal abstract class Flow
     {
         var end = 1;
         do
-        {
             end += bytes[end..].IndexOf((byte)0) + 2;
-        }
         while (bytes[end - 1] != 0);
 
         return end + 1 + bytes[end];

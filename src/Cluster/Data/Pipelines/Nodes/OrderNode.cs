@@ -64,9 +64,7 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
         {
             Key.Length = 0;
             foreach (var key in keys)
-            {
                 key.Write(Key, item);
-            }
 
             flow.WritePosition(Key);
             if (_first is not null && _first.Count == settings.Limit
@@ -86,21 +84,15 @@ internal class OrderNode<T, TKey>(NodeParts parts) : GatheringNode<T>(parts)
 
             var pair = Key.Written.ToArray();
             if (_first.Count == settings.Limit)
-            {
                 _first.EnqueueDequeue(pair, pair);
-            }
             else
-            {
                 _first.Enqueue(pair, pair);
-            }
         }
 
         public override void Complete()
         {
             while (_first is not null && _first.TryDequeue(out var pair, out _))
-            {
                 _output.Emit(pair, 1);
-            }
         }
     }
 
@@ -152,8 +144,6 @@ internal sealed class SortKey<T, TKey>(Codec<TKey> codec, Func<T, TKey> selector
         var start = to.Length;
         codec.Write(to, selector(item));
         if (descending)
-        {
             to.Invert(start);
-        }
     }
 }

@@ -63,17 +63,13 @@ internal sealed class PredictItemsNode<T, TRow>(NodeParts parts) : Node<Predicte
             flow.WritePosition(_positions);
             _batch.Add((item, node.Rows.RowOf(item, _columns), start.._positions.Length));
             if (_batch.Count == BatchItems)
-            {
                 Flush();
-            }
         }
 
         public override void Complete()
         {
             if (_batch.Count > 0)
-            {
                 Flush();
-            }
 
             next.Complete();
         }

@@ -43,9 +43,7 @@ internal static class TimeKeys
         public override void Take(ReadOnlySpan<byte> key, long value)
         {
             if (!key[..(key.Length / 2)].SequenceEqual(_key.Written[..(_key.Length / 2)]))
-            {
                 Flush();
-            }
 
             _key.Length = 0;
             _key.Write(key);
@@ -61,9 +59,7 @@ internal static class TimeKeys
         private void Flush()
         {
             if (_count > 0)
-            {
                 next.Take(_key.Written, _count);
-            }
 
             _count = 0;
         }

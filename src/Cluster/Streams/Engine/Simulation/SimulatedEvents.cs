@@ -36,9 +36,7 @@ internal sealed class SimulatedEvents : IConnections
         var number = _sources.Count;
         _sources.Add(new PartedSource<T>(this, parts));
         for (var i = 0; i < parts.Length; i++)
-        {
             _lengths.Add(new AssignedPart(number, i.ToString(CultureInfo.InvariantCulture), null).Key, parts[i].Count);
-        }
 
         return new(EventNode<T>.Of(new SimulatedSource<T>(number)));
     }
@@ -59,9 +57,7 @@ internal sealed class SimulatedEvents : IConnections
     public IStreamSink<T> Open<T>(StreamSink<T> sink, int output)
     {
         if (!_sinks.TryGetValue(output, out var known))
-        {
             _sinks.Add(output, known = new KeepingSink<T>(Refuses));
-        }
 
         return (KeepingSink<T>)known;
     }
@@ -96,9 +92,7 @@ internal sealed class SimulatedEvents : IConnections
             Waiting = owner is { IsPaused: true, IsWaiting: true } || _waits != owner.Waits ? "The source waits." : null;
             (_first, _waits) = (_next, owner.Waits);
             for (var left = owner.IsPaused ? 0 : limit; left > 0 && _next < events.Count; left--)
-            {
                 read.Add(events[_next++]);
-            }
 
             return new(!owner.IsPaused && _next < events.Count);
         }
@@ -125,9 +119,7 @@ internal sealed class SimulatedEvents : IConnections
         public ValueTask PublishAsync(long epoch, IReadOnlyList<KeyValuePair<byte[], T>> items, IEnumerable<byte[]> removed)
         {
             if (epoch <= _last)
-            {
                 return default;
-            }
 
             if (items.Index().Where(item => refuses(item.Item.Value))
                 .ToDictionary(item => item.Index, _ => "It is refused.") is { Count: > 0 } bad)
@@ -140,13 +132,9 @@ internal sealed class SimulatedEvents : IConnections
             {
                 Log.Add(item);
                 if (place.Length == 0)
-                {
                     _others.Add(item);
-                }
                 else
-                {
                     _byPlace[place[0] == Publisher.Appended ? Numbered(place) : place] = item;
-                }
             }
 
             _last = epoch;

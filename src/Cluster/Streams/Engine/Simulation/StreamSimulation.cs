@@ -72,9 +72,7 @@ internal sealed class StreamSimulation(
         try
         {
             while (_silos.Count < FirstSilos)
-            {
                 AddSilo();
-            }
 
             // All pauses together are too short for an input to become idle, which would change the results by design.
             var clocks = Enumerable.Range(0, code.Timelines.Count).Select(clock => code.Timelines.SettingsOf(clock).IdleTimeout());
@@ -130,9 +128,7 @@ internal sealed class StreamSimulation(
     private void Step()
     {
         if (Record.Phase == StreamPhase.Failed)
-        {
             throw new InvalidOperationException(Record.Held?.Letter.Error ?? Record.Error);
-        }
 
         if (_driving.IsCompleted)
         {
@@ -169,43 +165,31 @@ internal sealed class StreamSimulation(
     private void Send(SimulatedSilo silo)
     {
         if (silo.Member.Share is not { } share)
-        {
             return;
-        }
 
         var to = _draw(share.Silos.Length);
         var messages = silo.Member.MessagesTo(to, 1 + _draw(4));
         var other = _silos.Find(other => other.Name == share.Silos[to]);
         if (messages.Count == 0 || other is null || _draw(10) == 0)
-        {
             return;
-        }
 
         void Deliver()
         {
             var next = other.Member.Receive(messages);
             if (_draw(10) > 0)
-            {
                 silo.Member.Acknowledge(share.Run, to, next);
-            }
         }
 
         if (_draw(4) == 0)
-        {
             Later(Deliver);
-        }
         else
-        {
             Deliver();
-        }
     }
 
     private void InjectFault(ref int troubles)
     {
         if (troubles == 0 || _draw(StepsPerFault) > 0)
-        {
             return;
-        }
 
         (troubles, _lastFault) = (troubles - 1, Steps);
         Recoveries += Record.State.Any(stored => stored.Documents is not []) ? 1 : 0;
@@ -220,9 +204,7 @@ internal sealed class StreamSimulation(
                 var silo = active[_draw(active.Count)];
                 silo.IsActive = false;
                 if (_draw(2) == 0)
-                {
                     _silos.Remove(silo);
-                }
 
                 break;
             default:
@@ -266,9 +248,7 @@ internal sealed class StreamSimulation(
             {
                 _ = Member.ReadAsync(draw(parts), 1 + draw(5), CancellationToken.None);
                 if (draw(3) == 0)
-                {
                     Member.Flush();
-                }
             }
         }
     }
@@ -293,13 +273,9 @@ internal sealed class StreamSimulation(
             world.Later(() =>
             {
                 if (world._documents.TryGetValue(name, out var content))
-                {
                     Answer(() => done.SetResult(content));
-                }
                 else
-                {
                     Answer(() => done.SetException(new InvalidOperationException($"There is no document {name}.")));
-                }
             });
             return done.Task;
         }
@@ -307,9 +283,7 @@ internal sealed class StreamSimulation(
         private void Answer(Action answer) => world.Later(() =>
         {
             if (world._silos.Contains(silo))
-            {
                 answer();
-            }
         });
     }
 
@@ -327,9 +301,7 @@ internal sealed class StreamSimulation(
         public Task<bool> SaveAsync(StreamRecord record) => Call(() =>
         {
             if (_version != world._version && world._isFenced)
-            {
                 return false;
-            }
 
             world.Record = record;
             _version = ++world._version;
@@ -339,9 +311,7 @@ internal sealed class StreamSimulation(
         public Task DeleteAsync(IReadOnlyList<string> documents) => Call(() =>
         {
             foreach (var name in documents)
-            {
                 world._documents.Remove(name);
-            }
 
             return true;
         });
@@ -355,9 +325,7 @@ internal sealed class StreamSimulation(
             foreach (var output in sinks.Outputs(letters))
             {
                 if (await Call(() => Publish(record, output)).ConfigureAwait(false) is not (false, null) and var outcome)
-                {
                     return outcome;
-                }
             }
 
             return (false, null);
@@ -386,13 +354,9 @@ internal sealed class StreamSimulation(
             void Look()
             {
                 if (silos.Except(Active).Any())
-                {
                     left.SetResult();
-                }
                 else if (!IsDead && !left.Task.IsCompleted)
-                {
                     world._observers.Add(Look);
-                }
             }
 
             Look();
@@ -406,17 +370,13 @@ internal sealed class StreamSimulation(
             world.Later(() =>
             {
                 if (IsDead)
-                {
                     return;
-                }
 
                 var result = act();
                 world.Later(() =>
                 {
                     if (!IsDead)
-                    {
                         answer.SetResult(result);
-                    }
                 });
             });
             return answer.Task;
@@ -438,9 +398,7 @@ internal sealed class StreamSimulation(
             void Look()
             {
                 if (IsDead)
-                {
                     return;
-                }
 
                 if (world._silos.Find(silo => silo.Name == name && silo.IsActive) is not { } silo)
                 {

@@ -26,9 +26,7 @@ internal sealed class KeyedPanes(int group)
     {
         var panes = new KeyedPanes(from.ReadByte());
         for (var left = from.ReadCount(); left > 0; left--)
-        {
             panes.Add(Pane.Read(from));
-        }
 
         return panes;
     }
@@ -41,9 +39,7 @@ internal sealed class KeyedPanes(int group)
         to.Write((byte)Group);
         to.WriteCount(All.Count());
         foreach (var pane in All)
-        {
             pane.Write(to);
-        }
     }
 
     public KeyedPanes Copy()
@@ -122,13 +118,9 @@ internal sealed class KeyedPanes(int group)
     private void Add(Pane pane)
     {
         if (pane.Window.Merges)
-        {
             _panes.Add(pane);
-        }
         else
-        {
             (_stragglers ??= new(ByClock)).Add(pane.Window, pane);
-        }
     }
 }
 
@@ -171,9 +163,7 @@ internal sealed class Pane(TimeWindow window)
     {
         Window = Window.With(other.Window);
         foreach (var (key, value) in other._pairs)
-        {
             Fold(node, key, value);
-        }
     }
 
     public void Fold(IGatheringNode node, ReadOnlySpan<byte> key, long value)

@@ -51,9 +51,7 @@ internal sealed class PairTable
     {
         Span<ulong> digests = stackalloc ulong[batch.Count];
         for (var i = 0; i < digests.Length; i++)
-        {
             digests[i] = DigestOf(batch.KeyOf(i));
-        }
 
         Prefetch(digests);
     }
@@ -63,17 +61,13 @@ internal sealed class PairTable
     {
         Span<int> next = stackalloc int[digests.Length];
         for (var i = 0; i < digests.Length; i++)
-        {
             next[i] = BucketOf(digests[i]);
-        }
 
         // The first two entries of each chain.
         for (var step = 0; step < 2; step++)
         {
             foreach (ref var index in next)
-            {
                 index = _entries[(index - 1) & (_entries.Length - 1)].Next;
-            }
         }
     }
 
@@ -90,9 +84,7 @@ internal sealed class PairTable
         else
         {
             foreach (ref var entry in _entries.AsSpan(0, Count))
-            {
                 BucketOf(entry.Digest) = 0;
-            }
         }
 
         (Count, _keys.Length) = (0, 0);
@@ -119,9 +111,7 @@ internal sealed class PairTable
         {
             ref var entry = ref _entries[next - 1];
             if (entry.Digest == digest && entry.Length == key.Length && (key.Length <= sizeof(ulong) || KeyOf(next - 1).SequenceEqual(key)))
-            {
                 return next - 1;
-            }
 
             next = entry.Next;
         }
@@ -136,9 +126,7 @@ internal sealed class PairTable
             Array.Resize(ref _entries, Count * 2);
             _buckets = new int[Count * 4];
             for (var index = 0; index < Count; index++)
-            {
                 Link(index);
-            }
         }
 
         _entries[Count] = new Entry { Digest = digest, Offset = _keys.Length, Length = key.Length };

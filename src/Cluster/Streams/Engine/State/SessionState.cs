@@ -29,9 +29,7 @@ internal sealed class SessionState : KeyedState
     public override void Add(byte[] pairs)
     {
         for (var pair = new PairBlockReader(pairs); pair.MoveNext();)
-        {
             Add(pair.Window, pair.Key, pair.Value);
-        }
     }
 
     private void Add(TimeWindow window, ReadOnlySpan<byte> key, long value)
@@ -47,9 +45,7 @@ internal sealed class SessionState : KeyedState
 
         Touch(owned, panes);
         if (panes.Fold(_node, window, key, value) is { } grown)
-        {
             NoteEnd(Stragglers.DueOf(grown, _gap), owned);
-        }
     }
 
     public override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier)
@@ -66,9 +62,7 @@ internal sealed class SessionState : KeyedState
                     closed.AddRange(
                         panes.TakeEnded(_node, _gap, watermark, end => NoteEnd(end, name)).Select(pane => new ClosedWindow(name, pane)));
                     if (panes.IsEmpty)
-                    {
                         _keys.Remove(name);
-                    }
                 }
             }
         }
@@ -77,9 +71,7 @@ internal sealed class SessionState : KeyedState
         foreach (var (_, pane) in closed)
         {
             foreach (var (key, value) in pane.Pairs)
-            {
                 results?.Write(pane.Window, key, value);
-            }
         }
     }
 
@@ -89,9 +81,7 @@ internal sealed class SessionState : KeyedState
         if (isWhole)
         {
             foreach (var (name, panes) in _keys)
-            {
                 Write(to, name, panes);
-            }
         }
         else
         {
@@ -100,9 +90,7 @@ internal sealed class SessionState : KeyedState
                 // A removed key is written as a tombstone without windows. It includes the key group, because only the group's owner
                 // applies it. A key that was added and removed within the epoch needs no tombstone.
                 if ((_keys.GetValueOrDefault(name) ?? (old is null ? null : new KeyedPanes(old.Group))) is { } panes)
-                {
                     Write(to, name, panes);
-                }
             }
         }
 
@@ -119,9 +107,7 @@ internal sealed class SessionState : KeyedState
             var name = from.Read(from.ReadCount()).ToArray();
             var panes = KeyedPanes.Read(from);
             if (isOwn(panes.Group))
-            {
                 Put(name, panes.IsEmpty ? null : panes);
-            }
         }
     }
 
@@ -129,17 +115,13 @@ internal sealed class SessionState : KeyedState
     {
         Undo(_old);
         if (epoch < Sealed)
-        {
             Undo(_sealed);
-        }
 
         _old.Clear();
         _sealed.Clear();
         _layer++;
         foreach (var name in _keys.Where(key => !isOwn(key.Value.Group)).Select(key => key.Key).ToList())
-        {
             _keys.Remove(name);
-        }
     }
 
     private static void Write(RowWriter to, byte[] name, KeyedPanes panes)
@@ -152,9 +134,7 @@ internal sealed class SessionState : KeyedState
     private void Undo(Dictionary<byte[], KeyedPanes?> old)
     {
         foreach (var (name, panes) in old)
-        {
             Put(name, panes);
-        }
     }
 
     private void Put(byte[] name, KeyedPanes? panes)
@@ -167,9 +147,7 @@ internal sealed class SessionState : KeyedState
 
         _keys[name] = panes;
         foreach (var end in panes.DueTimes(_gap))
-        {
             NoteEnd(end, name);
-        }
     }
 
     private void Touch(byte[] name, KeyedPanes panes)
@@ -184,9 +162,7 @@ internal sealed class SessionState : KeyedState
     private void NoteEnd(long end, byte[] name)
     {
         if (!_ends.TryGetValue(end, out var names))
-        {
             _ends.Add(end, names = []);
-        }
 
         names.Add(name);
     }

@@ -29,9 +29,7 @@ internal static class StoredSections
     public static byte[] Join(IReadOnlyList<byte[]> pieces)
     {
         if (pieces is [var only])
-        {
             return only;
-        }
 
         var (joined, at) = (GC.AllocateUninitializedArray<byte>(pieces.Sum(piece => piece.Length)), 0);
         foreach (var piece in pieces)
@@ -50,9 +48,7 @@ internal static class StoredSections
             var isAsked = reader.ReadCount() == slot;
             var section = reader.Read(reader.ReadCount());
             if (isAsked)
-            {
                 yield return section.ToArray();
-            }
         }
     }
 

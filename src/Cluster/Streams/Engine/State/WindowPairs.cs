@@ -51,9 +51,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         for (var next = last; next > 0; next = _groups is null ? 0 : _earlier[next - 1])
         {
             if (Has(next - 1))
-            {
                 indexes.Add(next - 1);
-            }
         }
     }
 
@@ -73,9 +71,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     {
         _pairs.Prefetch(batch);
         for (var i = 0; i < batch.Count; i++)
-        {
             Fold(batch.KeyOf(i), batch.ValueOf(i));
-        }
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -130,9 +126,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     public void Compact(bool isWhole, bool takesBack)
     {
         if (isWhole ? _removed == 0 && !takesBack : _removed <= Count / 2)
-        {
             return;
-        }
 
         var kept = Enumerable.Range(0, Count)
             .Where(index => IsLogged(index) || (Has(index) && !(takesBack && index < _open.Count && ValueOf(index) == 0))).ToArray();
@@ -147,9 +141,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
 
         _open.Count = kept.Count(index => index < _open.Count);
         foreach (ref var old in CollectionsMarshal.AsSpan(_open.Old))
-        {
             old.Index = moved[old.Index];
-        }
     }
 
     public void Seal()
@@ -167,9 +159,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     public void WriteRemovals(PairBlockWriter to)
     {
         foreach (var old in _removed == 0 ? [] : _open.Old.Where(old => old.Existed && !Has(old.Index)))
-        {
             to.Write(Window with { IsRemoved = true }, KeyOf(old.Index), 0);
-        }
     }
 
     public void WriteSorted(PairBlockWriter to)
@@ -190,9 +180,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
             foreach (var index in indexes.Where(index => index < _open.Count))
             {
                 if (logged.GetValueOrDefault(index, ValueOf(index)) is { } value)
-                {
                     earlier.Write(Window, KeyOf(index), value);
-                }
             }
         }
     }
@@ -216,17 +204,13 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     {
         var values = new long?[Count];
         for (var index = 0; index < values.Length; index++)
-        {
             values[index] = Has(index) ? ValueOf(index) : null;
-        }
 
         var count = undoesOpen ? _open.Undo(values) : Count;
         count = undoesSealed ? _sealed.Undo(values) : count;
         var isGrouped = _groups is not null && Window.Use == PairUse.Results;
         foreach (var index in isGrouped ? PairsOf(Enumerable.Range(0, _groups!.Count), Existed) : Enumerable.Range(0, count).Where(Existed))
-        {
             to.Write(Window, KeyOf(index), values[index]!.Value);
-        }
 
         bool Existed(int index) => index < count && values[index] is not null;
     }
@@ -251,9 +235,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
     private bool SetRemoved(int index, bool isRemoved)
     {
         if (Has(index) != isRemoved)
-        {
             return false;
-        }
 
         _pairs.StampOf(index) ^= Removed;
         _removed += isRemoved ? 1 : -1;
@@ -283,9 +265,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
             for (var next = (int)_groups!.ValueOf(group); next > 0; next = _earlier[next - 1])
             {
                 if (isWanted(next - 1))
-                {
                     indexes.Add(next - 1);
-                }
             }
 
             _pairs.Sort(CollectionsMarshal.AsSpan(indexes)[first..]);
@@ -299,9 +279,7 @@ internal sealed class WindowPairs(IGatheringNode node, TimeWindow window)
         foreach (var index in indexes)
         {
             if (Has(index))
-            {
                 to.Write(Window, KeyOf(index), ValueOf(index));
-            }
         }
     }
 

@@ -40,9 +40,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
     {
         Open(_top?.Rows == RowKind.Changes ? Candidates : window).Fold(_batch);
         if (window.Use == PairUse.Step)
-        {
             Open(TimeWindow.Forever).Fold(_batch);
-        }
     });
 
     public override void Close(long watermark, PairBlockWriter? results, PairBlockWriter? earlier)
@@ -61,9 +59,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         }
 
         if (earlier is not null && _replaced?.Epoch == Sealed)
-        {
             _replaced.Value.Tables.Find(HasResults)?.WriteGroups(earlier, undoesOpen: false, undoesSealed: false);
-        }
     }
 
     public override void Load(byte[] stored, Func<int, bool> isOwn, long watermark) => InBatches(stored, isOwn, watermark, window =>
@@ -94,9 +90,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
             window.Compact(isWhole, SupportsRetraction);
             window.WriteChanges(block, isWhole);
             if (!isWhole && Run!.Rules.StoresRemovedPairs)
-            {
                 window.WriteRemovals(block);
-            }
 
             window.Seal();
         }
@@ -125,9 +119,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         else if (_top is not null)
         {
             foreach (var window in _open.Values)
-            {
                 new Ranking(window, _top.Count).Prune();
-            }
         }
     }
 
@@ -136,9 +128,7 @@ internal sealed class WindowState(IGatheringNode node, long epoch) : KeyedState(
         var block = new PairBlockWriter();
         var replaced = _replaced?.Epoch == epoch ? _replaced?.Tables : null;
         foreach (var window in (replaced ?? (epoch < Sealed ? _open.Values.Concat(_closed) : _open.Values)).Where(isWanted))
-        {
             window.WriteGroups(block, undoesOpen: replaced is null && epoch is not null, undoesSealed: replaced is null && epoch < Sealed);
-        }
 
         return block.Take();
     }
