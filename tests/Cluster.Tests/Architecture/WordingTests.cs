@@ -61,7 +61,7 @@ public sealed partial class WordingTests
     [GeneratedRegex(
         """
         InDoubtPatience | Most(Steps|Frequent|Words) | mostRounds | "patience" | patience\ (=\ null|\?\?)
-        | Alias\("[^"]*"\) | TellWanted | MendSaga | NotTold | "nobody"
+        | Alias\("[^"]*"\) | TellWanted | MendSaga | NotTold | "nobody" | >nobody< | postgres\ or\ nobody
         """,
         RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex FixedNames();
