@@ -23,7 +23,8 @@ public sealed class LayoutTests
     [Fact]
     public void Lines_HaveAtMost140Columns() => Assert.Empty(
         from file in Files
-        where Path.GetExtension(file) == ".cs" && !Relative(file).StartsWith("tests/Cluster.Released", StringComparison.Ordinal)
+        where Path.GetExtension(file) is ".cs" or ".razor"
+        where !Relative(file).StartsWith("tests/Cluster.Released", StringComparison.Ordinal)
         from line in File.ReadLines(file).Index()
         where line.Item.Length > MaxColumns
         select $"{Relative(file)}:{line.Index + 1}");
