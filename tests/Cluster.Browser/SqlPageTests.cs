@@ -201,8 +201,8 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         const string Create = "CREATE STREAM top_pages AS SELECT date_trunc('minute', ts) AS start, page, count(*) AS clicks\n"
             + "FROM follow('clicks.csv') WHERE page <> '<b>' GROUP BY 1, 2";
         await cluster.HealthyAsync();
-        await File.WriteAllLinesAsync(
-            Path.Combine(cluster.Folder, "clicks.csv"), ["ts,page", .. "aba".Select(page => $"2026-03-01 17:05:09,/shop/{page}")], Cancel);
+        var file = Path.Combine(cluster.Folder, "clicks.csv");
+        await File.WriteAllLinesAsync(file, ["ts,page", .. "aba".Select(page => $"2026-03-01 17:05:09,/shop/{page}")], Cancel);
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/sql");
         await SubmitAsync(tab, Create);
@@ -211,12 +211,18 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
         await Expect(tab.Page.Locator(".source-column button")).ToHaveTextAsync(["start", "page", "clicks"]);
 
         await tab.GoAsync("/streams/top_pages");
-        await Expect(tab.Page.Locator("[data-stream] .stream-query")).ToHaveTextAsync(Create);
+        var card = tab.Page.Locator("[data-stream=top_pages]");
+        await Expect(card.Locator(".stream-query")).ToHaveTextAsync(Create);
+        await Expect(card.Locator("[data-count]")).ToHaveTextAsync(["3 total", "3 total"]);
         var labels = tab.Page.Locator(".bars .word");
         await Expect(labels).ToHaveTextAsync(["2026-03-01 17:05:00 · /shop/a", "2026-03-01 17:05:00 · /shop/b"]);
         await tab.ShootBothWidthsAsync("streams-sql");
         await tab.Page.SetViewportSizeAsync(390, 820);
         Assert.True(await labels.First.EvaluateAsync<bool>("label => label.scrollWidth <= label.clientWidth"));
+
+        await File.AppendAllLinesAsync(file, ["2026-03-01 17:05:10,/shop/a", "broken,/shop/a"], Cancel);
+        await Expect(card.Locator("[data-count]")).ToHaveTextAsync(["4 total", "4 total"]);
+        await Expect(card).ToContainTextAsync("ALTER STREAM top_pages SKIP");
 
         await tab.Page.GetByText("Open in SQL").ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Run", Exact = true }).ClickAsync();
