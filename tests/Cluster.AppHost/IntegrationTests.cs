@@ -11,7 +11,7 @@ using OpenTelemetry.Trace;
 
 namespace Cluster.AppHostTests;
 
-/// <summary>What the integration puts into an AppHost and a service that are not ours. Nothing is started.</summary>
+/// <summary>Checks what the integration adds to a user's AppHost and service. Nothing is started.</summary>
 public sealed class IntegrationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-integration-").FullName;

@@ -62,7 +62,7 @@ public sealed class ProgramTests : IDisposable
 
     private async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
     {
-        // The tests lie in bin/CONFIGURATION/FRAMEWORK, as the AppHost does.
+        // The tests and the AppHost are both built into bin/CONFIGURATION/FRAMEWORK.
         var configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
         using var process = Process.Start(new ProcessStartInfo(
             "dotnet", ["run", "--no-build", "-c", configuration, "--project", Projects.AppHost.ProjectPath, "--", .. arguments])

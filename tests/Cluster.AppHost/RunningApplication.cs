@@ -4,7 +4,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.AppHostTests;
 
-/// <summary>The whole application, started once for all tests, over a data folder of its own.</summary>
+/// <summary>The whole application, started once for all tests with its own data folder.</summary>
 public sealed class RunningApplication : IAsyncLifetime
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(3);
@@ -18,7 +18,7 @@ public sealed class RunningApplication : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        // Aspire asks for a container engine at each start; the tests need none and leave that of the machine alone.
+        // Aspire probes for a container engine at startup. The tests need none, and must not use the machine's.
         Environment.SetEnvironmentVariable("DOCKER_HOST", $"unix://{_folder}/none.sock");
         var data = Folder;
         var builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(
@@ -27,11 +27,11 @@ public sealed class RunningApplication : IAsyncLifetime
         await Application.StartAsync();
         Control = new ControlClient(ControlClient.FindIn(data)!);
 
-        // No test kills or scales silos while the tour runs over them.
+        // Wait for the tour, so that no test kills or scales silos while it runs.
         await UntilAsync(all => all.Single(r => r.Name == "tour").State is ResourceState.Exited or ResourceState.FailedToStart);
     }
 
-    /// <summary>Waits until the resources are as they should be, and returns them.</summary>
+    /// <summary>Waits until the resources meet the condition, and returns them.</summary>
     public async Task<IReadOnlyList<ResourceStatus>> UntilAsync(Func<IReadOnlyList<ResourceStatus>, bool> condition)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -6,7 +6,7 @@ using Cluster.LocalHosting.Logs;
 
 namespace Cluster.AppHostTests;
 
-/// <summary>What is told of a resource, and when it is started again, for the states that Aspire reports.</summary>
+/// <summary>Checks the displayed status and the restart decision for each resource state that Aspire reports.</summary>
 public sealed class ShownResourceTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-apphost-shown-").FullName;

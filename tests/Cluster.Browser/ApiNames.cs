@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Cluster.Browser;
 
-/// <summary>The names of the HTTP API: calls, parameters, and the fields of bodies and answers.</summary>
+/// <summary>The names in the HTTP API: operations, parameters, and request and response fields.</summary>
 internal static class ApiNames
 {
     /// <summary>All names in an OpenAPI document.</summary>
@@ -12,7 +12,7 @@ internal static class ApiNames
         from name in OfCall(document, call.Value)
         select ReleasedNames.Line(Place(call.Name, path.Name), name);
 
-    /// <summary>The fields that a call's answer was released with but has not.</summary>
+    /// <summary>Returns the released fields that are missing from a response.</summary>
     public static IEnumerable<string> Missing(ReleasedNames released, string call, JsonElement answer)
     {
         var lines = released.Of(call).Where(name => name.StartsWith("200 ", StringComparison.Ordinal)).Select(name => name[4..]).ToList();
@@ -27,7 +27,7 @@ internal static class ApiNames
         IEnumerable<JsonElement> parameters = call.TryGetProperty("parameters", out var all) ? all.EnumerateArray() : [];
         foreach (var parameter in parameters)
         {
-            // A part of the path is in the call's name already.
+            // Path parameters are already part of the operation's name.
             if (parameter.GetProperty("in").GetString() is var where && where != "path")
             {
                 var isRequired = parameter.TryGetProperty("required", out var required) && required.GetBoolean();
@@ -41,7 +41,7 @@ internal static class ApiNames
                 yield return $"body {name}";
         }
 
-        // Errors are problem details everywhere.
+        // Skip error responses: they all use problem details.
         foreach (var answer in call.GetProperty("responses").EnumerateObject().Where(answer => answer.Name[0] == '2'))
         {
             yield return answer.Name;

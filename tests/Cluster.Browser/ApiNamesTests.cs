@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace Cluster.Browser;
 
 /// <summary>
-/// Programs that were written against the released HTTP API keep working: its routes, parameters and fields are held against the OpenAPI
-/// document that the dashboard serves.
+/// Checks that the dashboard's OpenAPI document still has every released route, parameter and field, so that existing programs keep
+/// working.
 /// </summary>
 public sealed class ApiNamesTests(LoneDashboard dashboard) : IClassFixture<LoneDashboard>
 {

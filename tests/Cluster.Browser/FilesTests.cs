@@ -7,7 +7,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>The files of stores, over HTTP and on their page.</summary>
+/// <summary>Tests the HTTP API and the page for files in stores.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class FilesTests(RunningCluster cluster, Chromium chromium)
 {

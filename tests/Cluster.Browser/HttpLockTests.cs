@@ -30,7 +30,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Assert.Equal(HttpStatusCode.Conflict, (await PostAsync(cluster.Http, name, "acquire", new { waitSeconds = 0.2 })).StatusCode);
         Assert.True(await ReleaseAsync(cluster.Http, held));
 
-        // Calls about the first grant that arrive late do not touch the second, even under the same request id.
+        // Late calls for the first grant do not affect the second, even with the same request ID.
         var next = await HoldAsync(cluster.Http, name, request);
         Assert.True(next.Token > held.Token);
         Assert.False(await ReleaseAsync(cluster.Http, held));
@@ -142,7 +142,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Assert.Matches("""^Holding reports/daily with the fencing token \d+\s+{"answer": 42}\s*$""", await python.SucceedAsync());
     }
 
-    /// <summary>When a .NET program gets the lock, as a timestamp.</summary>
+    /// <summary>Acquires the lock with the .NET client, and returns the timestamp of the grant.</summary>
     private static async Task<long> GrantedAtAsync(ClusterClient client, string name)
     {
         await using var held = await client.Locks.Lock(name).AcquireAsync(Polling.Limit, Cancel);
@@ -168,7 +168,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
         (await ReadAsync<JsonElement>(await PostAsync(http, held.Name, "release", new { held.Lease })))
             .GetProperty("released").GetBoolean();
 
-    /// <summary>Renews, and gives the timestamp until which the answer promises the lock.</summary>
+    /// <summary>Renews the lease, and returns the timestamp until which the response guarantees the lock.</summary>
     private async Task<long> RenewedUntilAsync(Held held)
     {
         var sent = Stopwatch.GetTimestamp();

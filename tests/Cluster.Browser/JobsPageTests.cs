@@ -140,7 +140,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
 
         await again.ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex($"/jobs/(?!{id})[^/]+$"));
-        // The address changes while the first job is still shown.
+        // The URL changes while the first job is still shown.
         await Expect(tab.Page.Locator(".page-header")).Not.ToContainTextAsync(id);
         await Expect(tab.Page.Locator(".bars li")).ToHaveCountAsync(2);
         await Expect(tab.Page.Locator(".bars li").First).ToContainTextAsync("more");
@@ -165,7 +165,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
         await tab.Page.GetByLabel("Name, ID, file or error").FillAsync("FILTERED");
         await Expect(rows).ToHaveCountAsync(1);
         await tab.Page.GetByLabel("State").SelectOptionAsync("Succeeded");
-        // The next filter is added to the address that the server knows.
+        // Wait for the server to see this filter, because it adds the next one to the last URL that it saw.
         await Expect(tab.Page.GetByLabel("State")).ToHaveClassAsync("chosen");
         await tab.Page.GetByLabel("Kind").SelectOptionAsync("WordCount");
         await Expect(tab.Page.GetByLabel("Kind")).ToHaveClassAsync("chosen");

@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>The page that trains models and gets predictions, and the same over HTTP.</summary>
+/// <summary>Tests training and prediction, on the page and through the HTTP API.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
 {

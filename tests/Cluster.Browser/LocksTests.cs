@@ -6,7 +6,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>Locks as the page and the HTTP API show them, held by processes of their own.</summary>
+/// <summary>Tests the page and the HTTP API for locks. Separate processes hold the locks.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsyncLifetime
 {
@@ -190,7 +190,7 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
             await cluster.Http.PostAsJsonAsync("api/locks/free/break", new { why = "a test" }, Cancel), HttpStatusCode.BadRequest));
     }
 
-    /// <summary>Narrows the list down until nothing is left, finds the filters in the address, and clears them.</summary>
+    /// <summary>Filters the list until it is empty, checks that the filters are in the URL, and clears them.</summary>
     private static async Task FilterAsync(Tab tab)
     {
         await tab.Page.GetByLabel("Name, process or owner").FillAsync("cat");

@@ -32,7 +32,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         Assert.Equal(status, (await provider.Dashboard.Http.SendAsync(request, Cancel)).StatusCode);
     }
 
-    /// <summary>A client that is let in fails at its first query, with 58000.</summary>
+    /// <summary>An authorized client connects, and its first query fails with 58000.</summary>
     [Theory]
     [InlineData("ada", 0, "58000")]
     [InlineData("ada", 2, "28P01")]
@@ -74,7 +74,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
         Assert.Contains("is an ID token", await answer.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
     }
 
-    /// <summary>Only UserInfo has the name and groups of strict. It refuses the access token of nameless.</summary>
+    /// <summary>The name and groups of user "strict" are only in UserInfo. UserInfo rejects the token of user "nameless".</summary>
     [Theory]
     [InlineData("strict", ">strict</strong>")]
     [InlineData("nameless", ">id-of-nameless</strong>")]

@@ -51,7 +51,7 @@ public sealed class PagesTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync(links.First(link => Regex.IsMatch(link, "/jobs/(?!new)")));
         await CheckAsync("job");
 
-        // One job, register and so on represents its kind. Only links to this machine are followed.
+        // Follow one link of each kind (job, register and so on), and only links to this machine.
         await Assert.AllAsync(
             links.Where(link => new Uri(link).IsLoopback)
                 .DistinctBy(link => Regex.Replace(link, "(?<=/(jobs|sagas)/)(?!new).+|=[^&]*", "*")),

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Browser;
 
-/// <summary><c>/metrics</c> and deploy/prometheus, as Prometheus and promtool read them.</summary>
+/// <summary>Checks <c>/metrics</c> and deploy/prometheus with Prometheus and promtool.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed partial class PrometheusTests(RunningCluster cluster)
 {
@@ -24,7 +24,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     {
         foreach (var target in (string[])[.. await SilosAsync(), cluster.Http.BaseAddress!.Authority])
         {
-            // The first scrape has only what is observed; counters and histograms follow.
+            // The first scrape has only observable instruments. Counters and histograms appear in later ones.
             var metrics = await Polling.UntilAsync(
                 () => cluster.Http.GetStringAsync($"http://{target}/metrics", Cancel),
                 text => text.Contains("http_server_request_duration_seconds_bucket", StringComparison.Ordinal),
@@ -77,7 +77,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     [GeneratedRegex(@"targets: \[.*\]")]
     private static partial Regex Targets();
 
-    /// <summary>A metric with its labels in an expression: a name with an underscore that is not a function's.</summary>
+    /// <summary>Matches a metric and its labels in an expression: any name with an underscore, except function names.</summary>
     [GeneratedRegex(@"(?<=expr: .*)\b[a-z]+_\w+\b(?!\()(\{[^}]*\})?")]
     private static partial Regex Selector();
 

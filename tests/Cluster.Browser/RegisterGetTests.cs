@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Browser;
 
-/// <summary><c>cluster register get</c> asks the dashboard first, and the silos when that does not give the whole answer.</summary>
+/// <summary><c>cluster register get</c> tries the dashboard first, and falls back to the silos if it gets no full answer.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class RegisterGetTests(RunningCluster cluster)
 {
@@ -26,12 +26,12 @@ public sealed class RegisterGetTests(RunningCluster cluster)
         var data = cluster.Control.Info.DataFolder;
         if (!needsSilos)
         {
-            // A command that finds only this file cannot start a client.
+            // With only this file, the CLI cannot start a cluster client.
             data = Directory.CreateDirectory(Path.Combine(cluster.Folder, $"without-client-{Guid.NewGuid():N}")).FullName;
             File.Copy(Path.Combine(cluster.Control.Info.DataFolder, ControlClient.FileName), Path.Combine(data, ControlClient.FileName));
         }
 
-        // Repeated, because the command gives a dashboard only a second.
+        // Retry, because the CLI waits only one second for the dashboard.
         var output = await Polling.UntilAsync(
             async () =>
             {

@@ -8,7 +8,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>Registers as the page and the HTTP API show them.</summary>
+/// <summary>Tests the page and the HTTP API for registers.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
 {
@@ -230,7 +230,7 @@ public sealed class RegistersTests(RunningCluster cluster, Chromium chromium)
         using var host = await cluster.ConnectAsync();
         var registers = host.Services.GetRequiredService<ClusterClient>().Registers;
 
-        // Their names come last, so that the registers of other tests stay on the page.
+        // These names sort last, so that the registers of other tests stay on the page.
         var many = Enumerable.Range(0, 510).Select(i => registers.Get<int>($"zz-many/{i:000}")).ToList();
         await Task.WhenAll(many.Select(register => register.WriteAsync(1, ConsistencyLevel.Eventual, cancellationToken: Cancel).AsTask()));
         await using var tab = await chromium.OpenAsync(cluster.Url);

@@ -8,7 +8,7 @@ using System.Text.RegularExpressions;
 namespace Cluster.Browser;
 
 /// <summary>
-/// Takes the calls from the OpenAPI document, so that a new one is tested, too. There is no cluster: a body that passes gets 503 or 404.
+/// Tests every operation in the OpenAPI document, so new ones are covered too. There is no cluster, so a valid body gets 503 or 404.
 /// </summary>
 public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFixture<LoneDashboard>
 {

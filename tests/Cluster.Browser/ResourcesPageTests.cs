@@ -96,7 +96,7 @@ public sealed class ResourcesPageTests(RunningCluster cluster, Chromium chromium
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/");
 
-        // The pause doubles with each death. Membership evicts the silo long before the last pause ends.
+        // The restart delay doubles with each crash. Membership evicts the silo long before the last delay ends.
         ResourceStatus silo;
         do
         {

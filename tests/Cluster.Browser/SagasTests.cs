@@ -9,9 +9,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>
-/// Sagas as their pages show them: the list and its filters, the history, the form, and what an operator does about one that is stuck.
-/// </summary>
+/// <summary>Tests the saga pages: the list and its filters, the history, the form, and the operator's actions on a stuck saga.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
 {
@@ -54,7 +52,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await cluster.HealthyAsync();
         var place = $"Atlantis-{Guid.NewGuid().ToString("N")[..6]}";
 
-        // What the flight and the payment are counted in holds text: both fail at every attempt, and are not refused.
+        // Put strings in the flight and payment counters, so that every attempt at these steps fails with an error, not a refusal.
         await WriteAsync($"trips/{place}/flight");
         await WriteAsync($"trips/{place}/income");
         using (var started = await cluster.Http.PostAsJsonAsync(
@@ -218,7 +216,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         }
     }
 
-    /// <summary>Books a trip, of which there is stock, and waits for the end.</summary>
+    /// <summary>Sets the stock, books a trip and waits for the saga to finish.</summary>
     private async Task StartAsync(string place, string id, int budget, int stock, int earlier = 0)
     {
         using var host = await cluster.ConnectAsync();
@@ -249,7 +247,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         await host.StopAsync(Cancel);
     }
 
-    /// <summary>The page asks for its style sheet only when it draws the saga.</summary>
+    /// <summary>The page requests its style sheet only when it renders the saga.</summary>
     private static async Task StylesAreLoadedAsync(Tab tab) => await Polling.UntilAsync(
         () => tab.Page.EvaluateAsync<bool>("() => !!document.querySelector('link[rel=stylesheet][href*=sagas]')?.sheet"),
         isLoaded => isLoaded,
@@ -265,7 +263,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         written.EnsureSuccessStatusCode();
     }
 
-    /// <summary>Presses a button, and in the dialog that opens gives the reason without which it can't be confirmed.</summary>
+    /// <summary>Clicks a button, enters the required reason in the dialog, and confirms.</summary>
     private static async Task AnswerAsync(Tab tab, ILocator button, string action, string reason)
     {
         await button.ClickAsync();

@@ -96,7 +96,7 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
         await Expect(other.GetByRole(AriaRole.Button, new() { Name = "Sign in" })).ToBeVisibleAsync();
     }
 
-    /// <summary>A client that has the cookie of a sign-in.</summary>
+    /// <summary>Signs in, and returns a client with the session cookie.</summary>
     private static async Task<HttpClient> SignInAsync(LoneDashboard dashboard, string token)
     {
         var browser = new HttpClient { BaseAddress = dashboard.Http.BaseAddress };

@@ -42,7 +42,7 @@ public sealed class SqlApiTests(RunningCluster cluster)
         Assert.Equal("note\n=1+1\n", await (await RunAsync(formula, "?format=csv")).Content.ReadAsStringAsync(Cancel));
         Assert.Equal("note\n'=1+1\n", await (await RunAsync(formula, "?format=csv&spreadsheet=true")).Content.ReadAsStringAsync(Cancel));
 
-        // Arrow's messages begin with this mark.
+        // Arrow IPC messages begin with the continuation marker 0xFFFFFFFF.
         var arrow = await RunAsync(request, accept: "application/vnd.apache.arrow.stream");
         Assert.Equal("application/vnd.apache.arrow.stream", arrow.Content.Headers.ContentType?.MediaType);
         Assert.Equal(uint.MaxValue, BitConverter.ToUInt32(await arrow.Content.ReadAsByteArrayAsync(Cancel)));

@@ -173,7 +173,7 @@ public sealed class SqlPageTests(RunningCluster cluster, Chromium chromium)
     [LongFact]
     public async Task Query_OverALargeFile_ShowsWhatEachSiloRead()
     {
-        // A little more than what one silo reads alone.
+        // Slightly above the size at which a query is split across silos.
         var file = Path.Combine(cluster.Folder, "large.csv");
         await File.WriteAllLinesAsync(
             file, Enumerable.Repeat($"Oslo,{new string('x', 500)},7", 135_000).Prepend("city,note,price"), Cancel);

@@ -8,7 +8,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>A stream as the page and the HTTP API show it.</summary>
+/// <summary>Tests the page and the HTTP API for streams.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class StreamsPageTests(RunningCluster cluster, Chromium chromium)
 {

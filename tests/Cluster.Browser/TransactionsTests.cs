@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>Transactions as the page shows them, run by a client of the cluster.</summary>
+/// <summary>Tests the transactions page. A cluster client runs the transactions.</summary>
 [Collection(ClusterCollection.Name)]
 public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
 {
@@ -43,7 +43,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
         await host.StopAsync(Cancel);
     }
 
-    /// <summary>Runs several, one of which is overtaken and run again; gives the name of its attempt that came to nothing.</summary>
+    /// <summary>Runs several transactions. One conflicts and is retried. Returns the name of its aborted attempt.</summary>
     private static async Task<string> RunAsync(ClusterClient client)
     {
         var (from, to) = (client.Registers.Get<int>("browser/from"), client.Registers.Get<int>("browser/to"));

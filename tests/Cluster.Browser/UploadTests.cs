@@ -12,7 +12,7 @@ public sealed class UploadTests(LoneDashboard dashboard) : IClassFixture<LoneDas
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", LoneDashboard.Token);
         request.Headers.ExpectContinue = true;
 
-        // By default a client sends the file after one second without an answer.
+        // By default, the client sends the body after waiting one second for 100 Continue.
         using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Polling.Limit };
         using var http = new HttpClient(handler) { BaseAddress = dashboard.Http.BaseAddress };
         using var answer = await http.SendAsync(request, TestContext.Current.CancellationToken);
@@ -24,7 +24,7 @@ public sealed class UploadTests(LoneDashboard dashboard) : IClassFixture<LoneDas
             StringComparison.Ordinal);
     }
 
-    /// <summary>Tells its length, and must not be asked for more.</summary>
+    /// <summary>Content that reports its length, and throws if it is read.</summary>
     private sealed class UnsentFile : HttpContent
     {
         protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Compares models bit by bit, however a table is cut and in whatever order its parts are merged.</summary>
+/// <summary>Checks that models are bit-identical for any partitioning of a table and any merge order.</summary>
 internal static class Bits
 {
     public static string Hash(params IEnumerable<double>[] numbers) =>

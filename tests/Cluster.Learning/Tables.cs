@@ -64,7 +64,7 @@ internal static class Tables
         ],
     };
 
-    /// <summary>Cuts a table into blocks of uneven lengths, with the same rows under the same numbers.</summary>
+    /// <summary>Splits a table into blocks of uneven length, preserving the row numbers.</summary>
     public static FeatureBlock[] Cut(FeatureBlock table, int blocks)
     {
         // Block i ends at the square of (i + 1) / blocks: the first are short, the last long.

@@ -1,6 +1,6 @@
 namespace Cluster.Programs;
 
-/// <summary>Whether a process can be told to end by SIGINT.</summary>
+/// <summary>Detects whether a process ignores SIGINT.</summary>
 internal static class Interrupt
 {
     public const string WhyIgnored =

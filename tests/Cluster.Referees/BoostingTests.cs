@@ -84,7 +84,7 @@ public sealed class BoostingTests(RefereedCluster cluster) : IDisposable
             Compare(expected, "values", values, 1e-7);
             Compare(expected, "validation", model.Report.ValidationScores, 1e-7);
 
-            // scikit-learn's gain of a root includes the step that needs no split.
+            // scikit-learn's gain at the root includes the improvement that needs no split.
             Compare(expected, "importances", model.Report.FeatureImportances, 0.01);
             var features = samples.Select(row => row.ExceptBy(Targets, field => field.Key).ToDictionary());
             await check.AddAsync(text, model, [.. features, [], new() { ["town"] = "nowhere", ["roof"] = "none" }]);

@@ -3,7 +3,7 @@ using Cluster.Sql;
 
 namespace Cluster.Referees;
 
-/// <summary>Pandas writes random graphs with loops, repeated edges and lone vertices, and networkx checks the result files.</summary>
+/// <summary>Pandas writes random graphs with self-loops, parallel edges and isolated vertices. networkx checks the results.</summary>
 public sealed class NetworkxTests(RefereedCluster cluster)
 {
     private const string Rows = """

@@ -13,7 +13,7 @@ public sealed class RefereedCluster : IAsyncLifetime
     private readonly string _jobs = Directory.CreateTempSubdirectory("cluster-jobs-").FullName;
     private InProcessTestCluster? _silos;
 
-    /// <summary>The client. Asking for it skips the test when there is no Python.</summary>
+    /// <summary>The client. The getter skips the test if Python is missing.</summary>
     public ClusterClient Client
     {
         get

@@ -5,7 +5,7 @@ using Cluster.Sql;
 
 namespace Cluster.Referees;
 
-/// <summary>One small table, as people, spreadsheets and Python's libraries save it, through SQL, a pipeline and a training.</summary>
+/// <summary>Reads one small table in the formats of people, spreadsheets and Python, with SQL, a pipeline and training.</summary>
 public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Files files) : IClassFixture<SavedTableTests.Files>
 {
     private static readonly Sale[] Sales =
@@ -18,7 +18,7 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The files that mean the table itself.</summary>
+    /// <summary>The files that must parse to exactly this table.</summary>
     public static TheoryData<string> Same =>
     [
         "pandas.csv", "pandas-index.csv", "crlf-mark.csv", "cr.csv", "mixed-ends.csv", "blank-lines.csv", "quoted.csv", "spaces.csv",
@@ -100,7 +100,7 @@ public sealed class SavedTableTests(RefereedCluster cluster, SavedTableTests.Fil
 
     private Task<SqlTable> QueryAsync(string text) => cluster.Client.Sql.QueryAsync(SqlQuery.FromText(text), Token);
 
-    // Each value of the table has a part in what this model predicts for other rows.
+    // Every value in the table affects this model's predictions for other rows.
     private async Task<double[]> LearnAsync(string path)
     {
         var learning = cluster.Client.Learning;

@@ -7,7 +7,7 @@ namespace Cluster.Referees;
 public sealed class SqlWritingTests(RefereedCluster cluster)
 {
     /// <summary>
-    /// <c>check</c> compares a version with the expected rows: whole, and with filters at each value, by which readers skip files.
+    /// <c>check</c> compares a table version with the expected rows. It also filters by each value, to test the readers' file skipping.
     /// </summary>
     private const string Prelude = """
         import json, operator, os, sys, polars as pl, pyarrow as pa, pyarrow.compute as pc, pyarrow.parquet as pq

@@ -6,7 +6,7 @@ namespace Cluster.Referees;
 /// <summary>scikit-learn trains the same models on texts in many scripts, and Python's ONNX Runtime runs ours.</summary>
 public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
 {
-    // The last texts have every character of the alphabets inside a word, those beyond 16 bits too.
+    // The last texts put every character of the alphabets inside a word, including characters outside the BMP.
     private const string Script = """
         import json, os, random, sys, unicodedata, pandas
         from sklearn.compose import ColumnTransformer
@@ -91,7 +91,7 @@ public sealed class TextModelTests(RefereedCluster cluster) : IDisposable
         static Dictionary<string, string> Row(string text) => new() { ["text"] = text, ["y"] = "a" };
     }
 
-    // The thresholds are values of training rows, so the last bit of a feature decides.
+    // The split thresholds are values from training rows, so a feature's last bit can change the prediction.
     [LongestFact]
     public async Task Boosting_OnItsTrainingTexts_HasTheAnswersOfOnnxRuntime()
     {

@@ -2,7 +2,7 @@ using Cluster.Sql;
 
 namespace Cluster.Referees;
 
-/// <summary>deltalake finds in a table what DuckDB's and PostgreSQL's COPY store for the same values.</summary>
+/// <summary>Checks with deltalake that a table holds the same values as COPY stores in DuckDB and PostgreSQL.</summary>
 public sealed class TypedLoadTests(RefereedCluster cluster)
 {
     private const string Columns =

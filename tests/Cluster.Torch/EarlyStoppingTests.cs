@@ -7,7 +7,7 @@ namespace Cluster.Torch;
 [Collection(nameof(Networks))]
 public sealed class EarlyStoppingTests
 {
-    // Trains a network of scikit-learn whose epochs have our scores.
+    // Replays our validation scores through scikit-learn's early stopping.
     private const string Replay = """
         import json, sys, numpy
         from sklearn.neural_network import MLPRegressor

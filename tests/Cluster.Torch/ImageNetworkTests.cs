@@ -4,7 +4,7 @@ using Cluster.Tests.Learning;
 
 namespace Cluster.Torch;
 
-/// <summary>A network with BatchNorm learns handwritten digits from the files of Pillow.</summary>
+/// <summary>A network with BatchNorm learns handwritten digits from images that Pillow writes.</summary>
 [Collection(nameof(Networks))]
 public sealed class ImageNetworkTests : IAsyncLifetime
 {

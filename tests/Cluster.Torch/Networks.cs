@@ -5,7 +5,7 @@ using static TorchSharp.torch.nn;
 
 namespace Cluster.Torch;
 
-/// <summary>The networks of the tests, and silos that have them.</summary>
+/// <summary>Defines the test networks, and starts silos that register them.</summary>
 internal static class Networks
 {
     public static Module<Tensor, Tensor> Perceptron(int features, int outputs) =>

@@ -10,7 +10,7 @@ using static TorchSharp.torch;
 
 namespace Cluster.Torch;
 
-/// <summary>The tests of this project run one after the other: some draw from Torch's one random generator themselves.</summary>
+/// <summary>This project's tests run sequentially, because some use Torch's global random generator.</summary>
 [Collection(nameof(Networks))]
 public sealed class NeuralNetTests : IDisposable
 {
@@ -212,7 +212,7 @@ public sealed class NeuralNetTests : IDisposable
         Assert.Contains("has no value in line 5", await FailureAsync(
             options.FitAsync((await ReadAsync(cluster, "penguins")).Drop("species", "island", "sex"), "year", null, Token)));
 
-        // Torch would copy the one output to all three.
+        // Torch would broadcast the single output to all three.
         await (await options.FitAsync(table, "target", null, Token)).SaveStateDictAsync(_folder.File("one.pt"), Token);
         Assert.Contains("StateDict does not fit", await FitAsync(
             Images with { Network = "perceptron", StateDict = await File.ReadAllBytesAsync(_folder.File("one.pt"), Token) }));

@@ -28,7 +28,7 @@ internal static partial class Crawler
                 .Select((parameter, index) => $"{(index == 0 ? '?' : '&')}{parameter!["name"]}={{name}}")));
         var found = new List<(string, string)>();
 
-        // Watches of registers never end. They show what the other routes of registers show.
+        // Register watches never end, and they expose the same data as the other register routes.
         foreach (var route in routes.Concat(UndocumentedRoutes).Except(["/api/registers/{name}/watch", "/api/register-watch"]))
         {
             foreach (var url in Fill(route, names))
@@ -69,7 +69,7 @@ internal static partial class Crawler
         return found;
     }
 
-    /// <summary>Calls every reading method of the client's parts and of the handles that needs at most one argument.</summary>
+    /// <summary>Calls every read method that needs at most one argument, on the client's properties and on the handles.</summary>
     public static async Task<List<(string Source, string Text)>> ClientAsync(ClusterClient client, object[] handles, string[] names)
     {
         var found = new List<(string, string)>();

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Cluster.Browser;
 
-/// <summary>A dashboard that a test started by itself.</summary>
+/// <summary>An additional dashboard process, started by a test.</summary>
 internal sealed class AnotherDashboard : IAsyncDisposable
 {
     private readonly ProgramRun _program;
@@ -13,10 +13,10 @@ internal sealed class AnotherDashboard : IAsyncDisposable
 
     public string Url { get; }
 
-    /// <summary>Starts it and waits until it has met a silo.</summary>
-    /// <param name="folder">Its working directory.</param>
-    /// <param name="variables">Its environment.</param>
-    /// <param name="token">What it asks for, if it does.</param>
+    /// <summary>Starts a dashboard and waits until it has reached a silo.</summary>
+    /// <param name="folder">The working directory.</param>
+    /// <param name="variables">The environment variables.</param>
+    /// <param name="token">The token that the dashboard requires, if any.</param>
     public static async Task<AnotherDashboard> StartAsync(string folder, Dictionary<string, string> variables, string? token = null)
     {
         var url = $"http://127.0.0.1:{FreePort()}";
@@ -34,7 +34,7 @@ internal sealed class AnotherDashboard : IAsyncDisposable
         return dashboard;
     }
 
-    /// <summary>Calls it with a token.</summary>
+    /// <summary>Creates an HTTP client that sends the token.</summary>
     public HttpClient Client(string? token)
     {
         var http = new HttpClient { BaseAddress = new Uri(Url) };

@@ -5,7 +5,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>The Chromium of this machine, without a window, one for all tests. They skip where there is none.</summary>
+/// <summary>One headless Chromium, shared by all tests. The tests are skipped if Chromium is not installed.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
     /// <summary>The headless shell comes first: it needs half the processor time of the whole browser.</summary>
@@ -26,7 +26,7 @@ public sealed class Chromium : IAsyncLifetime
         if (Find() is not { } path)
             return;
 
-        // Every test fails if this does, and nothing of the product runs yet. So a failed start is reported and repeated.
+        // A failed launch would fail every test before any product code runs, so report it and retry.
         for (var attempt = 1; _browser is null; attempt++)
         {
             try
@@ -50,7 +50,7 @@ public sealed class Chromium : IAsyncLifetime
         _playwright?.Dispose();
     }
 
-    /// <summary>Opens a tab of its own cookies on a site.</summary>
+    /// <summary>Opens a tab with its own cookies.</summary>
     public async Task<Tab> OpenAsync(string url, int width = 1280, int height = 820, ColorScheme prefers = ColorScheme.Light)
     {
         Assert.SkipWhen(
@@ -60,7 +60,7 @@ public sealed class Chromium : IAsyncLifetime
             BaseURL = url,
             ColorScheme = prefers,
 
-            // What moves is painted anew for each frame, without a graphics card by the processor, for as long as a page is open.
+            // Without a GPU, animations cost CPU time on every frame for as long as the page is open.
             ReducedMotion = ReducedMotion.Reduce,
             ViewportSize = new ViewportSize { Width = width, Height = height },
         });

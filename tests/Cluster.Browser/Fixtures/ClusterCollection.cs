@@ -1,6 +1,6 @@
 namespace Cluster.Browser;
 
-/// <summary>Tests over one running cluster, one after the other: some of them stop and kill parts of it.</summary>
+/// <summary>Tests that share one cluster. They run sequentially, because some stop or kill its processes.</summary>
 [CollectionDefinition(Name)]
 public sealed class ClusterCollection : ICollectionFixture<RunningCluster>
 {

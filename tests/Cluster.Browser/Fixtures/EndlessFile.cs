@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Cluster.Browser;
 
 /// <summary>
-/// A named pipe that a query reads and never reaches the end of. It tells when the query's process has begun, and when it is gone.
+/// A named pipe that blocks a query forever. Tests use it to detect when the query's process starts reading and when it exits.
 /// </summary>
 internal sealed class EndlessFile : IAsyncDisposable
 {
@@ -27,12 +27,12 @@ internal sealed class EndlessFile : IAsyncDisposable
     /// <summary>Waits until a query reads the file.</summary>
     public async Task IsReadAsync()
     {
-        // Opening it for writing waits for the reader.
+        // Opening a pipe for writing blocks until it has a reader.
         _opened = Task.Run(() => new FileStream(_path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0));
         await _opened.WaitAsync(Polling.Limit, TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Waits until nobody reads it any more.</summary>
+    /// <summary>Waits until the reader has closed the pipe.</summary>
     public async Task IsLeftAsync()
     {
         var file = await _opened!;

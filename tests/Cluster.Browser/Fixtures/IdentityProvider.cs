@@ -12,7 +12,7 @@ using static OpenIddict.Server.OpenIddictServerEvents;
 
 namespace Cluster.Browser;
 
-/// <summary>A provider of OpenID Connect, by OpenIddict, and a dashboard that trusts it besides its own tokens.</summary>
+/// <summary>An OpenIddict identity provider, and a dashboard that accepts its tokens as well as its own.</summary>
 public sealed class IdentityProvider : IAsyncLifetime
 {
     public const string Audience = "cluster-api";
@@ -33,7 +33,7 @@ public sealed class IdentityProvider : IAsyncLifetime
     private readonly LaggingClock _clock = new();
     private WebApplication _app = null!;
 
-    /// <summary>For a browser, localhost is another site than the dashboard's 127.0.0.1.</summary>
+    /// <summary>Browsers treat localhost as a different site from the dashboard's 127.0.0.1.</summary>
     public string Authority => $"http://localhost:{_port}";
 
     public LoneDashboard Dashboard { get; } = new();
@@ -100,7 +100,7 @@ public sealed class IdentityProvider : IAsyncLifetime
         await _app.DisposeAsync();
     }
 
-    /// <summary>An access token that lasts an hour. Its issuer is the host at which it was asked for.</summary>
+    /// <summary>Requests an access token that is valid for an hour. Its issuer is the host of the request.</summary>
     public async Task<string> TokenAsync(string user, string audience = Audience, string host = "localhost", int hoursAgo = 0)
     {
         _clock.Lag = TimeSpan.FromHours(hoursAgo);

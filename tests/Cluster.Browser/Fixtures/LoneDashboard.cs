@@ -4,25 +4,25 @@ using System.Net.Sockets;
 
 namespace Cluster.Browser;
 
-/// <summary>The dashboard by itself: with a token, without the local engine, and before there is a cluster.</summary>
+/// <summary>A standalone dashboard that requires a token. It has no local engine and no cluster.</summary>
 public sealed class LoneDashboard : IAsyncLifetime
 {
-    /// <summary>What it asks everybody for.</summary>
+    /// <summary>The dashboard's access token.</summary>
     public const string Token = "a-token-of-some-length";
 
     /// <summary>The token of the viewer vera.</summary>
     public const string ViewersToken = "the-token-of-a-viewer";
 
-    /// <summary>The link that signs in to Aspire's dashboard. Nothing follows it.</summary>
+    /// <summary>The sign-in link of Aspire's dashboard. No test follows it.</summary>
     public const string Aspire = "http://127.0.0.1:18888/login?t=secret";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-dashboard-");
     private ProgramRun? _dashboard;
 
-    /// <summary>Calls it without a token.</summary>
+    /// <summary>An HTTP client that sends no token.</summary>
     public HttpClient Http { get; } = new() { BaseAddress = new Uri($"http://127.0.0.1:{FreePort()}") };
 
-    /// <summary>Further settings for its next start.</summary>
+    /// <summary>Additional environment variables for the next start.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
     public string Url => Http.BaseAddress!.ToString().TrimEnd('/');
@@ -31,7 +31,7 @@ public sealed class LoneDashboard : IAsyncLifetime
 
     public ValueTask InitializeAsync() => StartAsync(Token);
 
-    /// <summary>Starts it, or starts it again at the same address and with the same keys for cookies. With null it has no tokens.</summary>
+    /// <summary>Starts or restarts the dashboard, keeping its address and cookie keys. Pass null to configure no tokens.</summary>
     public async ValueTask StartAsync(string? token)
     {
         if (_dashboard is not null)

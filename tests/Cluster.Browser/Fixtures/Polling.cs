@@ -1,13 +1,13 @@
 namespace Cluster.Browser;
 
-/// <summary>How long a test waits for what must come: so long that only what never comes fails, on a slow and busy machine too.</summary>
+/// <summary>Polls for conditions. The timeout is long enough that a slow or busy machine does not fail a test.</summary>
 internal static class Polling
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
 
     public static float Milliseconds => (float)Limit.TotalMilliseconds;
 
-    /// <summary>Asks until the answer is right, and fails with the last one when it never is.</summary>
+    /// <summary>Polls until the result meets the condition. On timeout, fails with the last result.</summary>
     public static async Task<T> UntilAsync<T>(Func<Task<T>> ask, Func<T, bool> isRight, string what)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Cluster.Browser;
 
-/// <summary>A program of this repository, run as a process of its own in a folder of its own, and ended with all that it started.</summary>
+/// <summary>Runs a program of this repository as a child process. Disposing it ends the whole process tree.</summary>
 internal sealed class ProgramRun : IAsyncDisposable
 {
     private readonly Process _process;
@@ -12,7 +12,7 @@ internal sealed class ProgramRun : IAsyncDisposable
 
     private ProgramRun(Process process) => _process = process;
 
-    /// <summary>What it has written so far.</summary>
+    /// <summary>The output so far.</summary>
     public string Output
     {
         get
@@ -35,7 +35,7 @@ internal sealed class ProgramRun : IAsyncDisposable
         foreach (var argument in (string[])["exec", program, .. arguments])
             start.ArgumentList.Add(argument);
 
-        // Aspire asks for a container engine when it starts. Tests leave that of the machine alone.
+        // Aspire probes for a container engine at startup. Tests must not use the machine's.
         start.Environment["DOCKER_HOST"] = $"unix://{folder}/none.sock";
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
             start.Environment[name] = value;
@@ -43,7 +43,7 @@ internal sealed class ProgramRun : IAsyncDisposable
         return Start(start);
     }
 
-    /// <summary>Starts a program of the machine, and skips the test when there is none.</summary>
+    /// <summary>Starts an installed program, or skips the test if it is missing.</summary>
     public static ProgramRun StartInstalled(string program, string folder, params string[] arguments)
     {
         try
@@ -63,7 +63,7 @@ internal sealed class ProgramRun : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives a program of the machine its input, asserts that it ends with 0, and returns what it wrote.</summary>
+    /// <summary>Writes to an installed program's standard input, asserts exit code 0, and returns the output.</summary>
     public async Task<string> SucceedAsync(string? input = null)
     {
         await _process.StandardInput.WriteAsync(input);
@@ -89,7 +89,7 @@ internal sealed class ProgramRun : IAsyncDisposable
             throw new InvalidOperationException($"The program ended with {_process.ExitCode}:\n{Output}");
     }
 
-    /// <summary>Waits for it to end by itself; false when it does not.</summary>
+    /// <summary>Waits for the process to exit. Returns false on timeout.</summary>
     public async Task<bool> HasEndedAsync()
     {
         using var limit = new CancellationTokenSource(Polling.Limit);

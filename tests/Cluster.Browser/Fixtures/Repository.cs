@@ -1,6 +1,6 @@
 namespace Cluster.Browser;
 
-/// <summary>Where the built programs and the sample texts lie, and where screenshots go.</summary>
+/// <summary>The paths of the built programs, the sample texts and the screenshots.</summary>
 internal static class Repository
 {
     private static readonly string Root = TestKit.Repository.Root;
@@ -27,7 +27,7 @@ internal static class Repository
 
     public static string Text(string name) => Path.Combine(Root, "samples", "data", "text", name);
 
-    /// <summary>A table of the tests of learning.</summary>
+    /// <summary>Returns the path of a data set of the learning tests.</summary>
     public static string Table(string name) => Path.Combine(Root, "tests", "data", "learning", name);
 
     public static string Screenshot(string name)

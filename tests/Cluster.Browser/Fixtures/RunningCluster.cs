@@ -10,22 +10,22 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Browser;
 
 /// <summary>
-/// A whole cluster, started by the AppHost as a newcomer starts it but for its data folder, and shared by the tests that look at it.
+/// A cluster that several tests share. The AppHost starts it as it would for a new user, but with a temporary data folder.
 /// </summary>
 public sealed class RunningCluster : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-browser-");
     private ProgramRun? _appHost;
 
-    /// <summary>Calls the dashboard.</summary>
+    /// <summary>An HTTP client for the dashboard.</summary>
     public HttpClient Http { get; private set; } = null!;
 
-    /// <summary>Calls the AppHost behind the dashboard's back.</summary>
+    /// <summary>Calls the AppHost directly, bypassing the dashboard.</summary>
     public ControlClient Control { get; private set; } = null!;
 
     public string Url => Http.BaseAddress!.ToString().TrimEnd('/');
 
-    /// <summary>A folder for what tests write.</summary>
+    /// <summary>A folder for the tests' files.</summary>
     public string Folder => _folder.FullName;
 
     /// <summary>The dashboard's port for PostgreSQL clients.</summary>
@@ -37,7 +37,7 @@ public sealed class RunningCluster : IAsyncLifetime
     /// <summary>How many silos those arguments start.</summary>
     internal int Silos { get; init; } = 3;
 
-    /// <summary>The AppHost's environment. Silos of one machine share queries only if they are told from which size on.</summary>
+    /// <summary>The AppHost's environment. Silos on one machine distribute queries only if a size threshold is set.</summary>
     internal Dictionary<string, string> Variables { get; } =
         new() { ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture) };
 
@@ -87,7 +87,7 @@ public sealed class RunningCluster : IAsyncLifetime
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>A program that is a client of the cluster.</summary>
+    /// <summary>Starts a host with a cluster client.</summary>
     public async Task<IHost> ConnectAsync(Dictionary<string, string?>? settings = null, Action<IServiceCollection>? change = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -101,7 +101,7 @@ public sealed class RunningCluster : IAsyncLifetime
         return host;
     }
 
-    /// <summary>A second dashboard on this cluster, with variables of its own.</summary>
+    /// <summary>Starts a second dashboard on this cluster, with its own environment variables.</summary>
     internal async Task<AnotherDashboard> AnotherDashboardAsync(Dictionary<string, string> variables, string? token = null)
     {
         variables["CLUSTER_CONTROL_URL"] = Control.Info.Url;
@@ -117,7 +117,7 @@ public sealed class RunningCluster : IAsyncLifetime
         return configuration.Parent!.FullName;
     }
 
-    /// <summary>Waits until nothing is wrong, as many silos are active as are wanted, and all shards answer.</summary>
+    /// <summary>Waits until the cluster is healthy, the given number of silos is active, and all shards respond.</summary>
     public async Task HealthyAsync(int silos = 3)
     {
         await Polling.UntilAsync(
@@ -130,7 +130,7 @@ public sealed class RunningCluster : IAsyncLifetime
             await Polling.UntilAsync(() => Http.GetAsync($"{list}?limit=1"), answer => answer.IsSuccessStatusCode, $"{list} to answer");
     }
 
-    /// <summary>Runs the <c>cluster</c> command on it.</summary>
+    /// <summary>Runs the CLI against this cluster.</summary>
     internal ProgramRun Run(params string[] arguments) =>
         ProgramRun.Start(Repository.Cli, _folder.FullName, ["--data", Path.Combine(_folder.FullName, "data"), .. arguments]);
 

@@ -3,9 +3,7 @@ using Microsoft.Playwright;
 
 namespace Cluster.Browser;
 
-/// <summary>
-/// A browser's tab on the dashboard, which takes note of what a page must never do: load from outside, or fail in its script.
-/// </summary>
+/// <summary>A browser tab on the dashboard. It records external requests and script errors, which no page may cause.</summary>
 public sealed class Tab : IAsyncDisposable
 {
     /// <summary>
@@ -42,10 +40,10 @@ public sealed class Tab : IAsyncDisposable
 
     public IPage Page { get; }
 
-    /// <summary>Goes to a page and waits until it is live, not only painted.</summary>
+    /// <summary>Opens a page and waits until it is interactive.</summary>
     public async Task GoAsync(string path)
     {
-        // Chromium aborts its requests when an address of the machine changes, as it does when another test makes a network.
+        // Chromium aborts its requests when the machine's addresses change, for example when another test creates a network.
         Task loading;
         do
         {
@@ -58,10 +56,7 @@ public sealed class Tab : IAsyncDisposable
         await loading;
     }
 
-    /// <summary>
-    /// Writes a screenshot for people, and checks what holds for each: nothing from outside, no script error, nothing wider than the
-    /// screen.
-    /// </summary>
+    /// <summary>Saves a screenshot, and asserts that the page has no external requests, script errors or horizontal overflow.</summary>
     public async Task ShootAsync(string name, bool fullPage = true)
     {
         var top = new Clip { Width = Page.ViewportSize!.Width, Height = TallestShot };
@@ -71,7 +66,7 @@ public sealed class Tab : IAsyncDisposable
         Assert.True(_sins.IsEmpty, $"{name}: {string.Join('\n', _sins.Distinct())}");
     }
 
-    /// <summary>Cuts the page off from the dashboard without a goodbye, as a laptop that goes to sleep does.</summary>
+    /// <summary>Drops the page's connection abruptly, as when a laptop goes to sleep.</summary>
     public async Task GoOfflineAsync()
     {
         await _context.SetOfflineAsync(true);
@@ -88,7 +83,7 @@ public sealed class Tab : IAsyncDisposable
             new PageWaitForWebSocketOptions { Predicate = socket => socket.Url.Contains("/_blazor", StringComparison.Ordinal) });
         await Page.GotoAsync(path);
         await live;
-        // What the server rendered first has no event handlers, and a click on it would be lost; the first batch of the live page has.
+        // Prerendered HTML has no event handlers, so a click would be lost. Wait for the first interactive render.
         await Page.Locator("main[aria-busy=false] h1").First.WaitForAsync();
         try
         {

@@ -19,7 +19,7 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
     [InlineData("odbc")]
     public async Task Client_GetsTheRowsOfTheCli_AndPassesItsChecks(string client) => Assert.Equal(postgres.Rows, await CheckAsync(client));
 
-    /// <summary>The check of pandas uses this driver too.</summary>
+    /// <summary>The pandas check uses this driver too.</summary>
     [LongestFact]
     public async Task Psycopg2_GetsTheRowsOfTheCli_AndPassesItsChecks() => Assert.Equal(postgres.Rows, await CheckAsync("psycopg2"));
 

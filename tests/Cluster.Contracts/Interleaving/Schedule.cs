@@ -3,28 +3,25 @@ using CsCheck;
 
 namespace Cluster.Contracts.Interleaving;
 
-/// <summary>Runs strands one step at a time, in an order that is chosen at random and can be chosen again.</summary>
+/// <summary>Runs strands one step at a time, in a random but reproducible order.</summary>
 internal static class Schedule
 {
     private const int StepsToTheEnd = 100_000;
 
-    /// <summary>How many schedules to try: so many, or as many times that as CLUSTER_LOCK_SCHEDULES says.</summary>
+    /// <summary>Returns the number of schedules to try: the usual count, times CLUSTER_LOCK_SCHEDULES if it is set.</summary>
     public static int Times(int usual) =>
         Environment.GetEnvironmentVariable("CLUSTER_LOCK_SCHEDULES") is { Length: > 0 } times
             ? usual * int.Parse(times, CultureInfo.InvariantCulture)
             : usual;
 
-    /// <summary>Which strand goes on, what becomes of it, and a number for what is up to chance in its step.</summary>
+    /// <summary>Generates schedules. Each entry chooses the strand to run, the fault to inject and the step's random number.</summary>
     public static Gen<(int Strand, int Fate, int Dice)[]> Any { get; } = Gen.Select(Gen.Int[0, 1000], Gen.Int[0, 99], Gen.Int[0, 99])
         .Array[0, 150];
 
-    /// <summary>
-    /// Whether one of so many schedules breaks a model with a planted fault. It ends with the first that does: nobody needs the shortest of
-    /// them.
-    /// </summary>
-    /// <param name="schedules">How many there are to try.</param>
-    /// <param name="run">Runs the model by a schedule.</param>
-    /// <param name="near">The first that is tried, where the fault was found before; those before it come last.</param>
+    /// <summary>Returns whether any schedule exposes a planted fault. Stops at the first that does, without shrinking it.</summary>
+    /// <param name="schedules">The number of schedules to try.</param>
+    /// <param name="run">Runs the model under a schedule.</param>
+    /// <param name="near">The schedule to try first, which found the fault before. Earlier ones are tried last.</param>
     public static bool FindsTheFault(int schedules, Action<(int Strand, int Fate, int Dice)[]> run, int near = 0)
     {
         return Numbered(schedules).Skip(near).Any(Breaks) || Numbered(near).Any(Breaks);
@@ -45,11 +42,11 @@ internal static class Schedule
     }
 
     /// <summary>
-    /// Runs the strands by the schedule, and after its end in turn until all have ended; a strand that never ends fails the run.
+    /// Runs the strands as scheduled, then round-robin until all have finished. A strand that never finishes fails the run.
     /// </summary>
     /// <param name="choices">The schedule.</param>
-    /// <param name="killsPerHundred">In how many of a hundred steps the strand is killed instead. One strand is always left.</param>
-    /// <param name="check">Called after each step; throws when something is wrong.</param>
+    /// <param name="killsPerHundred">The percentage of steps that kill their strand. One strand always survives.</param>
+    /// <param name="check">Called after each step. Throws if an invariant is violated.</param>
     /// <param name="strands">The strands.</param>
     public static void Run((int Strand, int Fate, int Dice)[] choices, int killsPerHundred, Action<int> check, params Strand[] strands)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Cluster.Contracts.Interleaving;
 
-/// <summary>One process of a model: code that goes on by one step when it is told to, and may be killed before any step.</summary>
+/// <summary>A simulated process. The scheduler advances it one step at a time, and can kill it before any step.</summary>
 [SuppressMessage(
     "Design",
     "CA1001:Types that own disposable fields should be disposable",
@@ -27,9 +27,7 @@ internal sealed class Strand
 
     public Exception? Failure { get; private set; }
 
-    /// <summary>
-    /// Called by the code before each of its effects. Gives a number that the schedule has chosen, for what is up to chance.
-    /// </summary>
+    /// <summary>Yields to the scheduler. Call it before each side effect. Returns the schedule's random number for this step.</summary>
     public int Step()
     {
         _stopped.Release();
@@ -44,7 +42,7 @@ internal sealed class Strand
         _stopped.Wait();
     }
 
-    /// <summary>As kill -9: no effect of its code follows, neither of its <c>finally</c> blocks.</summary>
+    /// <summary>Simulates kill -9: the strand has no further side effects, even from <c>finally</c> blocks.</summary>
     public void Kill()
     {
         IsKilled = true;

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>The locks of the cluster: one silo, and a client for each provider.</summary>
+/// <summary>Runs the contract against cluster locks, with one silo and a separate client for each provider.</summary>
 public sealed class ClusterLockTests(ClusterLockTests.Provider setting, ITestOutputHelper output)
     : LeasedLockProviderContract<ClusterLockTests.Provider>(setting, output)
 {

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What a provider keeps besides when its locks have leases.</summary>
+/// <summary>The additional contract for providers whose locks have leases.</summary>
 public abstract class LeasedLockProviderContract<TSetting>(TSetting setting, ITestOutputHelper output)
     : LockProviderContract<TSetting>(setting, output)
     where TSetting : LockProviderSetting

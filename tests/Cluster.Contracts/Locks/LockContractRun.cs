@@ -4,7 +4,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>Processes that lock, blows against them, and the history of it all.</summary>
+/// <summary>Runs processes that compete for locks, injects faults into them, and collects their history.</summary>
 internal sealed class LockContractRun : IDisposable
 {
     private const int Names = 3;
@@ -28,11 +28,11 @@ internal sealed class LockContractRun : IDisposable
 
     public int Strikes { get; private set; }
 
-    /// <summary>How often a lock was granted so far, about.</summary>
+    /// <summary>Returns the approximate number of grants so far.</summary>
     public int Grants() => _files.Sum(file => Read(file).Split('\n').Count(line =>
         line.Contains("\"op\":\"acquire\"", StringComparison.Ordinal) && line.EndsWith("\"ok\":true}", StringComparison.Ordinal)));
 
-    /// <summary>Kills and stops processes at random, and starts others in the place of those killed.</summary>
+    /// <summary>Kills and pauses random processes, and replaces the killed ones.</summary>
     public async Task StrikeAsync(TimeSpan length, CancellationToken cancellationToken)
     {
         for (var began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < length; Strikes++)
@@ -53,7 +53,7 @@ internal sealed class LockContractRun : IDisposable
         }
     }
 
-    /// <summary>Ends the processes and gives all that they have done.</summary>
+    /// <summary>Ends the processes and returns their combined history.</summary>
     public History Stop()
     {
         Dispose();

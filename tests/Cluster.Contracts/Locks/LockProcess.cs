@@ -4,7 +4,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>A process that locks, to be spoken to, stopped and killed.</summary>
+/// <summary>A child process that uses locks. A test can send it commands, pause it and kill it.</summary>
 internal sealed class LockProcess : IDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
@@ -21,7 +21,7 @@ internal sealed class LockProcess : IDisposable
             .Replace("Cluster.Node.dll", "Cluster.Load.dll", StringComparison.Ordinal);
         var start = new ProcessStartInfo("dotnet", [assembly, .. arguments])
         {
-            // A folder of no meaning, so that it finds no other cluster above it.
+            // A neutral folder, so that the process does not discover another cluster in a parent folder.
             WorkingDirectory = Path.GetTempPath(),
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -37,14 +37,14 @@ internal sealed class LockProcess : IDisposable
         _process.StandardInput.Flush();
     }
 
-    /// <summary>The next thing that it says.</summary>
+    /// <summary>Reads the next line of output.</summary>
     public async Task<string> ReceiveAsync() =>
         await _process.StandardOutput.ReadLineAsync().WaitAsync(MaxWait)
         ?? throw new InvalidOperationException("The process ended before it said anything more.");
 
     public async Task ExpectAsync(string said) => Assert.Equal(said, await ReceiveAsync());
 
-    /// <summary>Takes the lock; gives the token.</summary>
+    /// <summary>Acquires the lock and returns the fencing token.</summary>
     public Task<long> AcquireAsync()
     {
         Say("acquire");
@@ -52,8 +52,8 @@ internal sealed class LockProcess : IDisposable
     }
 
     /// <summary>
-    /// Tries to take the lock, and says what came of it; again while the lock's keeper can't be reached, as by a connection that ended
-    /// while the process was stopped.
+    /// Tries to acquire the lock and returns the outcome. Retries while the lock service is unreachable, for example because the connection
+    /// closed while the process was paused.
     /// </summary>
     public async Task<string> TryAsync()
     {
@@ -72,10 +72,10 @@ internal sealed class LockProcess : IDisposable
         return long.Parse(said.AsSpan("held ".Length), CultureInfo.InvariantCulture);
     }
 
-    /// <summary>As <c>kill -9</c>.</summary>
+    /// <summary>Sends SIGKILL.</summary>
     public void Kill() => _process.Kill();
 
-    /// <summary>SIGSTOP and SIGCONT, by their names.</summary>
+    /// <summary>Sends a signal by name, such as STOP or CONT.</summary>
     public void Signal(string signal)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{_process.Id}"]);

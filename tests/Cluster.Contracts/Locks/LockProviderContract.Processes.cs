@@ -3,7 +3,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What every provider keeps when processes are killed and stopped.</summary>
+/// <summary>The guarantees of every provider when processes are killed or paused.</summary>
 public abstract partial class LockProviderContract<TSetting>
 {
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(

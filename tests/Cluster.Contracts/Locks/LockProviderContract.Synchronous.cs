@@ -2,7 +2,7 @@ using Medallion.Threading;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What every provider keeps for callers that block their thread.</summary>
+/// <summary>The guarantees of every provider for synchronous callers.</summary>
 public abstract partial class LockProviderContract<TSetting>
 {
     [Fact]
@@ -13,7 +13,7 @@ public abstract partial class LockProviderContract<TSetting>
 
         await thread.RunAsync(async () =>
         {
-            // What an asynchronous call has begun on this thread must not need it either.
+            // Work that an asynchronous call started on this thread must not depend on the thread either.
             var first = await mine.AcquireAsync(MaxWait, Cancellation);
             Assert.Null(((IDistributedLock)other).TryAcquire(cancellationToken: Cancellation));
             first.Dispose();

@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>What every provider of fenced locks keeps, as seen by callers of several providers in one process.</summary>
+/// <summary>The contract of every fenced lock provider, tested with several provider instances in one process.</summary>
 public abstract partial class LockProviderContract<TSetting>(TSetting setting, ITestOutputHelper output)
     : IClassFixture<TSetting>, IAsyncLifetime
     where TSetting : LockProviderSetting
@@ -14,7 +14,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
 
     private readonly List<IFencedLockProvider> _opened = [];
 
-    /// <summary>The name of the lock of this test.</summary>
+    /// <summary>A lock name that is unique to this test.</summary>
     protected string Name { get; } = $"contract/{Guid.NewGuid():N}";
 
     protected TSetting Setting { get; } = setting;
@@ -137,7 +137,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
             async () => await mine.TryAcquireAsync(TimeSpan.FromSeconds(-5), Cancellation));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () => await mine.AcquireAsync(TimeSpan.MaxValue, Cancellation));
 
-        await using var held = await mine.AcquireAsync(MaxWait, Cancellation); // behind any request that was left
+        await using var held = await mine.AcquireAsync(MaxWait, Cancellation); // Queues after any leftover request.
     }
 
     [Fact]
@@ -239,10 +239,10 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
         Assert.False(again.HandleLostToken.IsCancellationRequested);
     }
 
-    /// <summary>The lock of this test, of a provider of its own.</summary>
+    /// <summary>Creates this test's lock on a new provider.</summary>
     protected async Task<IFencedLock> LockAsync() => (await OpenAsync()).CreateLock(Name);
 
-    /// <summary>A provider of its own, disposed of with the test.</summary>
+    /// <summary>Opens a new provider, which is disposed when the test ends.</summary>
     protected async Task<IFencedLockProvider> OpenAsync(TimeProvider? time = null)
     {
         var provider = await Setting.OpenAsync(time);

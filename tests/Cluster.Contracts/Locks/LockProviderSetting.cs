@@ -2,25 +2,23 @@ using Cluster.Locks;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>
-/// What a provider needs around it: a folder, a server, a cluster. Made once for the tests of a class, and gone with the last of them.
-/// </summary>
+/// <summary>A class fixture with the infrastructure that a provider needs: a folder, a server or a cluster.</summary>
 public abstract class LockProviderSetting : IAsyncLifetime
 {
     /// <summary>Why the tests cannot run here; null when they can.</summary>
     public string? WhyNot { get; protected set; }
 
-    /// <summary>A process that is stopped loses its lock after a while.</summary>
+    /// <summary>Whether a paused process eventually loses its lock.</summary>
     public abstract bool HasLease { get; }
 
     protected TemporaryFolder Folder { get; } = new();
 
-    /// <summary>What a process is told to find the locks, beside the environment.</summary>
+    /// <summary>The command-line arguments that, with the environment, connect a child process to the provider.</summary>
     protected abstract IReadOnlyList<string> Arguments { get; }
 
     protected virtual IReadOnlyDictionary<string, string?> Environment { get; } = new Dictionary<string, string?>();
 
-    /// <summary>A provider of its own, as another process would have; by the system's clock, or by that of another machine.</summary>
+    /// <summary>Opens an independent provider, as another process would. Uses the system clock unless one is given.</summary>
     public abstract ValueTask<IFencedLockProvider> OpenAsync(TimeProvider? time = null);
 
     public virtual ValueTask InitializeAsync() => ValueTask.CompletedTask;
@@ -34,7 +32,7 @@ public abstract class LockProviderSetting : IAsyncLifetime
 
     public string File(string name) => Folder.File(name);
 
-    /// <summary>A process that does what it is told with one lock; with a lease that is short, where it can choose.</summary>
+    /// <summary>Starts a process that runs commands on one lock. It uses a short lease if the provider allows that.</summary>
     internal async Task<LockProcess> HoldAsync(string name)
     {
         var process = LockProcess.Start(Environment, ["hold", "--name", name, "--lease", "00:00:02", .. Arguments]);
@@ -42,6 +40,6 @@ public abstract class LockProviderSetting : IAsyncLifetime
         return process;
     }
 
-    /// <summary>A process that takes and uses locks until it is killed.</summary>
+    /// <summary>Starts a process that acquires and uses locks until it is killed.</summary>
     internal LockProcess Load(params string[] arguments) => LockProcess.Start(Environment, ["locks", .. arguments, .. Arguments]);
 }

@@ -2,17 +2,14 @@ using System.Collections.Concurrent;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>
-/// A thread with a synchronisation context, as user interfaces have: what was begun on it goes on there, once the thread is free. It lasts
-/// as long as the process.
-/// </summary>
+/// <summary>A single-threaded synchronization context, like that of a UI thread. The thread runs until the process exits.</summary>
 internal sealed class OneThread : SynchronizationContext
 {
     private readonly BlockingCollection<Action> _work = [];
 
     public OneThread() => new Thread(Work) { IsBackground = true, Name = nameof(OneThread) }.Start();
 
-    /// <summary>Runs this on the thread, with all that it awaits.</summary>
+    /// <summary>Runs the delegate and its continuations on the thread.</summary>
     public Task RunAsync(Func<Task> run)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

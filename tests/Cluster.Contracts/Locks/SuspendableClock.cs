@@ -1,6 +1,6 @@
 namespace Cluster.Contracts.Locks;
 
-/// <summary>The clock of a machine that can be suspended: the time goes by, and timers stand still.</summary>
+/// <summary>Simulates a suspended machine: the timestamp jumps ahead, but timers do not advance.</summary>
 internal sealed class SuspendableClock : TimeProvider
 {
     private long _suspended;

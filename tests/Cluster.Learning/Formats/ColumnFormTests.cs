@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Cluster.Formats;
 
-/// <summary>The rules for one column. Its values are given with bars between them.</summary>
+/// <summary>Tests the type detection for a column. The test data separates values with vertical bars.</summary>
 public sealed class ColumnFormTests
 {
     [Theory]
@@ -106,7 +106,7 @@ public sealed class ColumnFormTests
             ? null
             : string.Join('|', all);
 
-    // Each value is surveyed alone and merged, too: the parts of a file must give what the whole gives.
+    // Also surveys each value alone and merges the surveys: a split file must give the same result as the whole file.
     private static ColumnForm[] Decide(char separator, bool? option, params string[] columns)
     {
         var whole = Array.ConvertAll(columns, _ => new ColumnSurvey());

@@ -15,11 +15,11 @@ public sealed class VertexProgramTests
 
         var hash = Bits.Hash(Run(new PageRankProgram(vertices, 0.85, blocks), blocks), Run(new PathsProgram(vertices.Count, 0), blocks));
 
-        // The same on every processor.
+        // The hash must be the same on every processor.
         Assert.Equal("2ADE72ACB237087D", hash[..16]);
     }
 
-    // It has more vertices than a block holds.
+    // The graph has more vertices than fit in one block.
     private static (VertexTable, EdgeBlock[]) RandomGraph(int edgesABlock)
     {
         var random = new MersenneTwister(1);

@@ -124,7 +124,7 @@ public sealed class LargeProblemTests
         Assert.Contains(words, Assert.Throws<InvalidOperationException>(() => Tables.Train(new LinearSvcTrainer().Start(), table)).Message);
     }
 
-    // At the optimum all derivatives are zero. They are computed here by the textbook's formulas.
+    // The gradient is zero at the optimum. This method computes it with the textbook formulas.
     private static void AssertOptimum(ClassifierTraining training, FeatureBlock table, double tolerance)
     {
         var model = Tables.Train(training.Start(), Tables.Cut(table, 3));
@@ -154,7 +154,7 @@ public sealed class LargeProblemTests
 
     private static FeatureBlock Weighted(FeatureBlock table) => table with { Weights = [.. table.Target.Select((_, row) => row % 5.0)] };
 
-    // Each feature speaks a little for one class. Some sparse rows are empty.
+    // Each feature is weakly correlated with one class. Some sparse rows are empty.
     private static FeatureBlock Table(int rows, int dense, int sparse, int classes)
     {
         var random = new Random(3);

@@ -40,7 +40,7 @@ public sealed class LinearClassifierTests
         for (var row = 0; row < 3; row++)
         {
             var expected = golden.GetProperty("first3_proba")[row].Numbers();
-            // The stored answers stop before the optimum.
+            // The solver that produced the stored results stopped short of the optimum.
             Assert.All(expected.Zip(probabilities), pair => Assert.Equal(pair.First, pair.Second[row], 1e-4));
         }
     }
@@ -70,7 +70,7 @@ public sealed class LinearClassifierTests
     [InlineData(true, 40)]
     public void LogisticRegression_LongTable_ReachesTheOptimum(bool isRare, int width)
     {
-        // Long enough to start with a sample of the rows. The rare class lies in rows that the sample leaves out.
+        // The table is long enough that training starts on a sample. The sample omits all rows of the rare class.
         var random = new MersenneTwister(5);
         var columns = Enumerable.Range(0, width)
             .Select(_ => Enumerable.Range(0, 100_000).Select(_ => random.NextBelow(1 << 20) / 1e5).ToArray())
@@ -82,8 +82,8 @@ public sealed class LinearClassifierTests
         var table = new FeatureBlock(0, columns, target);
         var model = Tables.Train(new LogisticRegressionTrainer().Start(), table);
 
-        // At the optimum, all derivatives are zero: for the intercept the errors add up to nothing, for a coefficient to what the penalty
-        // takes.
+        // The gradient is zero at the optimum. For the intercept, the errors sum to zero. For a coefficient, the derivative of the loss
+        // cancels that of the penalty.
         var errors = model.PredictProbabilities(table)[1].Zip(target, (probability, truth) => probability - truth).ToArray();
         Assert.Equal(0, errors.Sum(), 1e-7);
         for (var column = 0; column < width; column++)
@@ -140,7 +140,7 @@ public sealed class LinearClassifierTests
         var probabilities = model.PredictProbabilities(table)[^1];
         for (var column = 0; column < table.Columns.Length; column++)
         {
-            // The derivative of the losses by a coefficient of the last class, and what the penalty takes.
+            // For each coefficient of the last class, the derivative of the loss must cancel that of the penalty.
             var slope = table.Columns[column]
                 .Select((value, row) => value * (probabilities[row] - (table.Target[row] == model.Classes[^1] ? 1 : 0)))
                 .Sum();
@@ -169,7 +169,7 @@ public sealed class LinearClassifierTests
 
     [Fact]
     public void LogisticRegression_AnyPartitioning_GivesTheSameBits() =>
-        // The same on every processor: with AVX-512, with AVX2 and without.
+        // The hashes must be the same with AVX-512, with AVX2 and with neither.
         Assert.Equal(
             "3BEC6CCA55037A25 642F3A0D9ADE8393",
             string.Join(' ', new[] { "breast_cancer", "wine" }.Select(name => HashOfAll(name, new LogisticRegressionTrainer().Start))));
@@ -188,8 +188,8 @@ public sealed class LinearClassifierTests
             new LogisticRegressionTrainer().Start(),
             iris with { Columns = [.. iris.Columns.Take(3), [.. iris.Columns[3].Select(value => value * unit)]] });
         var without = Tables.Train(new LogisticRegressionTrainer().Start(), iris with { Columns = iris.Columns[..3] });
-        // A tiny number would need a huge coefficient, which the penalty forbids; that of a huge one costs nothing and grows
-        // until the losses no longer change, since this column alone tells the first species from the others.
+        // A tiny feature would need a huge coefficient, which the penalty prevents. A huge feature's coefficient is hardly penalized. It
+        // grows until the loss stops changing, because this column alone separates the first species from the others.
         if (unit < 1)
         {
             Assert.All(
@@ -242,7 +242,7 @@ public sealed class LinearClassifierTests
         Bits.HashOfAll(Tables.Read(table), start, model =>
             Bits.Hash([.. model.Functions.SelectMany(function => function.Coefficients.Append(function.Intercept))]))[..16];
 
-    // Within a billionth of the largest coefficient.
+    // The tolerance is 1e-9 times the largest coefficient.
     private static void Near(string part, string name, LinearClassifier model)
     {
         var reference = Tables.Reference(part, name);

@@ -60,7 +60,7 @@ public sealed class LinearRegressionTests
     [Fact]
     public void Fit_Longley_GivesTheCertifiedCoefficients()
     {
-        // National Institute of Standards and Technology, Statistical Reference Datasets: Longley. Its columns nearly depend on each other.
+        // The Longley data from NIST's Statistical Reference Datasets. Its columns are nearly collinear.
         double[][] columns =
         [
             [83.0, 88.5, 88.2, 89.5, 96.2, 98.1, 99.0, 100.0, 101.2, 104.6, 108.4, 110.8, 112.6, 114.2, 115.7, 116.9],
@@ -90,7 +90,7 @@ public sealed class LinearRegressionTests
     {
         var hash = Bits.HashOfAll(
             Tables.Read("diabetes"), new LinearRegressionTrainer().Start, model => Bits.Hash(model.Coefficients, [model.Intercept]));
-        // The same on every processor: with AVX-512, with AVX2 and without.
+        // The hash must be the same with AVX-512, with AVX2 and with neither.
         Assert.Equal("F5BE68DADD14A6A5", hash[..16]);
     }
 
@@ -129,7 +129,7 @@ public sealed class LinearRegressionTests
         Near(reference.GetProperty("coef")[0].Numbers(), reference.GetProperty("intercept")[0].GetDouble(), model, tolerance);
     }
 
-    // Within a fraction of the largest coefficient.
+    // The tolerance is relative to the largest coefficient.
     private static void Near(double[] coefficients, double intercept, LinearModel model, double tolerance)
     {
         var largest = coefficients.Max(Math.Abs);

@@ -1,6 +1,6 @@
 namespace Cluster.Learning.Training;
 
-/// <summary>Trainings whose passes and results are packed on every way between driver and silos end with the same bits.</summary>
+/// <summary>Serializing every pass and result, as between the driver and the silos, must leave the models bit-identical.</summary>
 public sealed class PackTests
 {
     private static readonly Packer Pack = new(typeof(PackTests).Assembly);

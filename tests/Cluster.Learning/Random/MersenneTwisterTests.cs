@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Cluster.Learning.Training;
 
-// The expected numbers are those of numpy 1.24.2.
+// The expected numbers come from numpy 1.24.2.
 public sealed class MersenneTwisterTests
 {
     [Fact]

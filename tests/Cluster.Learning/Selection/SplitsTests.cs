@@ -61,7 +61,7 @@ public sealed class SplitsTests
     private static void Same(RowSplit[] splits, JsonElement parent, string name)
     {
         var expected = parent.GetProperty(name);
-        // One split is stored as itself, several as a list.
+        // A single split is stored directly, and several are stored as a list.
         if (expected[0][0].ValueKind == JsonValueKind.Number)
             SameRows(splits.Single(), expected);
         else

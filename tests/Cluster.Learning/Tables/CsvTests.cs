@@ -213,7 +213,7 @@ public sealed class CsvTests
         var (dialect, start) = CsvDetection.Detect(file, settings, "table.csv");
         var parts = CsvPart.Cut(new MemoryStream(file[(int)start.Offset..]), "table.csv", dialect, start, bytes, warnings ?? [], default);
 
-        // In any order, as silos answer.
+        // Merge in reverse, because silos can respond in any order.
         var profile = (TableProfile)parts.Select((part, number) => (Partial)TableProfile.Of(number, 0, Block(part).Profile()))
             .Reverse().Aggregate((one, other) => one.Merge(other));
         var columns = SourceColumns.Decide(dialect.Names, profile, [new("table.csv", dialect.Separator, settings.DecimalComma)], settings);

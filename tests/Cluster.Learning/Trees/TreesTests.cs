@@ -82,7 +82,7 @@ public sealed class TreesTests
     [Fact]
     public void RandomForest_AnyPartitioning_GivesTheSameBits()
     {
-        // The same on every processor and operating system.
+        // The hashes must be the same on every processor and operating system.
         Assert.Equal("1DA354D9B19900D0", Bits.HashOfAll(
             Tables.Read("digits"),
             new ForestClassifierTrainer { NEstimators = 3, RandomState = 1, Criterion = ClassCriterion.Entropy }.Start,
@@ -116,7 +116,7 @@ public sealed class TreesTests
     [Fact]
     public void DecisionTreeRegressor_DistinctRows_RepeatsTheirTargets()
     {
-        // Of very different size, and not one of them a sum of few powers of two.
+        // The targets differ widely in magnitude, and none has a short binary representation.
         double[] target = [0.1, -1e10 / 3, 1 / 3.0, 7e-3, 1e6 / 7, -0.1];
         var rows = new FeatureBlock(0, [[1, 2, 3, 4, 5, 6]], target);
         Assert.Equal(target, Tables.Train(new TreeRegressorTrainer { RandomState = 0 }.Start(), rows).Predict(rows));
@@ -191,7 +191,7 @@ public sealed class TreesTests
     private static IEnumerable<double> Numbers(DecisionTree tree) =>
         [.. tree.Features.Select(feature => (double)feature), .. tree.Thresholds, .. tree.Values, .. tree.Impurities];
 
-    /// <summary>What scikit-learn answered with one combination of settings.</summary>
+    /// <summary>The results of scikit-learn for one combination of settings.</summary>
     private sealed record Reference(
         string Name, string Estimator, JsonElement Settings, int[] Nodes, double[] Predicted, double[] Importances,
         double[][]? FirstProbabilities)

@@ -9,7 +9,7 @@ public sealed class KMeansTests
 {
     private static readonly JsonElement References = JsonElement.Parse(File.ReadAllText(Tables.PathOf("clusters.json")));
 
-    /// <summary>The tables of a file of scikit-learn's results, each as it is and scaled.</summary>
+    /// <summary>Reads a file of scikit-learn's results, and pairs each result with its raw or scaled table.</summary>
     internal static IEnumerable<(FeatureBlock Table, JsonElement Golden)> Goldens(string file) =>
         from result in JsonElement.Parse(File.ReadAllText(Tables.PathOf(file))).GetProperty("results").EnumerateObject()
         let name = result.Name.Split('/')

@@ -61,7 +61,7 @@ public sealed class SupportVectorTests
     [Fact]
     public void SVC_AnyPartitioning_GivesTheSameBits()
     {
-        // The same on every processor: with AVX-512, with AVX2 and without.
+        // The hashes must be the same with AVX-512, with AVX2 and with neither.
         var digits = Tables.Read("digits");
         Assert.Equal("01CE0DAAE2089E50", Bits.HashOfAll(
             digits with { Target = [.. digits.Target.Select(target => target % 2)] },
@@ -89,8 +89,8 @@ public sealed class SupportVectorTests
         var rounds = 0;
         while (step is Pass<SupportVectorClassifier> pass)
         {
-            // A block read again is another object, of which the training knows nothing. A round asked for twice, and an older one again,
-            // change nothing.
+            // A reloaded block is a new object, for which the training has no cached state. Repeating the current round or an earlier one
+            // must not change the result.
             var lost = rounds++ % blocks.Length;
             blocks[lost] = blocks[lost] with { };
             var repeated = pass.Compute(blocks[(lost + 1) % blocks.Length]);
@@ -141,7 +141,7 @@ public sealed class SupportVectorTests
         Assert.Throws<InvalidCellException>(() => model.Predict(new FeatureBlock(0, [[double.NaN]], [0])));
     }
 
-    // Both solvers stop up to a thousandth before the optimum.
+    // Both solvers stop within 0.001 of the optimum.
     private static void AssertClose(double[] expected, double[] actual)
     {
         Assert.Equal(expected.Length, actual.Length);

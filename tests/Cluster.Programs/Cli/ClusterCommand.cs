@@ -3,23 +3,23 @@ using System.Text.Json;
 
 namespace Cluster.Programs.Cli;
 
-/// <summary>Runs the <c>cluster</c> command as a process, as a person or a script does.</summary>
-/// <param name="folder">Where it is run.</param>
-/// <param name="program">The installed command, or null for the one that was built with these tests.</param>
+/// <summary>Runs the CLI as a child process.</summary>
+/// <param name="folder">The working directory.</param>
+/// <param name="program">The path of an installed CLI, or null for the one built with these tests.</param>
 internal sealed class ClusterCommand(string folder, string? program = null)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
-    /// <summary>bin/CONFIGURATION/FRAMEWORK of this test, which is that of the programs too.</summary>
+    /// <summary>The output folder, bin/CONFIGURATION/FRAMEWORK, which is the same for the tests and the programs.</summary>
     private static readonly string Output = Path.Combine(
         "bin", new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name, new DirectoryInfo(AppContext.BaseDirectory).Name);
 
     public static string Repository { get; } = TestKit.Repository.Root;
 
-    /// <summary>What <c>dotnet build</c> made of a project of the repository.</summary>
+    /// <summary>Returns the path of a project's built assembly.</summary>
     public static string Built(string project, string assembly) => Path.Combine(Repository, project, Output, assembly);
 
-    /// <summary>Variables for the next commands, beside those of this process.</summary>
+    /// <summary>Additional environment variables for later commands.</summary>
     public Dictionary<string, string> Variables { get; } = [];
 
     public Process Start(params string[] args)
@@ -32,7 +32,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
             RedirectStandardError = true,
             RedirectStandardInput = true,
         };
-        // Aspire asks for a container engine when it starts. Tests leave that of the machine alone.
+        // Aspire probes for a container engine at startup. Tests must not use the machine's.
         info.Environment["DOCKER_HOST"] = $"unix://{folder}/none.sock";
         foreach (var (name, value) in Variables)
             info.Environment[name] = value;
@@ -40,7 +40,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
         return Process.Start(info)!;
     }
 
-    /// <summary>Runs a command to its end.</summary>
+    /// <summary>Runs a command and waits for it to exit.</summary>
     public async Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] args)
     {
         using var process = Start(args);
@@ -87,7 +87,7 @@ internal sealed class ClusterCommand(string folder, string? program = null)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It ended, or is not ours.
+            // The process has exited, or belongs to another user.
             return "";
         }
     }

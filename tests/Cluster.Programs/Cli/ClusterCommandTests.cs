@@ -4,7 +4,7 @@ using Cluster.Registers;
 
 namespace Cluster.Programs.Cli;
 
-/// <summary>The command from <c>up</c> to <c>down</c>, with real processes.</summary>
+/// <summary>Tests the CLI from <c>up</c> to <c>down</c>, with real processes.</summary>
 public sealed class ClusterCommandTests : IAsyncLifetime
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
@@ -31,7 +31,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     [LongestFact]
     public async Task Cluster_FromUpToDown_CountsScalesMakesClientsElsewhereAndLeavesNothingBehind()
     {
-        // Locks whose holders are killed, or lose the cluster, are waited for below.
+        // Use short leases, because the test waits for locks whose holders were killed or disconnected.
         _cluster.Variables["Cluster__Locks__Lease"] = "00:00:03";
         _cluster.Variables["Cluster__Locks__Authority"] = "00:00:02";
         var up = await _cluster.DocumentAsync(
@@ -67,7 +67,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         using var orphan = await StartUnderLockAsync("orphan", "echo started; sleep 90; true");
         await _cluster.DocumentAsync("down");
 
-        // Out of reach for longer than the lease: somebody else may have the lock by now.
+        // The cluster is unreachable for longer than the lease, so the holder must assume that it has lost the lock.
         await orphan.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Limit, TestContext.Current.CancellationToken);
         Assert.True(orphan.ExitCode == 123, await orphan.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken));
         await NothingIsLeftAsync();
@@ -128,7 +128,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
             "up", "--embedded", "--no-tour", "--silos", "1", "--json", "--project", ClusterCommand.Built("AppHost", "AppHost.dll"));
         var errors = up.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
 
-        // Each change is a line of JSON. The signal may arrive while the silo still starts.
+        // Each change is a line of JSON. The signal may arrive while the silo is still starting.
         while (await up.StandardOutput.ReadLineAsync(TestContext.Current.CancellationToken).AsTask()
             .WaitAsync(Limit, TestContext.Current.CancellationToken) is { } line)
         {
@@ -179,7 +179,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         await NothingIsLeftAsync();
     }
 
-    /// <summary>The variables of <c>env</c> make a client in another folder.</summary>
+    /// <summary>The variables from <c>env</c> let a client connect from another folder.</summary>
     private async Task EnvironmentMakesAClientElsewhereAsync()
     {
         var elsewhere = new ClusterCommand(Path.GetTempPath());
@@ -192,7 +192,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Equal("silo-1", status.GetProperty("silos")[0].GetProperty("name").GetString());
     }
 
-    /// <summary>The variables of <c>env</c> are all that a silo of another program needs.</summary>
+    /// <summary>The variables from <c>env</c> are enough for a separately started silo to join.</summary>
     private async Task EnvironmentMakesASiloThatJoinsAsync()
     {
         var start = new ProcessStartInfo(
@@ -219,8 +219,8 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     /// <summary>
-    /// The exit code is the command's, signals are the command's, and a command that was killed with its lock has a successor with a
-    /// greater token.
+    /// <c>lock run</c> returns the child's exit code and forwards signals to it. After a holder is killed, the next one gets a higher
+    /// token.
     /// </summary>
     private async Task CommandsRunUnderLocksAsync()
     {
@@ -247,7 +247,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.Equal(0, (await _cluster.DocumentAsync("lock", "show", "one")).GetProperty("waiters").GetArrayLength());
     }
 
-    /// <summary>Returns when the command has said that it has started.</summary>
+    /// <summary>Runs a script under a lock, and returns once it has printed "started".</summary>
     private async Task<Process> StartUnderLockAsync(string name, string script)
     {
         var process = _cluster.Start("lock", "run", name, "--", "sh", "-c", script);
@@ -269,7 +269,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         .GroupBy(line => char.ToLowerInvariant(line[0]))
         .ToDictionary(group => group.Key.ToString(), group => (long)group.Max(System.Text.Encoding.UTF8.GetByteCount));
 
-    /// <summary>On a busy machine a silo may take longer to answer than a status waits, which then says so; so it is asked again.</summary>
+    /// <summary>Polls, because <c>status</c> can time out waiting for a silo on a busy machine.</summary>
     private async Task SilosAreAsync(params string[] names)
     {
         var since = Stopwatch.GetTimestamp();

@@ -12,7 +12,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
 
     private static CancellationToken Ended => TestContext.Current.CancellationToken;
 
-    /// <summary>A job of <see cref="SlowJob"/> cannot finish its maps before this file is there.</summary>
+    /// <summary>A <see cref="SlowJob"/> cannot finish its map stage until this file exists.</summary>
     private string Gate { get; } = Path.Combine(Path.GetTempPath(), $"cluster-gate-{Guid.NewGuid():N}");
 
     private string Input => shared.Input;
@@ -42,7 +42,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var job = await cluster.Data.StartAsync(SlowJob(output), Ended);
         await WaitForMapsAsync(job, atLeast: 10);
 
-        // As long as the gate is shut, what the victim has mapped is needed and has to be mapped again.
+        // While the gate is closed, the victim's map output is still needed, so it must be recomputed.
         var driver = await SiloOfAsync(cluster, job);
         var (victim, before) = await SiloWithAsync(
             "map", job, strike == Strike.KillWorker ? silo => silo != driver.Name : silo => silo == driver.Name);
@@ -61,7 +61,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         Assert.Equal((JobSilos.Lines * 6) + 1, status.Result!.Total);
         if (strike != Strike.KillDriver)
         {
-            // A killed driver may take its last second of counts along.
+            // A killed driver may lose the last second of its counters.
             Assert.Equal(before.Stages[0].StartedAt, status.Stages[0].StartedAt);
             Assert.All(
                 before.Partitions.Where(partition => partition.Silo == victim.Name),
@@ -84,7 +84,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var yielded = SlowPipeline.Lengths(cluster.Data, Input, Gate).ToListAsync(Ended);
         var job = await NewJobAsync(cluster, earlier);
 
-        // One task behind the first shuffle waits at the gate, so what the victim has done in both stages is still needed.
+        // One task after the first shuffle waits at the gate, so the victim's output of both stages is still needed.
         await WaitAsync(job, status => status.Partitions.Count(partition => partition is { Stage: "reduce", State: "done" }) >= 2);
         var driver = await SiloOfAsync(cluster, job);
         var (victim, _) = await SiloWithAsync(
@@ -105,7 +105,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var job = await NewJobAsync(cluster, earlier);
         var before = await WaitAsync(job, status => status.Stages[0].Done == status.Stages[0].Total - 1);
 
-        // The driver, unless it has written nothing.
+        // Kill the driver's silo if it has written output, or else another silo that has.
         var driver = await SiloOfAsync(cluster, job);
         var victim = _silos.Silos.Prepend(driver)
             .First(silo => before.Partitions.Any(partition => partition.State == "done" && partition.Silo == silo.Name));
@@ -146,7 +146,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
         var job = await cluster.Data.StartAsync(SlowJob(output), Ended);
         await WaitForMapsAsync(job, atLeast: 5);
 
-        // From here on nobody asks for the job: the silos themselves must notice that it has no driver.
+        // No client polls the job after this, so the silos must detect the lost driver themselves.
         (await SiloOfAsync(cluster, job)).Kill();
         OpenGate();
         while (!File.Exists(output))
@@ -194,7 +194,7 @@ public sealed class JobFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IA
 
     private static Task WaitForMapsAsync(DataJob job, int atLeast) => WaitAsync(job, status => status.Stages[0].Done >= atLeast);
 
-    /// <summary>A silo of the kind asked for that has or runs tasks of a stage of the job, and the job as it was then.</summary>
+    /// <summary>Waits until a matching silo has a task of the stage. Returns the silo and the job's status at that time.</summary>
     private async Task<(SiloProcess Silo, JobStatus Status)> SiloWithAsync(string stage, DataJob job, Func<string, bool> isWanted)
     {
         var status = await WaitAsync(job, status => WorkedOn(status) is not null);

@@ -15,7 +15,7 @@ public sealed class JobSilos : IAsyncLifetime
 
     public string Input => Path.Combine(_folder.FullName, "input.txt");
 
-    /// <summary>The file that a job must write, made without Cluster.</summary>
+    /// <summary>The expected output file, computed without Cluster.</summary>
     public byte[] ExpectedFile => _counts.Value;
 
     public async ValueTask InitializeAsync()
@@ -36,7 +36,7 @@ public sealed class JobSilos : IAsyncLifetime
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>Three silos that run: new ones in place of those that a test has killed.</summary>
+    /// <summary>Returns three running silos, replacing any that a test has killed.</summary>
     internal async Task<SiloProcesses> StandAsync(CancellationToken cancellationToken)
     {
         if (_silos is null)

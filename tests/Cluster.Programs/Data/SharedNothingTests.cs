@@ -43,7 +43,7 @@ public sealed class SharedNothingTests : IDisposable
             ["Cluster__Learning__BlockBytes"] = "65536",
             ["Cluster__Learning__SplitBytes"] = "0",
 
-            // Only in a job of one silo does the write task construct the records, where this test stops it.
+            // The test blocks the write task in a record's constructor, which that task calls only in a single-silo job.
             ["Cluster__Data__BytesPerSilo"] = $"{1 << 30}",
         };
         await using var silos = await SiloProcesses.StartShippedAsync(Token, settings);
@@ -135,8 +135,8 @@ public sealed class SharedNothingTests : IDisposable
         Eventually.TrueAsync(async () => !await HasOpenUploadAsync(server), "the dead silo's upload is aborted");
 
     /// <summary>
-    /// The write task runs none of a pipeline's functions, but it constructs each record. A line that is constructed with a folder stops
-    /// the first process that does so, and leaves the process ID there as the name of a file.
+    /// The write task runs none of a pipeline's functions, but it constructs each record. Given a folder's path, the constructor blocks the
+    /// first process that calls it, and creates a file there that is named after the process ID.
     /// </summary>
     private sealed record Line
     {

@@ -3,14 +3,14 @@ using Cluster.Data;
 namespace Cluster.Programs.Data;
 
 /// <summary>
-/// How many different words there are of each length, as a pipeline of three shuffles that stops at a gate behind the first one, and in
-/// LINQ.
+/// Counts the distinct words of each length, both in LINQ and as a pipeline. The pipeline has three shuffles, and waits at a gate after the
+/// first.
 /// </summary>
 public static class SlowPipeline
 {
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The word <see cref="SlowWordMapper.Held"/> is held until there is a file of the name <paramref name="gate"/>.</summary>
+    /// <summary>Blocks on the word <see cref="SlowWordMapper.Held"/> until the file <paramref name="gate"/> exists.</summary>
     public static Dataset<Length> Lengths(ClusterData data, string input, string gate) => data.ReadText(input)
         .SelectMany(line => line.Split(' '))
         .CountByKey()

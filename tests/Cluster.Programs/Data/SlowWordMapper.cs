@@ -4,9 +4,9 @@ using Cluster.Data;
 namespace Cluster.Programs.Data;
 
 /// <summary>
-/// Counts the words of lines, with time for each chunk (the setting <c>milliseconds</c>), and holds the chunk with the word
-/// <see cref="Held"/> until there is a file of the name in the setting <c>gate</c>: until then the job cannot have ended, whatever a test
-/// does to its silos. Loaded by the silos from their folder of job assemblies.
+/// A word count mapper that delays each chunk by the <c>milliseconds</c> setting. The chunk that contains <see cref="Held"/> blocks until
+/// the file named by the <c>gate</c> setting exists, so the job cannot finish while a test injects faults. The silos load this class from
+/// their folder of job assemblies.
 /// </summary>
 public sealed class SlowWordMapper : Mapper
 {

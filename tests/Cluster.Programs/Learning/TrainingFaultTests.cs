@@ -4,7 +4,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Learning;
 
-/// <summary>Trainings on silo processes, of which one is killed in each phase.</summary>
+/// <summary>Trains models on silo processes, and kills a silo in each phase.</summary>
 public sealed class TrainingFaultTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -33,7 +33,7 @@ public sealed class TrainingFaultTests
             var pipeline = new Pipeline(new SimpleImputer { Strategy = ImputerStrategy.Median }, new StandardScaler(), estimator);
             var expected = (await pipeline.FitAsync(table, "target", null, Token)).Bytes;
 
-            // A short phase may pass between two reports.
+            // Retry, because a short phase can fall between two progress reports.
             for (var victim = silos.Silos[0]; !victim.HasExited;)
                 Assert.Equal(expected, (await pipeline.FitAsync(table, "target", new Killer(phase, victim), Token)).Bytes);
         }

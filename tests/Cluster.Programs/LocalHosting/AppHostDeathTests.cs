@@ -2,7 +2,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Programs.LocalHosting;
 
-/// <summary>However the AppHost ends, no process of it lives on.</summary>
+/// <summary>No child process outlives the AppHost, however it exits.</summary>
 public sealed class AppHostDeathTests : IDisposable
 {
     private readonly FaultFolder _folder = new();
@@ -19,7 +19,7 @@ public sealed class AppHostDeathTests : IDisposable
         await AddGrandchildAsync(appHost);
         var family = ProcessFamily.DescendantsOf(appHost.Id);
 
-        // At least the guardian, two servers where there are any, two silos, the dashboard, and the grandchild in a session of its own.
+        // The descendants include the guardian, two servers if used, two silos, the dashboard, and a grandchild in its own session.
         Assert.Contains(family, id => ProcessFamily.CommandOf(id).Contains("__guardian", StringComparison.Ordinal));
         Assert.Contains(family, id => ProcessFamily.CommandOf(id).Contains("sleep", StringComparison.Ordinal));
         appHost.Signal(AppHostProcess.Kill);
@@ -49,7 +49,7 @@ public sealed class AppHostDeathTests : IDisposable
         {
             await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers");
 
-            // Not a wait for something: the moment itself is what is tried.
+            // The fixed delay is deliberate: the test varies the time of the kill.
             await Task.Delay(moment, Cancelled);
             appHost.Signal(AppHostProcess.Kill);
             await appHost.EndAsync();

@@ -5,7 +5,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Programs.LocalHosting;
 
-/// <summary>The engine as a process of its own, with the programs of tests/Cluster.StandIn, over a data folder of the test's.</summary>
+/// <summary>Runs the engine as a child process, with the programs of tests/Cluster.StandIn and the test's data folder.</summary>
 internal sealed partial class AppHostProcess : IAsyncDisposable
 {
     public const int Interrupt = 2;
@@ -31,7 +31,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
     public ControlClient Client =>
         _client ??= new ControlClient(Info ?? throw new InvalidOperationException("The AppHost does not answer yet."));
 
-    /// <summary>What the AppHost tells of itself; null before it does, when the file is that of one before it.</summary>
+    /// <summary>The contents of apphost.json, or null while the file is missing or belongs to an earlier AppHost.</summary>
     private ControlInfo? Info
     {
         get
@@ -55,9 +55,9 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
 
     public static AppHostProcess Start(string dataFolder, params string[] arguments) => Start("exec \"$@\"", dataFolder, arguments);
 
-    /// <param name="script">How a shell starts it: its positional parameters are the command.</param>
+    /// <param name="script">A shell script that starts the AppHost. Its positional parameters are the command line.</param>
     /// <param name="dataFolder">The folder for <c>--data</c>.</param>
-    /// <param name="arguments">Further arguments.</param>
+    /// <param name="arguments">Additional arguments.</param>
     public static AppHostProcess Start(string script, string dataFolder, string[] arguments)
     {
         var process = new Process
@@ -97,7 +97,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         await TrueAsync(() => Info is not null || _process.HasExited, "the AppHost tells how to reach it");
         if (_process.HasExited)
         {
-            await _process.WaitForExitAsync(TestContext.Current.CancellationToken); // Until all its output is there.
+            await _process.WaitForExitAsync(TestContext.Current.CancellationToken); // Drains the output.
             var said = string.Join('\n', Output);
             Assert.SkipWhen(said.Contains("which is not installed", StringComparison.Ordinal), said);
             Assert.Fail($"The AppHost ended with {_process.ExitCode}: {said}");
@@ -131,7 +131,7 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until none of the processes lives.</summary>
+    /// <summary>Waits until all the processes have exited.</summary>
     public Task GoneAsync(IReadOnlyList<int> ids) => TrueAsync(
         () => ProcessFamily.Living(ids).Count == 0,
         "no process of the AppHost lives; those that do: "

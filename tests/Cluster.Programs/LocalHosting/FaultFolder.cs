@@ -1,8 +1,8 @@
 namespace Cluster.Programs.LocalHosting;
 
 /// <summary>
-/// A folder of a test's own, gone with the test. Others may pass through it, as the unprivileged user must under whom PostgreSQL runs when
-/// the tests run as root.
+/// A temporary folder that other users can traverse. PostgreSQL needs that, because it runs as an unprivileged user when the tests run as
+/// root.
 /// </summary>
 internal sealed class FaultFolder : IDisposable
 {

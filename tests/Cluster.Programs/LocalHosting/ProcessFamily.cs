@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Cluster.Programs.LocalHosting;
 
-/// <summary>Reads the system's table of processes, by means of its own rather than those under test.</summary>
+/// <summary>Reads the process table independently of the code under test.</summary>
 internal static class ProcessFamily
 {
-    /// <summary>All living descendants of a process.</summary>
+    /// <summary>Returns all running descendants of a process.</summary>
     public static IReadOnlyList<int> DescendantsOf(int id)
     {
         var children = Table().ToLookup(p => p.Parent, p => p.Id);
@@ -23,7 +23,7 @@ internal static class ProcessFamily
         return found;
     }
 
-    /// <summary>Those of the given processes that still live; one that ended and was not reaped yet does not.</summary>
+    /// <summary>Returns the given processes that are still running. Zombies do not count.</summary>
     public static IReadOnlyList<int> Living(IEnumerable<int> ids)
     {
         var living = Table().Select(p => p.Id).ToHashSet();
@@ -42,7 +42,7 @@ internal static class ProcessFamily
         }
     }
 
-    /// <summary>All living processes whose command line or environment speaks of a folder.</summary>
+    /// <summary>Returns the running processes whose command line or environment contains the folder's path.</summary>
     public static IReadOnlyList<int> SpeakingOf(string folder) =>
         [
             .. Table().Select(p => p.Id)
@@ -78,7 +78,7 @@ internal static class ProcessFamily
             }
             catch (IOException)
             {
-                // It ended while the table was read.
+                // The process exited during the scan.
             }
         }
 

@@ -2,7 +2,7 @@ using Cluster.LocalHosting.Control;
 
 namespace Cluster.Programs.LocalHosting;
 
-/// <summary>Replicas of a running application: their number, and their death.</summary>
+/// <summary>Tests scaling and crashes of a running application's replicas.</summary>
 public sealed class ReplicaFaultTests : IDisposable
 {
     private readonly FaultFolder _folder = new();

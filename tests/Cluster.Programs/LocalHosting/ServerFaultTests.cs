@@ -5,7 +5,7 @@ using StackExchange.Redis;
 
 namespace Cluster.Programs.LocalHosting;
 
-/// <summary>The private servers: their data, their death, their return.</summary>
+/// <summary>Tests the persistence, crashes and restarts of the AppHost's private servers.</summary>
 public sealed class ServerFaultTests : IDisposable
 {
     private readonly FaultFolder _folder = new();
@@ -86,7 +86,7 @@ public sealed class ServerFaultTests : IDisposable
         Assert.Equal(PostgresErrorCodes.InvalidPassword, thrown.SqlState);
     }
 
-    /// <summary>As the branches of transactions do it.</summary>
+    /// <summary>Transaction branches use prepared transactions.</summary>
     [Fact]
     public async Task Postgres_OfThisMachine_AllowsPreparedTransactions()
     {

@@ -6,7 +6,7 @@ using StackExchange.Redis;
 
 namespace Cluster.Programs.Packages;
 
-/// <summary>A team's own Aspire solution in an empty folder, over the packed packages.</summary>
+/// <summary>Builds a user's Aspire solution in an empty folder, against the NuGet packages.</summary>
 public sealed partial class AspireSolutionTests : IAsyncLifetime
 {
     private const string Grains = """

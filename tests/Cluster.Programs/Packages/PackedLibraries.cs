@@ -3,13 +3,13 @@ using Cluster.Programs.Cli;
 
 namespace Cluster.Programs.Packages;
 
-/// <summary>The libraries and the command as packages, and projects that know nothing else of this repository.</summary>
+/// <summary>Packs the libraries and the CLI, and creates projects that depend only on those packages.</summary>
 internal sealed class PackedLibraries(string folder)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(4);
     private static readonly string Configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
 
-    // Never one that a package folder of this machine has from an earlier run.
+    // Unique, so that NuGet never uses a cached package from an earlier run.
     public string Version { get; } = $"0.1.0-test.{DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()}";
 
     public async Task PackAsync(params string[] projects)
@@ -30,7 +30,7 @@ internal sealed class PackedLibraries(string folder)
             """<configuration><packageSources><add key="cluster" value="feed" /></packageSources></configuration>""",
             TestContext.Current.CancellationToken);
 
-        // What other packages need is taken from where it lies, and what is tested here leaves no copy there.
+        // Restore dependencies from the global packages folder, but keep the packages under test out of it.
         await File.WriteAllTextAsync(
             Path.Combine(folder, "Directory.Build.props"),
             $"""
@@ -80,8 +80,8 @@ internal sealed class PackedLibraries(string folder)
             TestContext.Current.CancellationToken);
     }
 
-    /// <summary>Runs <c>dotnet</c> to its end, which must be a good one.</summary>
-    /// <returns>What it printed, on both streams.</returns>
+    /// <summary>Runs <c>dotnet</c> and asserts that it succeeds.</summary>
+    /// <returns>The standard output and standard error.</returns>
     public static async Task<string> DotnetAsync(
         string workingDirectory, IEnumerable<KeyValuePair<string, string>> variables, params string[] arguments)
     {
@@ -92,7 +92,7 @@ internal sealed class PackedLibraries(string folder)
             RedirectStandardError = true,
         };
 
-        // No server that outlives the test.
+        // Build servers must not outlive the test.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["UseSharedCompilation"] = "false";
         foreach (var (name, value) in variables)

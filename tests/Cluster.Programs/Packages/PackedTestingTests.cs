@@ -4,7 +4,7 @@ using Cluster.Programs.Cli;
 
 namespace Cluster.Programs.Packages;
 
-/// <summary>A team's existing applications and their unit tests, in an empty folder, over the packed packages.</summary>
+/// <summary>Builds a user's existing applications and their unit tests in an empty folder, against the NuGet packages.</summary>
 public sealed partial class PackedTestingTests
 {
     private const string Web = """

@@ -5,7 +5,7 @@ using Cluster.Programs.Cli;
 
 namespace Cluster.Programs.Packages;
 
-/// <summary>The command as a package, installed and used by someone who has nothing else of this repository.</summary>
+/// <summary>Installs the CLI from its package, and uses it without the repository.</summary>
 public sealed partial class PackedToolTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-tool-").FullName;
@@ -47,12 +47,12 @@ public sealed partial class PackedToolTests : IAsyncLifetime
             ["redis", "pg", "grains", "silo-1", "dashboard", "tour"],
             up.GetProperty("resources").EnumerateArray().Select(resource => resource.GetProperty("name").GetString()));
 
-        // The tour uses words, locks, registers, transactions and the saga that came along.
+        // The tour uses word count, locks, registers, transactions and the bundled saga.
         var tour = "";
         await Eventually.TrueAsync(
             async () => (tour = (await _cluster.RunAsync("logs", "tour")).Output).Contains("Try next:"), "the tour has ended");
         Assert.Contains("A cluster of 1 silo: silo-1.", tour);
-        Assert.Matches("booked flight, (car, hotel|hotel, car) for Ada", tour); // Car and hotel are booked side by side.
+        Assert.Matches("booked flight, (car, hotel|hotel, car) for Ada", tour); // Car and hotel are booked in parallel.
         Assert.Equal("token\n", (await _cluster.RunAsync("lock", "run", "one", "--", "echo", "token")).Output);
 
         await File.WriteAllTextAsync(Path.Combine(_folder, "empty", "t.csv"), "a,b\n1,x\n2,y\n", Cancelled);
@@ -72,7 +72,7 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         Assert.Empty(ClusterCommand.ProcessesOf(_folder));
     }
 
-    /// <summary>Its page is styled, and a request that is wrong is told so in words of its own.</summary>
+    /// <summary>Checks that the dashboard serves its style sheets, and a specific error message for an invalid request.</summary>
     private static async Task DashboardAnswersAsync(JsonElement up)
     {
         var dashboard = up.GetProperty("resources").EnumerateArray()

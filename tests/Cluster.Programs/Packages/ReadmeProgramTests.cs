@@ -3,10 +3,10 @@ using Cluster.Programs.Cli;
 
 namespace Cluster.Programs.Packages;
 
-/// <summary>The programs that the README prints, in empty folders, over the packed libraries.</summary>
+/// <summary>Builds and runs the README's programs in empty folders, against the NuGet packages.</summary>
 public sealed partial class ReadmeProgramTests : IAsyncLifetime
 {
-    /// <summary>The line of storage that a silo needs which joins no cluster.</summary>
+    /// <summary>The storage configuration that only a standalone silo needs.</summary>
     private const string Storage = ".UseSqlite(\"data\")";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-readme-").FullName;
@@ -42,7 +42,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         var alone = await _libraries.BuildAsync("Alone", "Cluster.Silo", ofSilo);
         var member = await _libraries.BuildAsync("Member", "Cluster.Silo", ofSilo.Replace(Storage, "", StringComparison.Ordinal));
 
-        // A silo of its own, without anything that runs. Its answer is not lost among what Orleans tells.
+        // A standalone silo needs no running cluster. Orleans' logs must not bury its output.
         var said = await PackedLibraries.DotnetAsync(Path.GetDirectoryName(alone)!, [], alone);
         Assert.Contains("Silos of this cluster: 1", said);
         Assert.DoesNotContain("info: Orleans", said);
@@ -54,7 +54,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         var elsewhere = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"cluster-elsewhere-{Guid.NewGuid():N}")).FullName;
         try
         {
-            // What the program says, and no line of a log.
+            // The output must contain no log lines.
             Assert.Equal("Nobody else is in here.", (await PackedLibraries.DotnetAsync(elsewhere, variables, client)).Trim());
             Assert.Contains("Silos of this cluster: 2", await PackedLibraries.DotnetAsync(elsewhere, variables, member));
         }

@@ -8,14 +8,14 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Programs.Released;
 
-/// <summary>The two promises to users of a release: their program goes on working, and what it stored is there.</summary>
+/// <summary>Tests compatibility with earlier releases: their programs still work, and their stored data is still readable.</summary>
 public sealed class ReleasedProgramTests
 {
     private static readonly string Program = NodeAssembly.Of("tests", "Cluster.Released");
     private static readonly string SecondProgram = NodeAssembly.Of("tests", "Cluster.Released2");
     private static readonly string ThirdProgram = NodeAssembly.Of("tests", "Cluster.Released3");
 
-    /// <summary>The program knows the sagas, and so do the silos.</summary>
+    /// <summary>Makes the silos load the program's sagas.</summary>
     private static readonly Dictionary<string, string> Settings = new()
     {
         ["Cluster__Sagas__Assemblies__0"] = Path.Combine(Path.GetDirectoryName(Program)!, "Trips.dll"),
@@ -59,7 +59,7 @@ public sealed class ReleasedProgramTests
         await RunAsync(silos, "fill", Path.Combine(program, "Cluster.Released.dll"));
         await RunAsync(silos, "check");
 
-        // Often enough to ask every silo for a link.
+        // Enough calls to request a link from every silo.
         var cluster = await silos.ConnectAsync(token);
         for (var number = 0; number < 1000; number++)
         {
@@ -178,7 +178,7 @@ public sealed class ReleasedProgramTests
         Assert.DoesNotContain("Unhandled exception", ended.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The saga was stored without a history, and has what its steps tell.</summary>
+    /// <summary>The saga was stored without a history, so its history is derived from its steps.</summary>
     private static async Task FindSagaAsync(SiloProcesses silos)
     {
         var cluster = await silos.ConnectAsync(TestContext.Current.CancellationToken);
@@ -194,7 +194,7 @@ public sealed class ReleasedProgramTests
             new SagaFilter { Text = "RELEASED" }, cancellationToken: TestContext.Current.CancellationToken)).Sagas).Id);
     }
 
-    /// <summary>Three silos of a release kept this, with the embedded database.</summary>
+    /// <summary>Extracts a data folder that three silos of a release wrote with the embedded database.</summary>
     private static Action<string> Unpack(string name) => folder =>
     {
         using var file = File.OpenRead(Path.Combine(ClusterCommand.Repository, "tests", "data", "released", name));

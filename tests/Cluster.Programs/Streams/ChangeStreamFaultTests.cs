@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Programs.Streams;
 
-/// <summary>Changes, a join, calls of a grain and timers, on silo processes that are killed. PostgreSQL is the referee.</summary>
+/// <summary>Tests change capture, a join, grain calls and timers while silos are killed. PostgreSQL checks the results.</summary>
 public sealed class ChangeStreamFaultTests
 {
     private const string Tables = """
@@ -67,7 +67,7 @@ public sealed class ChangeStreamFaultTests
             return await command.ExecuteScalarAsync(Ended);
         }
 
-        // Each of the first silos dies in turn, so the readers, the driver and all state move.
+        // Kills each original silo in turn, so the readers, the driver and all state move.
         async Task KillAsync()
         {
             foreach (var victim in silos.Silos.ToList())

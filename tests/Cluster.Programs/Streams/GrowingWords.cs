@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Programs.Streams;
 
-/// <summary>Counts the words of files that grow, and copies their lines. The silos load it without the libraries of the tests.</summary>
+/// <summary>Counts the words of growing files, and copies their lines. The silos load it without the test libraries.</summary>
 public static class GrowingWords
 {
     public static StreamOutputs Of(ClusterStreams streams, string input, string counts, string copy)

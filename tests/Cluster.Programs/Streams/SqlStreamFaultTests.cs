@@ -144,12 +144,12 @@ public sealed class SqlStreamFaultTests : IDisposable
             }
             catch (Exception e) when (e is IOException or ArgumentException)
             {
-                // The process has ended meanwhile.
+                // The process has already exited.
             }
         }
     }
 
-    /// <summary>Kills each of the first silos in turn, so the state and the driver of every stream move.</summary>
+    /// <summary>Kills each original silo in turn, so the state and the driver of every stream move.</summary>
     private async Task KillAsync(SiloProcesses silos, ClusterClient cluster, Random random)
     {
         foreach (var victim in silos.Silos.ToList())
@@ -175,7 +175,7 @@ public sealed class SqlStreamFaultTests : IDisposable
             $"SELECT name, {Values()} FROM EVENTS {Any("", "LEFT")} JOIN '{names}' USING (g) GROUP BY name",
             $"SELECT {Key()}, d, t FROM EVENTS WHERE g = 1 AND {Filter()}",
 
-            // Long keys make the silos share these states.
+            // Long keys make these states large enough to be spread across silos.
             $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 HAVING count(*) % 3 > 0",
             $"SELECT {LongKey} AS key, {Values()} FROM EVENTS GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 10",
         ];

@@ -9,8 +9,8 @@ using Orleans.Runtime;
 namespace Cluster.Programs.Streams;
 
 /// <summary>
-/// Streams on real silo processes that are killed while the input grows. A plain test run kills the driver's silo, which works on the
-/// stream as well as the others do; <c>CLUSTER_FAULTS=full</c> also kills another one, and the whole cluster.
+/// Tests streams on silo processes that are killed while the input grows. By default, the tests kill the driver's silo, which also
+/// processes events. <c>CLUSTER_FAULTS=full</c> also kills another silo, and the whole cluster.
 /// </summary>
 public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>, IAsyncLifetime
 {
@@ -179,7 +179,7 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
         {
             for (var kills = 0; kills < 5; kills++)
             {
-                // The silo does not come back, so its disk is lost too. Pushed events bear that once until they are committed.
+                // The silo does not come back, so its disk is lost too. Uncommitted pushed events survive only one such loss.
                 var epoch = (await job.GetStatusAsync(Ended)).Epoch;
                 await Eventually.GivesAsync(() => job.GetStatusAsync(Ended), status => status.Silos == 3 && status.Epoch > epoch + 2);
                 await Task.Delay(Random.Shared.Next(1200), Ended);
@@ -192,7 +192,7 @@ public sealed class StreamFaultTests(JobSilos shared) : IClassFixture<JobSilos>,
     private Task<StreamJob> StartAsync(ClusterClient cluster, string name) =>
         GrowingWords.Of(cluster.Streams, Input, Counts, Copy).StartAsync(name, Ended);
 
-    /// <summary>Looks at the stream, stops it and forgets it, as people do.</summary>
+    /// <summary>Shows, stops and deletes the stream through the CLI.</summary>
     private async Task StopAsync(string name)
     {
         var command = new ClusterCommand(_folder);

@@ -6,8 +6,7 @@ using CsCheck;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// The protocol of locks in a folder, file operation by file operation: processes are interleaved, stopped and killed before any of them,
-/// and their clocks drift.
+/// Simulates the file lock protocol. Processes can be interleaved, paused or killed before any file operation, and their clocks drift.
 /// </summary>
 public sealed class FileLockModelTests
 {
@@ -27,7 +26,7 @@ public sealed class FileLockModelTests
     public void FileLock_WithWildClocks_StillGivesRisingTokens() =>
         Schedule.Any.Sample(choices => Run(choices, [0.5, 1, 3], new Folder(), checkHolders: false), iter: Schedule.Times(80));
 
-    /// <summary>The checks find what they are for: clocks that drift too far, and renames that happen twice.</summary>
+    /// <summary>The checks must detect planted faults: excessive clock drift, and a rename that succeeds twice.</summary>
     [Fact]
     public void FileLock_WithDriftBeyondTheBound_IsFoundOut() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, [0.5, 1, 3], new Folder()), near: 99));
@@ -72,7 +71,7 @@ public sealed class FileLockModelTests
             killsPerHundred: 2,
             fate =>
             {
-                // Now and then a good part of a lease goes by between two steps, as if all were stopped.
+                // Occasionally much of a lease elapses between two steps, as if all processes were paused.
                 time += TimeSpan.FromMilliseconds(100 + (fate is > 80 and < 95 ? (fate - 80) * 700 : 0));
                 if (checkHolders)
                     GrantsOfAModel.AtMostOne(held.Where((grant, i) => grant is { IsHeld: true } && !strands[i].IsKilled).Count());
@@ -83,13 +82,13 @@ public sealed class FileLockModelTests
     private static FileLockOwner Owner(int process) =>
         new(new ProcessIdentity("host", "boot", "pid", process, 1), DateTimeOffset.UnixEpoch, Lease);
 
-    /// <summary>The folder as it is.</summary>
+    /// <summary>The state of the shared folder.</summary>
     private sealed class Folder
     {
         public bool RenamesAreAtomic { get; init; } = true;
 
         /// <summary>
-        /// As with NFS, where a repeated request for a rename that was done fails, because there is nothing left to rename.
+        /// Simulates NFS, where a successful rename can report failure: the retransmitted request finds nothing to rename.
         /// </summary>
         public bool RepliesGetLost { get; init; }
 
@@ -98,7 +97,7 @@ public sealed class FileLockModelTests
         public Dictionary<long, string> Owners { get; } = [];
     }
 
-    /// <summary>The folder as one process uses it.</summary>
+    /// <summary>One process's view of the folder.</summary>
     private sealed class FolderOf(Folder folder, Strand strand) : ILockFolder
     {
         public FileLockState ReadState()

@@ -1,8 +1,7 @@
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// What a model's processes have been granted: a token is greater than all that were given before it was asked for, and no two are the
-/// same.
+/// Records the grants of a simulation. Each token must be unique, and greater than all tokens granted before it was requested.
 /// </summary>
 internal sealed class GrantsOfAModel
 {
@@ -10,7 +9,7 @@ internal sealed class GrantsOfAModel
 
     public int Count => _tokens.Count;
 
-    /// <summary>The newest token so far, to be asked for before a grant is.</summary>
+    /// <summary>The highest token so far. Read it before requesting the lock.</summary>
     public long Newest { get; private set; }
 
     public void Add(long token, long newestBefore)

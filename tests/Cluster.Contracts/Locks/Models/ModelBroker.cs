@@ -3,8 +3,8 @@ using Cluster.Locks.RabbitMq;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// What the protocol believes of a broker and of the way to it: one durable queue with a single active consumer, connections whose two
-/// directions keep their order and take their time, and which the broker may close while the client still has something to read.
+/// Models what the protocol assumes of a broker: one durable queue with a single active consumer. Connections delay messages but keep their
+/// order in each direction. The broker may close a connection while the client still has unread messages.
 /// </summary>
 internal sealed class ModelBroker
 {
@@ -13,10 +13,10 @@ internal sealed class ModelBroker
     private readonly HashSet<long> _delivered = [];
     private long _published;
 
-    /// <summary>A planted fault: all consumers are served in turn, as without a single active one.</summary>
+    /// <summary>A planted fault: delivers to all consumers in turn, as a queue without a single active consumer does.</summary>
     public bool ServesAll { get; init; }
 
-    /// <summary>A planted fault: what was confirmed is lost in a restart.</summary>
+    /// <summary>A planted fault: a restart loses confirmed messages.</summary>
     public bool Forgets { get; init; }
 
     public List<ModelConnection> Connections { get; } = [];
@@ -30,7 +30,7 @@ internal sealed class ModelBroker
         return connection;
     }
 
-    /// <summary>The broker reads one request of a client.</summary>
+    /// <summary>Processes the next request on a connection.</summary>
     public void Serve(ModelConnection connection)
     {
         if (connection.IsCut || !connection.Requests.TryDequeue(out var request))
@@ -48,10 +48,7 @@ internal sealed class ModelBroker
         Deliver();
     }
 
-    /// <summary>
-    /// The broker closes a connection, as when its client was silent for too long: what the client has not acknowledged goes back to its
-    /// place.
-    /// </summary>
+    /// <summary>Closes a connection, as after a heartbeat timeout. Unacknowledged messages are requeued in their original order.</summary>
     public void Cut(ModelConnection connection)
     {
         connection.IsCut = true;
@@ -62,8 +59,8 @@ internal sealed class ModelBroker
     }
 
     /// <summary>
-    /// The nodes of the broker were cut off from each other: the next consumer is served, and the former is told nothing and waits behind
-    /// the others, as with quorum queues.
+    /// Simulates a network partition under a quorum queue. The next consumer becomes active, and the previous one moves to the end of the
+    /// line without being notified.
     /// </summary>
     public void ServeTheNext()
     {
@@ -87,7 +84,7 @@ internal sealed class ModelBroker
 
     private void Return(ModelConnection connection, ulong tag)
     {
-        // What went back before is no longer this connection's to give back.
+        // The message may already have been requeued.
         if (!connection.Unacknowledged.Remove(tag, out var entry))
             return;
         _queue.Add(entry);

@@ -4,21 +4,21 @@ using Cluster.Locks.RabbitMq;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// A client of the model, which does as <see cref="LockChannel"/> does: a confirmation is waited for before the next delivery is looked at.
+/// A simulated client. Like <see cref="LockChannel"/>, it waits for a publisher confirm before it handles the next delivery.
 /// </summary>
-/// <param name="consuming">Where it is served.</param>
-/// <param name="publishing">Where it publishes: the same connection, or one that outlives the attempt.</param>
+/// <param name="consuming">The connection that receives deliveries.</param>
+/// <param name="publishing">The connection for publishing: the same one, or one that outlives the attempt.</param>
 /// <param name="turn">The attempt.</param>
 /// <param name="strand">The process.</param>
-/// <param name="hasMessages">The queue had messages when it was declared.</param>
-/// <param name="patience">After how many steps it looks again. As leases do, it differs among clients.</param>
+/// <param name="hasMessages">Whether the queue had messages when it was declared.</param>
+/// <param name="patience">The number of steps to wait before probing again. Like leases, it differs among clients.</param>
 internal sealed class ModelClient(
     ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int patience)
 {
     private const int StepsOfHolding = 12;
     private readonly Queue<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries = new();
 
-    /// <summary>False when a connection was closed before.</summary>
+    /// <summary>Acquires the lock. Returns false if a connection closes first.</summary>
     public bool Take()
     {
         if (turn.KnocksFirst && !hasMessages && !Publish(turn.Knock))
@@ -42,12 +42,12 @@ internal sealed class ModelClient(
         return true;
     }
 
-    /// <summary>Holds for some steps, or until the lock is lost.</summary>
+    /// <summary>Holds the lock for a few steps, or until it is lost.</summary>
     public void Hold()
     {
         for (var step = 1; step <= StepsOfHolding; step++)
         {
-            // What can't be published is not, and the lock is held all the same.
+            // A failed publish alone does not lose the lock.
             if (step % 3 == 0 && !Do(turn.WhileHeld[step / 3 % turn.WhileHeld.Count]()) && consuming.IsCut)
                 return;
             if (!Read()
@@ -100,7 +100,7 @@ internal sealed class ModelClient(
     }
 
     /// <summary>
-    /// Reads one thing, if there is one; false when the connection that serves it is closed and everything before it has been read.
+    /// Reads one delivery or confirm, if there is one. Returns false once the consuming connection is closed and drained.
     /// </summary>
     private bool Read()
     {

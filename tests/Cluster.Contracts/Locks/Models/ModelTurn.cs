@@ -2,17 +2,17 @@ using Cluster.Locks.RabbitMq;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>An attempt to take a lock in the model: of today's programs, or of those of cb6f639.</summary>
-/// <param name="Knock">What wakes the first who ever comes.</param>
+/// <summary>A simulated attempt to acquire a lock, with the current protocol or the one released in cb6f639.</summary>
+/// <param name="Knock">The message that wakes the first consumer of a new queue.</param>
 /// <param name="KnocksFirst">
-/// The knock is confirmed before the consumer is registered, if the queue is empty, and not sent after it in any case.
+/// Whether the knock is confirmed before the consumer registers, rather than after. It is then sent only if the queue is empty.
 /// </param>
-/// <param name="State">How far it is.</param>
-/// <param name="Token">Its token.</param>
-/// <param name="Deliver">Something was delivered.</param>
-/// <param name="Confirmed">A token was confirmed.</param>
-/// <param name="LookAgain">Nothing has come for a while.</param>
-/// <param name="WhileHeld">What the holder does from time to time.</param>
+/// <param name="State">Returns the attempt's state.</param>
+/// <param name="Token">Returns the fencing token.</param>
+/// <param name="Deliver">Handles a delivery.</param>
+/// <param name="Confirmed">Handles the confirm of a token.</param>
+/// <param name="LookAgain">Handles a timeout without deliveries.</param>
+/// <param name="WhileHeld">The holder's periodic actions.</param>
 internal sealed record ModelTurn(
     TurnMessage Knock,
     bool KnocksFirst,

@@ -3,8 +3,8 @@ using Cluster.Locks.RabbitMq;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// <see cref="TokenTurn"/> as the commit cb6f639 has it, which is released: programs with it use the same locks as those of today. It sends
-/// and receives on one connection, and holds when its token is confirmed.
+/// <see cref="TokenTurn"/> as released in commit cb6f639. Programs built on it share locks with current ones. It publishes and consumes on
+/// one connection, and holds the lock once its token is confirmed.
 /// </summary>
 internal sealed class ReleasedTokenTurn(Guid me)
 {
@@ -27,7 +27,7 @@ internal sealed class ReleasedTokenTurn(Guid me)
                 State = TurnState.Draining;
                 Collect(message, tag);
 
-                // Only what is sent now is behind all that the holder before has left: a message sent while waiting may have come between.
+                // Only a probe sent now follows all of the previous holder's messages. One sent while waiting could precede some.
                 return new TurnStep { Publish = new TurnMessage(TurnMessageKind.Probe, me) };
 
             case TurnState.Draining:
@@ -74,7 +74,7 @@ internal sealed class ReleasedTokenTurn(Guid me)
 
         if (message.Kind == TurnMessageKind.Token && message.Sender != me && message.Token >= Token)
         {
-            // Against all that the broker promises: it has served two at once, after a partition of its own, say. The newer one wins.
+            // The broker broke its guarantee and had two active consumers, perhaps after a network partition. The newer one wins.
             State = TurnState.Overtaken;
             return TurnStep.None;
         }

@@ -4,9 +4,7 @@ using CsCheck;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>
-/// The protocol of locks in shared memory, word by word: processes are interleaved and killed before any access to memory.
-/// </summary>
+/// <summary>Simulates the shared-memory lock protocol. Processes can be interleaved or killed before any memory access.</summary>
 public sealed class SharedLockModelTests
 {
     private const int Processes = 3;
@@ -21,7 +19,7 @@ public sealed class SharedLockModelTests
         Schedule.Any.Sample(
             choices => Assert.Equal(Processes * Rounds, Run(choices, killsPerHundred: 0, isAtomic: true)), iter: Schedule.Times(100));
 
-    /// <summary>The check finds what it is for: memory whose compare-and-swap is a read and a write.</summary>
+    /// <summary>The check must detect a planted fault: a compare-and-swap that is a separate read and write.</summary>
     [Fact]
     public void SharedLock_OverMemoryThatIsNotAtomic_IsFoundOut() =>
         Assert.True(Schedule.FindsTheFault(5000, choices => Run(choices, killsPerHundred: 3, isAtomic: false), near: 1));
@@ -60,7 +58,7 @@ public sealed class SharedLockModelTests
         isDead = true;
 
         Assert.True(living.IsFirst(entry));
-        Assert.Equal(entry - 1, living.Enqueue()); // its place is free for others
+        Assert.Equal(entry - 1, living.Enqueue()); // The slot of the dead waiter is reused.
     }
 
     [Fact]

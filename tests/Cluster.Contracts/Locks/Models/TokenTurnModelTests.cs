@@ -5,8 +5,8 @@ using CsCheck;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// The protocol of locks at a broker, message by message: clients are interleaved and killed, connections are closed under them, and the
-/// broker restarts.
+/// Simulates the broker lock protocol one message at a time. Clients are interleaved and killed, connections are closed, and the broker
+/// restarts.
 /// </summary>
 public sealed class TokenTurnModelTests
 {
@@ -17,7 +17,7 @@ public sealed class TokenTurnModelTests
     public void TokenTurn_WithKillsCutsAndRestarts_ExcludesAndTokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker()), iter: Schedule.Times(300));
 
-    /// <summary>During an upgrade: one or two of the three are programs of cb6f639.</summary>
+    /// <summary>Simulates an upgrade: one or two of the three clients run the protocol of cb6f639.</summary>
     [LongTheory]
     [InlineData(1)]
     [InlineData(2)]
@@ -28,7 +28,7 @@ public sealed class TokenTurnModelTests
     public void TokenTurn_AtABrokerThatServesTheNextWithoutAWord_TokensRise() =>
         Schedule.Any.Sample(choices => Run(choices, new ModelBroker(), isDivided: true), iter: Schedule.Times(300));
 
-    /// <summary>The checks find what they are for: a queue that serves several at once, and one that forgets.</summary>
+    /// <summary>The checks must detect planted faults: a queue with several active consumers, and one that loses messages.</summary>
     [LongestFact]
     public void TokenTurn_AtABrokerThatServesSeveralAtOnce_IsFoundOut() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { ServesAll = true }), near: 3));
@@ -54,7 +54,7 @@ public sealed class TokenTurnModelTests
         Assert.Equal(TurnState.Held, turn.State);
     }
 
-    /// <summary>The former holder had sent it when it was cut off; nobody has used it, but the next holders see it.</summary>
+    /// <summary>The previous holder sent the token as it was disconnected. It was never used, but later holders see it.</summary>
     [Fact]
     public void Deliver_OfALateForeignToken_BeforeTheLockIsHeld_RaisesAboveIt()
     {
@@ -69,8 +69,8 @@ public sealed class TokenTurnModelTests
     }
 
     /// <summary>
-    /// Its own probe can have gone to a consumer that was served in between. Were the queue empty then, and the attempt ended, nothing
-    /// would wake the next consumer.
+    /// The client's probe may have gone to a consumer that was active in the meantime. If the attempt then ended with the queue empty,
+    /// nothing would wake the next consumer.
     /// </summary>
     [Fact]
     public void Deliver_BeforeTheLockIsHeld_AcknowledgesNothing()
@@ -86,7 +86,7 @@ public sealed class TokenTurnModelTests
         Assert.Equal([1ul, 2, 4], turn.Deliver(token, 5, false).Acknowledge!);
     }
 
-    /// <summary>Its own token has been with somebody else, who can have used a greater one since.</summary>
+    /// <summary>Another client has received the token, and may have used a higher one since.</summary>
     [Fact]
     public void Deliver_OfTheOwnTokenThatWasDeliveredBefore_LooksAgain()
     {
@@ -139,7 +139,7 @@ public sealed class TokenTurnModelTests
         Assert.Equal(TurnState.Overtaken, turn.State);
     }
 
-    /// <summary>With the probe as delivery 2 and the token as delivery 3.</summary>
+    /// <summary>Returns an attempt that holds the lock. Its probe has delivery tag 2 and its token has tag 3.</summary>
     private static TokenTurn Held()
     {
         var turn = new TokenTurn(Guid.NewGuid());
@@ -203,7 +203,7 @@ public sealed class TokenTurnModelTests
             killsPerHundred: 2,
             fate =>
             {
-                // The network is a part of the schedule as well: it moves on, closes a connection, or the broker restarts.
+                // The schedule also drives the network: it delivers requests, closes connections and restarts the broker.
                 var isOver = step >= choices.Length;
                 var dice = isOver ? step : choices[step].Dice;
                 step++;

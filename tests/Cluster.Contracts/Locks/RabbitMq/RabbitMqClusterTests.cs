@@ -2,7 +2,7 @@ using Cluster.Locks.RabbitMq;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>Brokers whose nodes fail, are cut off, or forget.</summary>
+/// <summary>Tests brokers whose nodes crash, are partitioned or lose data.</summary>
 public sealed class RabbitMqClusterTests : IAsyncLifetime
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
@@ -40,7 +40,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(
             async () => await locks.CreateLock("home").TryAcquireAsync(TimeSpan.FromSeconds(2), Cancellation));
 
-        // RabbitMQ 4 keeps the request for a minute before it says so.
+        // RabbitMQ 4 blocks the request for a minute before it reports that the node is down.
         Assert.Contains(
             _first.Version < 4 ? "is down or inaccessible" : "the nodes of the queue", thrown.Message, StringComparison.Ordinal);
         var waiting = locks.CreateLock("home").AcquireAsync(MaxWait + RabbitMqServer.StartTimeout, Cancellation).AsTask();
@@ -67,7 +67,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         await Eventually.TrueAsync(() => held.Lost.IsCancellationRequested, "the former holder learns it");
     }
 
-    /// <summary>A quorum queue then serves the next consumer, and does not tell the former, whose connection goes on.</summary>
+    /// <summary>A quorum queue then activates the next consumer. The previous one stays connected and is not notified.</summary>
     [Fact]
     public async Task Holder_ItsNodeWasCutOffForAMoment_LearnsThatItsLockIsLost()
     {
@@ -87,7 +87,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         Assert.True(next.IsHeld);
     }
 
-    /// <summary>A broker with a single node that crashes within moments after the lock was first used.</summary>
+    /// <summary>A single-node broker crashes just after the lock's first use.</summary>
     [Fact]
     public async Task Acquire_QueueThatTheBrokerLostInACrash_SaysWhatToDo()
     {
@@ -96,7 +96,7 @@ public sealed class RabbitMqClusterTests : IAsyncLifetime
         await _first.KillAsync();
         _first.LoseQueues();
         await _first.StartAsync();
-        // it refuses messages after five seconds more than that
+        // The broker rejects messages after the tick time plus five seconds.
         await _first.ControlAsync("eval", "application:set_env(kernel, net_ticktime, 1).");
 
         var thrown = await Assert.ThrowsAsync<ClusterUnreachableException>(

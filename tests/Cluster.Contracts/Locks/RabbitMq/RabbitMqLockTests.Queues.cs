@@ -6,7 +6,7 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>Queues of either type, and the programs of cb6f639, which declare what the constants here say.</summary>
+/// <summary>Tests both queue types, and compatibility with release cb6f639, whose queue arguments are the constants here.</summary>
 public sealed partial class RabbitMqLockTests
 {
     private static readonly Dictionary<string, object?> ReleasedClassic =
@@ -53,7 +53,7 @@ public sealed partial class RabbitMqLockTests
         Assert.Equal(isQuorum ? QueueKind.Quorum : QueueKind.Classic, opened.Kind);
     }
 
-    /// <summary>The same name with two queues would be two locks.</summary>
+    /// <summary>Two queues for one name would be two independent locks.</summary>
     [Fact]
     public async Task Acquire_NewReplicatedLock_IsRefusedToReleasedPrograms_AndGivenToThoseWithoutReplicated()
     {
@@ -75,8 +75,8 @@ public sealed partial class RabbitMqLockTests
     }
 
     /// <summary>
-    /// RabbitMQ 4 wants to be told that a quorum queue returns messages without a limit. A queue that RabbitMQ 3 made was declared without,
-    /// and the broker refuses a declaration that differs.
+    /// RabbitMQ 4 needs an argument to lift a quorum queue's delivery limit. A queue created on RabbitMQ 3 lacks that argument, and the
+    /// broker rejects a declaration that differs.
     /// </summary>
     [Fact]
     public async Task OpenAsync_ReplicatedQueueFromBeforeTheUpgradeToRabbitMq4_TakesItAsItIs()
@@ -92,7 +92,7 @@ public sealed partial class RabbitMqLockTests
         Assert.Equal(QueueKind.LimitedQuorum, opened.Kind);
     }
 
-    /// <summary>Without a single active consumer two could hold the lock.</summary>
+    /// <summary>Without the single-active-consumer setting, two clients could hold the lock.</summary>
     [Fact]
     public async Task Acquire_QueueThatIsNoLocks_IsRefused()
     {

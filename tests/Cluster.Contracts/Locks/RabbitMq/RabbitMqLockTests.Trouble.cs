@@ -3,13 +3,13 @@ using Cluster.Locks.RabbitMq;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>A broker that hangs, runs out of memory, or allows less than is asked for.</summary>
+/// <summary>Tests a broker that hangs, runs out of memory or enforces limits.</summary>
 public sealed partial class RabbitMqLockTests
 {
-    /// <summary>The short lease shows soon whether a lock outlives it. A stall of two thirds of it can cost the lock.</summary>
+    /// <summary>Short, so that tests soon see whether a lock outlives it. A stall of two thirds of it can lose the lock.</summary>
     private static readonly TimeSpan ShortLease = TimeSpan.FromSeconds(6);
 
-    /// <summary>Much later than a call should end, and before anything else ends it.</summary>
+    /// <summary>Well above the timeout of the call under test, but below any other timeout.</summary>
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(9);
 
     [Theory]
@@ -100,7 +100,7 @@ public sealed partial class RabbitMqLockTests
             await one.DisposeAsync();
     }
 
-    /// <summary>As one does that lacks its majority: the broker then reads no further from the channel that has published to it.</summary>
+    /// <summary>A queue hangs when it has no quorum. The broker then stops reading from any channel that published to it.</summary>
     [LongFact]
     public async Task Acquire_QueueOfAnotherLockHangs_IsNotHeldUp()
     {

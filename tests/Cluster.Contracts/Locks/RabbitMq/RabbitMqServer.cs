@@ -7,15 +7,15 @@ using RabbitMQ.Client.Exceptions;
 namespace Cluster.Contracts.Locks;
 
 /// <summary>
-/// A RabbitMQ broker of the tests' own: on free ports of loopback, with its data in a temporary folder, and with a port mapper of its own,
-/// so that it has nothing to do with a broker that the machine runs as a service.
+/// A private RabbitMQ broker for tests. It uses free loopback ports, a temporary data folder and its own port mapper (epmd), so it is
+/// isolated from any RabbitMQ service on the machine.
 /// </summary>
 internal sealed class RabbitMqServer : IAsyncDisposable
 {
     public const string WhyNot = "rabbitmq-server is not installed here; "
         + "install the package rabbitmq-server, or name another broker's program in CLUSTER_RABBITMQ, to run this test.";
 
-    /// <summary>It compiles much as it starts: some seconds on a machine that does nothing else.</summary>
+    /// <summary>The broker compiles code at startup, which takes several seconds even on an idle machine.</summary>
     public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>Low, so that tests reach it: RabbitMQ's default is 2,047.</summary>
@@ -36,7 +36,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
 
     public Uri Address => new(string.Create(CultureInfo.InvariantCulture, $"amqp://guest:guest@127.0.0.1:{_ports[0]}/"));
 
-    /// <summary>The first number of its version, once it was started.</summary>
+    /// <summary>The broker's major version, available after it has started.</summary>
     public int Version { get; private set; }
 
     /// <summary>Starts a broker, or returns null when RabbitMQ is not installed.</summary>
@@ -47,7 +47,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         var server = new RabbitMqServer(file);
         try
         {
-            // An Erlang that was installed with this broker comes first.
+            // Prefer the Erlang that was installed with this broker.
             var besideTheBroker = Path.Combine(server.Folder, "epmd");
             server._mapper = Run(
                 File.Exists(besideTheBroker) ? besideTheBroker : "epmd", ["-port", server.Text(1), "-address", "127.0.0.1"], []);
@@ -69,7 +69,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Starts the broker, on the ports and over the data that it had before.</summary>
+    /// <summary>Starts or restarts the broker, keeping its ports and data.</summary>
     public async Task StartAsync()
     {
         var plugins = _folder.File("plugins");
@@ -84,7 +84,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         ]);
         _server = Run(_file, [], new(Surroundings)
         {
-            // One process, whose id is the broker's: as a service manager would start it.
+            // Run as under a service manager, so that the process started here is the broker itself.
             ["RUNNING_UNDER_SYSTEMD"] = "1",
             ["RABBITMQ_NODENAME"] = Name,
             ["RABBITMQ_NODE_IP_ADDRESS"] = "127.0.0.1",
@@ -108,7 +108,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         }
     }
 
-    /// <summary>As <c>kill -9</c>.</summary>
+    /// <summary>Sends SIGKILL and waits for the broker to exit.</summary>
     public async Task KillAsync()
     {
         _server!.Kill();
@@ -118,8 +118,8 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Has the broker write down which queues it has. By itself it does so only some moments after a queue was declared, and
-    /// docs/coordination/lock-providers.md says what a crash before then does.
+    /// Makes the broker flush its list of queues to disk, which it otherwise does shortly after a queue is declared.
+    /// docs/coordination/lock-providers.md describes the effect of a crash before then.
     /// </summary>
     /// <remarks>
     /// RabbitMQ 3 syncs Mnesia's log before Mnesia has logged that the declaration is committed. That entry can stay in a buffer for two
@@ -129,17 +129,17 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         ? "ok = mnesia_recover:sync(), ok = mnesia:sync_log()."
         : "#{names := #{directory_rev := Queues}} = ra_system:fetch(quorum_queues), ok = dets:sync(Queues).");
 
-    /// <summary>As a crash does before the queues were written down. The broker must not be running.</summary>
+    /// <summary>Simulates a crash before the list of queues was flushed. The broker must not be running.</summary>
     public void LoseQueues() => File.Delete(Path.Combine(_folder.File("mnesia"), Name, "quorum", Name, "names.dets"));
 
-    /// <summary>SIGSTOP and SIGCONT, by their names: a broker that hangs, and goes on.</summary>
+    /// <summary>Sends a signal by name: STOP pauses the broker and CONT resumes it.</summary>
     public void Signal(string signal)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{_server!.Id}"]);
         kill.WaitForExit();
     }
 
-    /// <summary>Has an Erlang expression evaluated by the broker, or another command of <c>rabbitmqctl</c> carried out.</summary>
+    /// <summary>Runs a <c>rabbitmqctl</c> command, such as <c>eval</c> with an Erlang expression.</summary>
     public async Task ControlAsync(params string[] command)
     {
         using var control = Run(Path.Combine(Folder, "rabbitmqctl"), ["--node", Name, .. command], Surroundings);
@@ -147,7 +147,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         Assert.True(control.ExitCode == 0, $"rabbitmqctl {string.Join(' ', command)} failed:\n{await LogAsync()}");
     }
 
-    /// <summary>The last lines of the broker's log, without those that every start has.</summary>
+    /// <summary>Returns the last lines of the broker's log, without routine startup messages.</summary>
     public async Task<string> LogAsync()
     {
         var lines = File.Exists(_folder.File("broker.log")) ? await File.ReadAllLinesAsync(_folder.File("broker.log")) : [];
@@ -169,12 +169,12 @@ internal sealed class RabbitMqServer : IAsyncDisposable
         _folder.Dispose();
     }
 
-    /// <summary>Of the broker's programs.</summary>
+    /// <summary>The folder of the broker's executables.</summary>
     private string Folder => Path.GetDirectoryName(_file)!;
 
     private string Name => string.Create(CultureInfo.InvariantCulture, $"cluster-test-{_ports[0]}@localhost");
 
-    /// <summary>Where nodes and their tools find each other, and what they know each other by.</summary>
+    /// <summary>The environment in which the nodes and their tools find and authenticate each other.</summary>
     private Dictionary<string, string> Surroundings => new()
     {
         ["HOME"] = _first._folder.Path,
@@ -193,7 +193,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
                     $"CLUSTER_RABBITMQ should name the program rabbitmq-server of a broker. There is no file {named}.");
         }
 
-        // Debian's command in the path changes the user; the broker's own script, which it calls, does not.
+        // Debian's wrapper on the PATH switches users, so prefer the script that it calls.
         return (Environment.GetEnvironmentVariable("PATH") ?? "")
             .Split(Path.PathSeparator)
             .Select(folder => Path.Combine(folder, "rabbitmq-server"))

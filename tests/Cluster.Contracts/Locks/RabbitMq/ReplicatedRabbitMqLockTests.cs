@@ -2,7 +2,7 @@ using Cluster.Locks.RabbitMq;
 
 namespace Cluster.Contracts.Locks;
 
-/// <summary>The contract with quorum queues, which new locks get at RabbitMQ 4 in any case.</summary>
+/// <summary>Runs the contract with quorum queues, which new locks get on RabbitMQ 4 anyway.</summary>
 public sealed class ReplicatedRabbitMqLockTests(ReplicatedRabbitMqLockTests.Provider setting, ITestOutputHelper output)
     : LeasedLockProviderContract<ReplicatedRabbitMqLockTests.Provider>(setting, output)
 {
