@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>A saga whose step adds to a list in place, and only then refuses.</summary>
+/// <summary>A saga whose step mutates a list in place and then fails.</summary>
 public sealed class BasketSaga : Saga<Play>
 {
     public override string Name => "basket";

@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>A saga that some silos do not know.</summary>
+/// <summary>A saga that is not registered on every silo.</summary>
 public sealed class ForgottenSaga : Saga<Play>
 {
     public override string Name => "forgotten";

@@ -14,7 +14,7 @@ public sealed record Play
     public string? Filler { get; init; }
 }
 
-/// <summary>What a program might take a <see cref="Play"/> for after a change that does not work.</summary>
+/// <summary>An incompatible version of <see cref="Play"/>.</summary>
 [GenerateSerializer]
 internal sealed record NumberedPlay
 {

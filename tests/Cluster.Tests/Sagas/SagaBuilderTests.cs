@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>A wait that cannot work fails the silo's start.</summary>
+/// <summary>An invalid wait step fails silo startup.</summary>
 public sealed class SagaBuilderTests
 {
     [Fact]

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Three silos in this process that know the test's sagas, and a client.</summary>
+/// <summary>Three in-process silos with the test sagas registered, and a client.</summary>
 public sealed class SagaCluster : IAsyncLifetime
 {
     private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
 
-    /// <summary>Far longer than anything here takes, on a machine that does much else.</summary>
+    /// <summary>A timeout that is generous even on a busy machine.</summary>
     private static readonly Dictionary<string, string?> MaxWait = new() { ["Cluster:Registers:Timeout"] = "00:01:00" };
 
     public EmbeddedCluster Cluster { get; } = new();

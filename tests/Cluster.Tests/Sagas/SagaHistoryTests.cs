@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>What a saga tells of how its steps went, over three silos.</summary>
+/// <summary>Tests a saga's step history on three silos.</summary>
 public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

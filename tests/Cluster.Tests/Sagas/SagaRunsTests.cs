@@ -7,7 +7,7 @@ using Orleans.Serialization;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>What is kept of a saga's runs never makes its record too large.</summary>
+/// <summary>A saga's run history never makes its record too large.</summary>
 public sealed class SagaRunsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);
@@ -126,7 +126,7 @@ public sealed class SagaRunsTests
         new StepTrace(3, [.. Enumerable.Range(1, 3).Select(number => new SagaAttempt(number, Now, Now, error))], record.LastRun()),
         new StateDelta($$"""{"text":"{{changed}}"}""", []));
 
-    /// <summary>As large as a record can be, but for its runs.</summary>
+    /// <summary>Creates a record of maximum size, not counting its runs.</summary>
     private static SagaRecord Full(int dataBytes, int errorLength) => new()
     {
         Kind = new string('k', 64),

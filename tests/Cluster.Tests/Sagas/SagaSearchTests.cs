@@ -3,7 +3,7 @@ using Cluster.Silo.Sagas.Hosting;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Looking for sagas over three silos.</summary>
+/// <summary>Tests saga search on three silos.</summary>
 public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -58,7 +58,7 @@ public sealed class SagaSearchTests(SagaCluster cluster) : IClassFixture<SagaClu
         foreach (var some in ids.Chunk(20))
             await Task.WhenAll(some.Select(async id => await (await StartAsync("scripted", id)).WaitAsync(Token)));
 
-        // A saga is taken off the list of those that run a moment after it has ended.
+        // A saga leaves the list of running sagas shortly after it ends.
         SagaList found = null!;
         await Eventually.TrueAsync(
             async () => (found = await cluster.Sagas.FindAsync(

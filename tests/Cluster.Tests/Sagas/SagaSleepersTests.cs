@@ -3,7 +3,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>A shard leaves a sleeping saga alone, but never one that may have work.</summary>
+/// <summary>A shard skips sleeping sagas, but never one that may have work.</summary>
 public sealed class SagaSleepersTests
 {
     private static readonly string[] Sagas = ["long", "short", "busy"];

@@ -4,10 +4,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>
-/// The example of a first state, for all kinds of types that a saga's state can have: what it says can be read, and says what is there when
-/// nothing is given.
-/// </summary>
+/// <summary>The example JSON of a saga's initial state must deserialize and show the defaults, for each kind of state type.</summary>
 public sealed class SagaStateFormTests
 {
     public enum Speed

@@ -3,7 +3,7 @@ using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Sagas whose silo goes, and those that the silo which takes over does not know.</summary>
+/// <summary>Tests saga failover, including to a silo on which the saga is not registered.</summary>
 public sealed class SagaTakeOverTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

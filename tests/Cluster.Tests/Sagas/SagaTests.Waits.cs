@@ -28,7 +28,7 @@ public sealed partial class SagaTests
 
         var result = await saga.WaitAsync<Waits>(Token);
 
-        // The stars came early, so they win even against a time-out of zero.
+        // The stars signal arrived early, so it beats even a timeout of zero.
         Assert.Equal((SagaState.Completed, "fine", 5), (result.State, Assert.Single(result.Value.Notes), result.Value.Stars));
         await saga.SignalFromJsonAsync("verdict", """{ "note": "fine", "agrees": true }""", cancellationToken: Token);
         var signal = (await saga.GetStatusAsync(Token)).Steps.Single(step => step.Name == "verdict").Signal!;
@@ -165,7 +165,7 @@ public sealed partial class SagaTests
         await Eventually.TrueAsync(async () => (await Sagas.FindAsync(filter, cancellationToken: Token)).Total == 1, "it is listed");
         Assert.DoesNotContain(script.Events, act => act is "pivot" or "undo one");
 
-        // An earlier client asks on, since it does not know the state; an earlier silo compares the names of the steps.
+        // An older client does not know this state, so it keeps polling. An older silo compares the step names.
         await Refuses<ClusterException>(Said, Grain(saga).GetStatusAsync(end.Revision, TimeSpan.FromSeconds(1), Token));
         Assert.Equal(end.Steps.Count + 1, (await StoredAsync(saga)).Value!.Steps.Count);
     }
@@ -248,7 +248,7 @@ public sealed partial class SagaTests
         await Eventually.TrueAsync(() => IsListedAsync(saga), "its shard knows the saga, and so will wake it");
     }
 
-    /// <summary>What a silo leaves when it dies right after the first write of a saga that begins with a wait.</summary>
+    /// <summary>Stores a saga that begins with a wait, as if its silo had crashed right after the first write.</summary>
     private async Task<SagaHandle> StoreUnlistedSleeperAsync()
     {
         var (model, saga) = (await StartWaitingAsync(new Waits { Nap = Months }), Sagas.Get(New().Id));

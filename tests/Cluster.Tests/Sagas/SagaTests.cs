@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Sagas as a program uses them, over three silos.</summary>
+/// <summary>Tests the public saga API on three silos.</summary>
 public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

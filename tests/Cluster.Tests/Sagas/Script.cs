@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Cluster.Tests.Sagas;
 
 /// <summary>
-/// What the steps of a test's saga do, and what they did. The silos run in the test's process, so it can be told and asked directly.
+/// Defines and records the actions of a test saga's steps. The silos run in-process, so tests access the script directly.
 /// </summary>
 internal sealed class Script
 {
@@ -17,7 +17,7 @@ internal sealed class Script
 
     public static Script Of(string name) => All.GetOrAdd(name, static _ => new Script());
 
-    /// <summary>Says what an act does; it is given its number, from 1.</summary>
+    /// <summary>Sets an action's callback, which receives the invocation number, starting at 1.</summary>
     public Script On(string act, Func<int, CancellationToken, Task> body)
     {
         _acts[act] = body;

@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Another saga, whose middle step has a time-out that passes quickly.</summary>
+/// <summary>A saga whose middle step has a short timeout.</summary>
 public sealed class ScriptedSagaTwo : Saga<Play>
 {
     public override string Name => "impatient";

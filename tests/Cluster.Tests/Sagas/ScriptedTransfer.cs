@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>Moves one from a register to another by try-confirm-cancel.</summary>
+/// <summary>Transfers one unit between two registers with try-confirm-cancel.</summary>
 public sealed class ScriptedTransfer : TryConfirmCancel<Play>
 {
     public override string Name => "transfer";

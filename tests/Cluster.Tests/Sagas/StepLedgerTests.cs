@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>The three traps, at a ledger in memory and in a database.</summary>
+/// <summary>Tests duplicate calls, compensations without an action, and late actions, in memory and in a database.</summary>
 public sealed class StepLedgerTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

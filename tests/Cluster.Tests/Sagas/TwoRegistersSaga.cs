@@ -3,7 +3,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Tests.Sagas;
 
-/// <summary>A saga whose one step takes from two registers, of which the second may have nothing.</summary>
+/// <summary>A saga whose only step withdraws from two registers. The second may be empty.</summary>
 public sealed class TwoRegistersSaga : Saga<Play>
 {
     public override string Name => "two-registers";

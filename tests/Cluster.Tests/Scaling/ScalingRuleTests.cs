@@ -19,7 +19,7 @@ public sealed class ScalingRuleTests
         Assert.Equal((4, 3), (advice.WantedSilos, advice.ActiveSilos));
         Assert.Contains("Processors are 85 % busy", advice.Reason, StringComparison.Ordinal);
 
-        // No further one before this one is there and has had time to help.
+        // The rule requests no more silos until the new one has joined and had time to take load.
         Assert.Equal(4, Run(rule, TimeSpan.FromMinutes(1), busy, busy, busy).WantedSilos);
         Assert.Equal(4, Run(rule, TimeSpan.FromSeconds(25), busy, busy, busy, busy).WantedSilos);
         Assert.Equal(5, Run(rule, TimeSpan.FromSeconds(10), busy, busy, busy, busy).WantedSilos);

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Tests.Security;
 
-/// <summary>Keeps the warnings of a host, to be asserted on.</summary>
+/// <summary>Collects a host's warnings for assertions.</summary>
 internal sealed class CollectedLog : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 
 namespace Cluster.Tests.Security;
 
-/// <summary>A Redis that speaks TLS and asks for a certificate, as it does unless it is told otherwise.</summary>
+/// <summary>Tests against a Redis server that uses TLS and requires a client certificate, as it does by default.</summary>
 public sealed class RedisTrustTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();

@@ -5,15 +5,15 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Security;
 
-/// <summary>Certificates of a test's own issuer, in a temporary folder, as <c>cluster certificates</c> makes them.</summary>
+/// <summary>Creates a test issuer and certificates in a temporary folder, as <c>cluster certificates</c> does.</summary>
 internal sealed class TestCertificates : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    /// <summary>The issuer is older than the certificates, so that it can have issued one that has expired.</summary>
+    /// <summary>Backdates the issuer, so that it can issue an expired certificate.</summary>
     public TestCertificates() => new CertificateFolder(_folder.Path, Past).Issue([], TimeSpan.FromDays(1));
 
-    /// <summary>The clock of a certificate that has expired.</summary>
+    /// <summary>A clock for issuing expired certificates.</summary>
     public static TimeProvider Past { get; } = new FakeTimeProvider(TimeProvider.System.GetUtcNow().AddYears(-1));
 
     public string Issuer => _folder.File("issuer.pem");
@@ -22,7 +22,7 @@ internal sealed class TestCertificates : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>Makes a certificate and returns the settings of the program that uses it.</summary>
+    /// <summary>Issues a certificate and returns the settings that use it.</summary>
     public Dictionary<string, string?> Issue(string name, string mode = "Require", TimeProvider? time = null)
     {
         new CertificateFolder(_folder.Path, time ?? TimeProvider.System).Issue([name], TimeSpan.FromDays(1));
@@ -38,9 +38,7 @@ internal sealed class TestCertificates : IDisposable
         ["Cluster:Tls:TrustedIssuers"] = issuers,
     };
 
-    /// <summary>
-    /// Puts an intermediate issuer between the root and a certificate, with the key in a file of its own, as many companies do.
-    /// </summary>
+    /// <summary>Issues a certificate through an intermediate CA, with the key in a separate file, as many companies do.</summary>
     public Dictionary<string, string?> IssueThroughAnIntermediate(string name)
     {
         Issue(name);

@@ -10,7 +10,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Tests.Security;
 
-/// <summary>Who a call comes from, by its ticket, and rules of silos that hold against it.</summary>
+/// <summary>Tests how a ticket identifies a caller, and how silos apply their access rules to that caller.</summary>
 public sealed class TicketTests : IAsyncDisposable
 {
     private static readonly DateTimeOffset End = DateTimeOffset.UtcNow.AddHours(1);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Security;
 
-/// <summary>What <c>Cluster:Tls</c> is read as, and what it says when it cannot be used.</summary>
+/// <summary>Tests how <c>Cluster:Tls</c> is loaded, and the errors for invalid settings.</summary>
 public sealed class TlsCertificateTests : IDisposable
 {
     private readonly TestCertificates _certificates = new();

@@ -44,7 +44,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         await WorkAsync(await _cluster.StartClientAsync(settings: issue("billing")));
     }
 
-    /// <summary>The pairs of modes that meet while a cluster moves to TLS. Null is a silo without a certificate.</summary>
+    /// <summary>Covers the pairs of modes that coexist during a migration to TLS. Null means no certificate.</summary>
     [LongTheory]
     [InlineData("Accept", null)]
     [InlineData("Accept", "Accept")]
@@ -154,7 +154,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         _others.Issue("billing");
         _others.Issue("silo");
 
-        // First both issuers are trusted, then the certificate is changed, and last the old issuer is forgotten.
+        // Trust both issuers, then replace the certificate, then remove the old issuer.
         File.AppendAllText(_certificates.Issuer, File.ReadAllText(_others.Issuer));
         await WorkAsync(
             await _cluster.StartClientAsync(settings: TestCertificates.Settings(_others.File("billing"), _certificates.Issuer)));
@@ -166,7 +166,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         await WorkAsync(await _cluster.StartClientAsync(settings: TestCertificates.Settings(_others.File("billing"), _others.Issuer)));
     }
 
-    /// <summary>Each silo restarts once for each mode, and a client without TLS works all the while, until the silos require it.</summary>
+    /// <summary>Each silo restarts once per mode. A client without TLS keeps working until the silos require TLS.</summary>
     [LongestFact]
     public async Task RunningCluster_MovesToTls_WithoutAnError()
     {
@@ -204,7 +204,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         }
     }
 
-    /// <summary>Enough locks that each silo is home to some of them.</summary>
+    /// <summary>Acquires enough locks to reach every silo.</summary>
     private static async Task WorkAsync(ClusterClient client)
     {
         for (var i = 0; i < 20; i++)
@@ -213,9 +213,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Connects as a program would that has this certificate, and waits for the silo's first bytes or the end of the connection.
-    /// </summary>
+    /// <summary>Connects with the given certificate, and waits until the silo sends data or closes the connection.</summary>
     private async Task<bool> IsAcceptedAsync(int port, X509Certificate2? certificate)
     {
         using var client = new TcpClient();

@@ -13,7 +13,7 @@ namespace Cluster.Tests.ServiceDefaults;
 
 public sealed class TelemetryTests
 {
-    /// <summary>An activity whose source is disposed ends unnoticed.</summary>
+    /// <summary>Keeps the sources alive, because listeners miss the end of an activity whose source is disposed.</summary>
     private static readonly ConcurrentDictionary<string, ActivitySource> Sources = new();
 
     [Fact]
@@ -74,9 +74,7 @@ public sealed class TelemetryTests
         return tag is null ? activity : activity.SetTag(tag, value);
     }
 
-    /// <summary>
-    /// Runs an application with the service defaults, and returns what it has sent to its collector: the path and the body of each request.
-    /// </summary>
+    /// <summary>Runs an application with the service defaults, and returns the path and body of each request to its collector.</summary>
     private static async Task<IReadOnlyCollection<string>> CollectAsync(Action<WebApplication> run)
     {
         var received = new ConcurrentBag<string>();

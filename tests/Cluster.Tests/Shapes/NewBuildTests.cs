@@ -142,7 +142,7 @@ public sealed class NewBuildTests(StreamSilos cluster)
     private StreamOutputs Phases<T>(string view) =>
         cluster.Streams.From(new PushedEvents<T>()).GroupBy(phase => phase).Select(group => $"{group.Key} {group.Count()}").ToView(view);
 
-    /// <summary>An event waits at the upgrade. The same text, pushed to the new build, must be read in any case.</summary>
+    /// <summary>Upgrades with one event pending. The new build must always accept the same JSON in a new push.</summary>
     private async Task UpgradeWaitingAsync<TOld, TNew>(string name, string json, string? refusal)
     {
         var old = cluster.Streams.From(new PushedEvents<TOld>()).Select(_ => "old").ToView(name);
@@ -184,7 +184,7 @@ public sealed class NewBuildTests(StreamSilos cluster)
         await stream.StopAsync(Ended);
     }
 
-    /// <summary>One row is in the view at the upgrade, and one pushed event still waits.</summary>
+    /// <summary>Upgrades with one row in the view and one pushed event pending.</summary>
     private async Task UpgradeViewAsync<TOld, TNew>(TypeChange change, string name)
     {
         var stream = await cluster.Streams.From(new PushedEvents<TOld>()).ToView(name).StartAsync(name, Ended);

@@ -5,7 +5,7 @@ using Cluster.Tests.Streams;
 
 namespace Cluster.Tests.Shapes;
 
-/// <summary>Type changes in the state of each operator. The referee is the new build, run alone over the same events.</summary>
+/// <summary>Tests type changes in each operator's state. The reference is the new build, run alone over the same events.</summary>
 public sealed class StreamStateTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

@@ -13,15 +13,15 @@ internal enum StoredAs
     PushedEvent,
 }
 
-/// <summary>A value of one build, and what the next build must read of it, or the words with which it must refuse.</summary>
+/// <summary>A value from the old build, with the value or the error message that is expected from the new build.</summary>
 internal sealed record TypeChange(object Old, Type NewType, object? Carried, string? Difference)
 {
     private static readonly JsonSerializerOptions Json = EventJson.Create();
 
-    /// <summary>The places that accept the change nevertheless, with what they read.</summary>
+    /// <summary>The storage locations that accept the change anyway, and the value that each reads.</summary>
     public Dictionary<StoredAs, object> Allowed { get; init; } = [];
 
-    /// <summary>The words with which a signal is refused, where they differ.</summary>
+    /// <summary>The error message for a signal, if it differs.</summary>
     public string? InJson { get; init; }
 
     public static string TextOf(object? value) => JsonSerializer.Serialize(value, Json);
@@ -49,7 +49,7 @@ internal sealed record TypeChange(object Old, Type NewType, object? Carried, str
         .Invoke(test, BindingFlags.DoNotWrapExceptions, null, [this, .. arguments], null);
 }
 
-/// <summary>The changes of a type that are tried on every place that stores users' values.</summary>
+/// <summary>The type changes that are tested wherever user values are stored.</summary>
 public static class TypeChanges
 {
     private static readonly Pay Paid = new(100, 19);

@@ -2,7 +2,7 @@ using Cluster.Sql;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>A query calls only functions that read. Each refused one would touch this test's folder only, should it run.</summary>
+/// <summary>Queries may call only read-only functions. If a rejected call did run, it would touch only this test's folder.</summary>
 [Collection(nameof(SqlCluster))]
 public sealed class AllowedFunctionsTests(SqlCluster cluster) : IDisposable
 {
@@ -61,7 +61,7 @@ public sealed class AllowedFunctionsTests(SqlCluster cluster) : IDisposable
         Assert.Equal(rows, (await AskAsync(query)).Rows.Count);
     }
 
-    /// <summary>Scalar functions are refused by name, so a new version of DuckDB must not bring one unseen.</summary>
+    /// <summary>Scalar functions are blocked by name, so any that a new DuckDB version adds must be reviewed.</summary>
     [Fact]
     public async Task ScalarFunctions_WithSideEffects_AreThoseThatWereReviewed()
     {

@@ -115,7 +115,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     [InlineData("SELECT 1\nFORM x", 2, 6)]
     public async Task Fault_InTheQuery_HasItsPlace(string query, int line, int column)
     {
-        // So far to the right that the error shows a part of the line only.
+        // Indent so far that the error shows only part of the line.
         var far = query.Replace("\n", $"\n{new string(' ', 200)}", StringComparison.Ordinal);
 
         Assert.Equal((line, column), await PlaceAsync(query));

@@ -2,7 +2,7 @@ using Cluster.Shared;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>The files of both versions of control groups. <c>ContainerTests</c> fills a real container.</summary>
+/// <summary>Tests reading cgroup v1 and v2 files. <c>ContainerTests</c> fills a real container.</summary>
 public sealed class ContainerMemoryTests
 {
     [Theory]

@@ -8,12 +8,13 @@ using Parquet.Schema;
 namespace Cluster.Tests.Sql;
 
 /// <summary>
-/// What files mean to a query, on silos that divide every table that they can. The answer is right, or the error has the place.
+/// Tests how queries interpret files, on silos that split tables whenever possible. A query must return the right result, or an error with
+/// the location.
 /// </summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class FileMeaningTests(SplittingCluster cluster) : IDisposable
 {
-    /// <summary>More rows than types are guessed from.</summary>
+    /// <summary>More rows than type detection samples.</summary>
     private const int Many = 21_000;
 
     private readonly TemporaryFolder _folder = new();

@@ -3,10 +3,10 @@ using System.Reflection;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>A flight of the tests' table.</summary>
+/// <summary>A row of the flights table.</summary>
 internal sealed record Flight(int Delay, int Distance, double Time);
 
-/// <summary>The files that queries are tested with, and the program that runs them.</summary>
+/// <summary>The data files and the worker program for query tests.</summary>
 internal static class QueryFiles
 {
     public static string Folder { get; } = Path.Combine(Repository.Root, "tests", "data", "query");
@@ -16,7 +16,7 @@ internal static class QueryFiles
     public static string Worker { get; } =
         typeof(QueryFiles).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "QueryWorker").Value!;
 
-    /// <summary>The flights as plain C# reads them.</summary>
+    /// <summary>The flights, parsed in plain C#.</summary>
     public static IReadOnlyList<Flight> Flights { get; } =
         [.. File.ReadLines(Csv).Skip(1).Select(line => line.Split(',')).Select(cells => new Flight(
             int.Parse(cells[0], CultureInfo.InvariantCulture),

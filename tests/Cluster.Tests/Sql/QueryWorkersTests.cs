@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>What a silo's query workers answer, refuse and survive; without a cluster.</summary>
+/// <summary>Tests the results, errors and recovery of query workers, without a cluster.</summary>
 public sealed class QueryWorkersTests : IDisposable
 {
     private const string Endless = "SELECT sum(hash(a.range + b.range)) FROM range(100000000) a, range(100000000) b";
@@ -49,7 +49,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Contains(place, error, StringComparison.Ordinal);
     }
 
-    // Each would touch this test's folder only, should it run.
+    // If one of these statements did run, it would touch only this test's folder.
     [LongTheory]
     [InlineData("COPY (SELECT 1) TO 'written.csv'")]
     [InlineData("EXPLAIN ANALYZE COPY (SELECT 1) TO 'written.csv'")]
@@ -160,7 +160,7 @@ public sealed class QueryWorkersTests : IDisposable
         Assert.Equal(2_250_000, await SumAsync("SELECT sum(n)::BIGINT FROM 'large.csv'"));
         Assert.Equal(100_000, await SumAsync("SELECT count(*) FROM 'large.csv' WHERE signbit(zero)"));
 
-        // The same length and the same time of the last change.
+        // Change the content, but keep the length and the modification time.
         var time = file.LastWriteTimeUtc;
         await using (var writing = file.Open(FileMode.Open))
         {
@@ -171,7 +171,7 @@ public sealed class QueryWorkersTests : IDisposable
         file.LastWriteTimeUtc = time;
         Assert.Equal(2_250_007, await SumAsync("SELECT sum(n)::BIGINT FROM 'large.csv'"));
 
-        // A copy has another name than its file.
+        // The Parquet copy has a different name, but the query must still see the original one.
         await SqlCluster.UntilAsync(async () => (await PlanAsync()).Contains("PARQUET", StringComparison.Ordinal), Token);
         Assert.Equal(2_250_007, await SumAsync("SELECT sum(large.n)::BIGINT FROM 'large.csv' WHERE filename = 'large.csv'"));
 
@@ -180,7 +180,7 @@ public sealed class QueryWorkersTests : IDisposable
         async Task<long> SumAsync(string query) => (long)SqlTable.Read((await AskAsync(workers, query)).Table!).Rows[0][0]!;
     }
 
-    /// <summary>By default rows are only exchanged between silos where reading them takes longer than that.</summary>
+    /// <summary>By default, silos exchange rows only when that is faster than reading them.</summary>
     [LongTheory]
     [InlineData("SELECT carrier, count(*) FROM 'trips' GROUP BY carrier", "each part aggregates")]
     [InlineData("SELECT carrier, median(delay) FROM 'trips' GROUP BY carrier", "keeps the rows of its keys")]
@@ -231,7 +231,7 @@ public sealed class QueryWorkersTests : IDisposable
     {
         using var worker = await StartWorkerAsync(Request(Endless));
 
-        // As when the silo is killed: the system closes its end of the pipe.
+        // Simulates a killed silo, whose end of the pipe the OS closes.
         worker.StandardInput.Close();
 
         await worker.WaitForExitAsync(Token);

@@ -3,7 +3,7 @@ using Cluster.Sql;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>CSV files as people save them, on silos that divide every table that they can.</summary>
+/// <summary>Tests real-world CSV variants, on silos that split tables whenever possible.</summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class SavedCsvTests(SplittingCluster cluster) : IDisposable
 {

@@ -23,7 +23,7 @@ public sealed class SiloDeathTests
         Assert.Equal([200_000_000L], await running);
     }
 
-    /// <summary>One silo dies while both read their parts; then, with others, one that keeps rows which the next step reads.</summary>
+    /// <summary>Kills a silo while it reads its part, or while it holds rows that the next step needs.</summary>
     [LongTheory]
     [InlineData(true, "SELECT count(*), sum(delay * (range % 7)) FROM 'flights-200k.parquet', range(350)",
         "SELECT count(*) * 350, sum(delay) * 1050 FROM 'flights-200k.parquet'")]
@@ -46,7 +46,7 @@ public sealed class SiloDeathTests
         var table = await running;
         Assert.Equal(string.Join(' ', (await AskAsync(cluster, whole)).Rows[0]), string.Join(' ', table.Rows[0]));
 
-        // The silo that is left does all, also what the other one had done.
+        // The surviving silo runs all parts, including those that the other had finished.
         Assert.Single(table.Plan!.Parts.Select(part => part.Silo).Distinct());
     }
 
@@ -68,7 +68,7 @@ public sealed class SiloDeathTests
             }
             catch (TimeoutException) when (!Token.IsCancellationRequested)
             {
-                // This client waits 2 s for an answer, so that it notices a killed silo soon. Silos that query may need longer.
+                // The client's timeout is 2 s so that it detects a killed silo quickly. A busy silo may take longer.
             }
         }
     }

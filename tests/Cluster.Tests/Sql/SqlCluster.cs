@@ -9,7 +9,7 @@ using Orleans.TestingHost;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>Two silos in this process that answer queries, and a client.</summary>
+/// <summary>Two in-process silos with SQL enabled, and a client.</summary>
 public class SqlCluster : IAsyncLifetime
 {
     private readonly TemporaryFolder _store = new();
@@ -18,12 +18,12 @@ public class SqlCluster : IAsyncLifetime
 
     internal InProcessTestCluster Silos { get; private set; } = null!;
 
-    /// <summary>Whether the test kills a silo. Only then are time-outs short, since a stall of the machine outlasts them too.</summary>
+    /// <summary>Whether the test kills a silo. Timeouts are short only then, because a machine stall can trigger them too.</summary>
     internal bool LosesASilo { get; init; }
 
     internal short SiloCount { get; init; } = 2;
 
-    /// <summary>Changes each silo's services last.</summary>
+    /// <summary>Overrides each silo's services after all other configuration.</summary>
     internal Action<IServiceCollection> Services { get; init; } = _ => { };
 
     /// <summary>The folder of the store <c>main</c>. The store <c>data</c> is <see cref="QueryFiles.Folder"/>.</summary>
@@ -48,7 +48,7 @@ public class SqlCluster : IAsyncLifetime
         {
             builder.ConfigureSilo((_, silo) => silo.Configure<ClusterMembershipOptions>(membership =>
             {
-                // A killed silo is declared dead after 3 s, and not after half a minute.
+                // Declare a killed silo dead after 3 s instead of 30 s.
                 (membership.ProbeTimeout, membership.MinProbeTimeout, membership.MaxProbeTimeout) =
                     (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
             }));
@@ -79,14 +79,14 @@ public class SqlCluster : IAsyncLifetime
     {
     }
 
-    /// <summary>How many queries a silo runs now.</summary>
+    /// <summary>Returns the number of queries running on a silo.</summary>
     internal static int Workers(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<QueryWorkers>().Running;
 
     /// <summary>Waits until a condition holds, and fails if it does not within minutes.</summary>
     internal static Task UntilAsync(Func<bool> condition, CancellationToken cancellationToken) =>
         UntilAsync(() => Task.FromResult(condition()), cancellationToken);
 
-    /// <summary>The same for a condition that has to be asked for.</summary>
+    /// <summary>Waits until an asynchronous condition holds.</summary>
     internal static Task UntilAsync(Func<Task<bool>> condition, CancellationToken cancellationToken) =>
         Eventually.TrueAsync(condition, "the queries are as far as the test needs them").WaitAsync(cancellationToken);
 }
@@ -99,7 +99,7 @@ public sealed class SqlClusterCollection : ICollectionFixture<SqlCluster>;
 [CollectionDefinition(nameof(SplittingCluster))]
 public sealed class SplittingClusterCollection : ICollectionFixture<SplittingCluster>;
 
-/// <summary>The same, with silos that split each query that they can.</summary>
+/// <summary>A <see cref="SqlCluster"/> that splits queries whenever possible.</summary>
 public class SplittingCluster : SqlCluster
 {
     private protected override TimeProvider Time { get; } = new PatientTime();
@@ -109,7 +109,7 @@ public class SplittingCluster : SqlCluster
         // A few groups are merged by one silo, and many by both.
         (options.SplitBytes, options.MergeBytes, options.Threads, options.MaxResultBytes) = (0, 32 << 10, 1, 8 << 20);
 
-        // Parts need files of their own beside those that queries may read.
+        // Restrict the readable folders: parts must still be able to use their own files.
         options.Folders.Add(QueryFiles.Folder);
         options.Folders.Add(Path.GetTempPath());
     }
@@ -131,7 +131,7 @@ public sealed class ExchangingCluster : SplittingCluster
 [CollectionDefinition(nameof(ExchangingCluster))]
 public sealed class ExchangingClusterCollection : ICollectionFixture<ExchangingCluster>;
 
-/// <summary>Time in which work is never given up for want of interest: what ends early ends because its silo was told.</summary>
+/// <summary>Disables the timer for abandoned work, so that work ends early only if its silo is notified.</summary>
 internal sealed class PatientTime : TimeProvider
 {
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>

@@ -5,7 +5,7 @@ using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary><c>cluster sql</c> without a query: at a prompt, and with queries that are piped in.</summary>
+/// <summary>Tests <c>cluster sql</c> without a query argument: interactively, and with piped input.</summary>
 [Collection(nameof(SqlCluster))]
 public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
 {
@@ -59,7 +59,7 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         await error.WaitForAsync("Canceled.");
         await SqlCluster.UntilAsync(() => cluster.Running == 0, Token);
 
-        // What is typed when Ctrl+C comes is dropped.
+        // Ctrl+C discards the current input.
         console.Type("garbage");
         console.Press(ConsoleKey.C, '\x03', control: true);
         console.Press(ConsoleKey.D, '\x04', control: true);
@@ -70,7 +70,7 @@ public sealed class SqlSessionTests(SqlCluster cluster) : IAsyncLifetime
         if (!OperatingSystem.IsWindows())
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(history));
 
-        // The next run finds the query by its beginning.
+        // The next session finds the query in the history by its prefix.
         console = new TypedConsole();
         (running, output, error) = Start(console);
         console.Type("SELECT 41");

@@ -4,7 +4,7 @@ using PrettyPrompt.Consoles;
 
 namespace Cluster.Tests.Sql;
 
-/// <summary>A console at which a test types. What the prompt draws is not kept.</summary>
+/// <summary>A fake console that takes keystrokes from a test and discards output.</summary>
 internal sealed class TypedConsole : IConsole
 {
     private readonly BlockingCollection<ConsoleKeyInfo> _keys = [];
@@ -34,7 +34,7 @@ internal sealed class TypedConsole : IConsole
     public void Press(ConsoleKey key, char letter = '\0', bool control = false) =>
         _keys.Add(new ConsoleKeyInfo(letter, key, shift: false, alt: false, control));
 
-    /// <summary>Ctrl+C while no prompt reads the keys.</summary>
+    /// <summary>Simulates Ctrl+C while no prompt is reading keys.</summary>
     public void Interrupt() =>
         CancelKeyPress!(this, (ConsoleCancelEventArgs)RuntimeHelpers.GetUninitializedObject(typeof(ConsoleCancelEventArgs)));
 

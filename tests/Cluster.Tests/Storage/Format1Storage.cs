@@ -11,10 +11,10 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>Grain storage as silos of the first release have it: Orleans' own provider over that release's script.</summary>
+/// <summary>The first release's grain storage: Orleans' own provider with that release's SQL script.</summary>
 internal static class Format1Storage
 {
-    /// <summary>Does what such a silo does as it starts.</summary>
+    /// <summary>Initializes the storage as a silo of that release does at startup.</summary>
     public static async Task<IGrainStorage> StartAsync(IServiceProvider services, GrainDatabase database)
     {
         var isSqlite = database is SqliteGrainDatabase;

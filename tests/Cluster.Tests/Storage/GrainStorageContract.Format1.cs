@@ -8,7 +8,7 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>What holds for rows that silos of the first release wrote, before an upgrade and beside newer silos.</summary>
+/// <summary>Tests rows written by silos of the first release, both before an upgrade and in a mixed cluster.</summary>
 public abstract partial class GrainStorageContract
 {
     public static TheoryData<string, string> Format1Grains => new()
@@ -44,7 +44,7 @@ public abstract partial class GrainStorageContract
             await to.WriteStateAsync(stateName, grain, state);
         }
 
-        // The grain's row is the earlier silos' row of the address, and other tests use the same.
+        // Clean up, because other tests use the same format 1 address, and therefore the same row.
         await today.ClearStateAsync(stateName, grain, await ReadAsync(today, grain, stateName));
     }
 

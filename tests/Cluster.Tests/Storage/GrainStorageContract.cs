@@ -5,14 +5,14 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>What grains ask of their storage.</summary>
+/// <summary>Contract tests for grain storage providers.</summary>
 public abstract partial class GrainStorageContract
 {
     private const string StateName = "Cluster.Tests.State";
 
     public static TheoryData<string> Keys => ["text", "guid", "guid+text", "number", "number+text", "empty-looking", "unicode"];
 
-    /// <summary>The storage as a running silo has it.</summary>
+    /// <summary>Returns the storage provider of a running silo.</summary>
     protected abstract Task<IGrainStorage> OpenAsync();
 
     private protected abstract StorageSilo Silo { get; }

@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Storage;
 
-/// <summary>A grain that has itself reminded.</summary>
+/// <summary>A grain that registers a reminder.</summary>
 public interface IReminded : IGrainWithStringKey
 {
     Task RegisterAsync();

@@ -5,14 +5,12 @@ using Orleans.Runtime;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>What Orleans asks of a membership table.</summary>
+/// <summary>Contract tests for Orleans membership tables.</summary>
 public abstract class MembershipTableContract
 {
     private int _nextPort = 20000;
 
-    /// <summary>
-    /// A table over the same data as every other that this method gave out for the cluster, as another process would see it.
-    /// </summary>
+    /// <summary>Opens a new table instance over the cluster's shared data, as a separate process would.</summary>
     protected abstract Task<IMembershipTable> OpenAsync(string clusterId = "one");
 
     [Fact]

@@ -7,7 +7,7 @@ public sealed class Reminded : Grain, IReminded, IRemindable
     private const string Name = "wake";
     private int _received;
 
-    // A first time that is over when the registration is written makes Orleans wait for a whole period, so it is not too soon.
+    // The due time must not be too short. If it passes before the registration is written, Orleans waits a whole period.
     public Task RegisterAsync() => this.RegisterOrUpdateReminder(Name, TimeSpan.FromSeconds(3), TimeSpan.FromMinutes(1));
 
     public async Task UnregisterAsync() => await this.UnregisterReminder((await this.GetReminder(Name))!);

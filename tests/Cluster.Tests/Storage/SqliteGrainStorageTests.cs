@@ -12,7 +12,7 @@ public sealed class SqliteGrainStorageTests(SqliteGrainStorageTests.Fixture fixt
 {
     private protected override StorageSilo Silo => fixture.Silo;
 
-    /// <summary>Their states are stored under these names: a class that is renamed needs [GrainType] with the old one.</summary>
+    /// <summary>Grain state is stored under these names, so a renamed class needs [GrainType] with its old name.</summary>
     [Theory]
     [InlineData(typeof(JobGrain), "job")]
     [InlineData(typeof(JobIndexGrain), "jobindex")]

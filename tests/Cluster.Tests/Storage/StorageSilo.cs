@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Storage;
 
-/// <summary>A silo by itself whose grain storage is configured by Aspire's keys.</summary>
+/// <summary>A standalone silo whose grain storage is set up through Aspire's configuration keys.</summary>
 internal sealed class StorageSilo(IHost host) : IAsyncDisposable
 {
     public IServiceProvider Services => host.Services;

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Tests.Stores;
 
-/// <summary>A bucket on loopback that keeps only keys and versions. A test adds a rule of a service that we cannot run.</summary>
+/// <summary>A loopback bucket that stores only keys and versions. Tests add rules to imitate cloud services.</summary>
 internal sealed class S3Mock : IAsyncDisposable
 {
     private readonly ConcurrentBag<string> _uploads = [];

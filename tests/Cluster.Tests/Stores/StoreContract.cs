@@ -2,7 +2,7 @@ using Cluster.Silo.Stores;
 
 namespace Cluster.Tests.Stores;
 
-/// <summary>What every kind of store does alike.</summary>
+/// <summary>Contract tests for all kinds of stores.</summary>
 public abstract class StoreContract(StoreFixture stores, string? program) : IClassFixture<StoreFixture>
 {
     protected static readonly string[] AwkwardKeys = ["a b+c.csv", "day=2024-01-01%2012%3A00/x", "ü/中文.txt", "q?#&=;'<>.txt", "100%.gz"];

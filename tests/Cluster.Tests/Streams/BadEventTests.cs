@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>A bad event holds a stream up by name, is skipped, or goes to the dead letters.</summary>
+/// <summary>A bad event blocks the stream and is reported, is skipped, or becomes a dead letter.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams database) : IClassFixture<PostgresForStreams>, IDisposable
 {
@@ -156,7 +156,7 @@ public sealed class BadEventTests(StreamSilos cluster, PostgresForStreams databa
         Assert.Contains("would read its own results", refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The count is put out before the sum's function throws.</summary>
+    /// <summary>The count is emitted before the sum's selector throws.</summary>
     private StreamOutputs Totals(string view)
     {
         File.WriteAllText(_folder.File("in.json"), Lines);

@@ -5,7 +5,7 @@ using static Cluster.Tests.Streams.SteppedStream;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Running groups take their earlier values back.</summary>
+/// <summary>Running groups retract their earlier results.</summary>
 public sealed class ChangingResultTests
 {
     private const int Seeds = 12;

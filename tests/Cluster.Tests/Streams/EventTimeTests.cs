@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Which window an event counts in, whatever happens to the silos.</summary>
+/// <summary>Events are assigned to the same windows regardless of silo failures.</summary>
 public sealed class EventTimeTests
 {
     private const int Seeds = 12;

@@ -149,7 +149,7 @@ public sealed class IdlenessTests
         _first.AddRange([Noon.AddSeconds(1), Noon.AddSeconds(2), Noon.AddMinutes(2)]);
         stream.Run();
 
-        // The second result of the first window has the new events alone.
+        // The first window's second result contains only the new events.
         Assert.Equal((2, 1), (Counted, stream.Record.Late));
     }
 

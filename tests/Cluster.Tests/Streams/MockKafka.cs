@@ -38,7 +38,7 @@ internal sealed class MockKafka : IDisposable
 
     public string Address { get; private set; }
 
-    /// <summary>Clients for which this broker is the connection string <c>kafka</c>.</summary>
+    /// <summary>Creates clients whose <c>kafka</c> connection string points to this broker.</summary>
     public KafkaClients Clients(params (string Key, string Value)[] settings) => new(
         new ConfigurationBuilder()
             .AddInMemoryCollection([new("ConnectionStrings:kafka", Address), .. settings.Select(Setting)])
@@ -81,7 +81,7 @@ internal sealed class MockKafka : IDisposable
         return relay;
     }
 
-    /// <summary>Delays all answers.</summary>
+    /// <summary>Delays all responses.</summary>
     public void Delay(TimeSpan delay) => Assert.Equal(0, SetRoundTrip(_cluster, 1, (int)delay.TotalMilliseconds));
 
     /// <summary>Answers the next requests of a kind with these codes.</summary>

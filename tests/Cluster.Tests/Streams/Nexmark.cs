@@ -225,7 +225,7 @@ internal static partial class Nexmark
             .GroupBy(pair => pair.a)
             .Select(g => g.Key with { Price = g.Max(pair => pair.b.Price) });
 
-    /// <summary>Of the rows with one A, those with the highest C.</summary>
+    /// <summary>Keeps the rows with the highest C for each A.</summary>
     private static EventStream<Row> Highest(this EventStream<Row> rows, int seconds) =>
         rows.Each(seconds).Join(
             rows.Each(seconds).GroupBy(row => row.A).Select(g => (g.Key, g.Max(row => row.C))).Each(seconds),
@@ -243,7 +243,7 @@ internal static partial class Nexmark
     internal sealed record Event(
         string Kind, long Second, long Id, long Person, long Class, long Price, string Channel = "", string Url = "");
 
-    /// <summary>Three columns, and any others with spaces between them.</summary>
+    /// <summary>Three numeric columns. Any further columns are joined with spaces.</summary>
     internal sealed record Row(long A, long B, long C, string Rest = "");
 
     internal sealed record Query(Func<EventStream<Event>, EventStream<Row>> Stream, Func<Dataset<Event>, Dataset<Row>>? Batch, string Sql);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>What the simulation of <see cref="NexmarkTests"/> cannot check: partitioned files, and windows by the clock.</summary>
+/// <summary>Tests partitioned files and processing-time windows, which <see cref="NexmarkTests"/> cannot simulate.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class NexmarkFileAndClockTests(StreamSilos cluster) : IDisposable
 {

@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>What a user's unit test of a stream finds.</summary>
+/// <summary>Tests the API with which users unit-test their streams.</summary>
 public sealed class PipelineTestTests
 {
     private const int Seeds = 10;

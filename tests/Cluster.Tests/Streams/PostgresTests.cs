@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Tables as sources and sinks, in a PostgreSQL server of the tests' own.</summary>
+/// <summary>Tests tables as sources and sinks, on a private PostgreSQL server.</summary>
 public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(server)
 {
     [Fact]
@@ -26,7 +26,7 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
         await ExecuteAsync("INSERT INTO \"Orders\" (\"ProductId\") VALUES (2)");
         Assert.Empty(await run.ReadAsync());
 
-        // Those who write all the time hold nobody up.
+        // A newer open transaction must not block earlier rows, or continuous writes would starve the reader.
         await ExecuteAsync("BEGIN; INSERT INTO \"Orders\" (\"ProductId\") VALUES (3); PREPARE TRANSACTION 'third'");
         await transaction.CommitAsync(TestContext.Current.CancellationToken);
         Assert.Equal(
@@ -51,7 +51,7 @@ public sealed class PostgresTests(PostgresForStreams server) : PostgresTestBase(
         await sink.PublishAsync(1, [new("Köln", 1, 2.5m, at, DayOfWeek.Friday), new("');--", null, 3, at, DayOfWeek.Monday)]);
         await sink.PublishAsync(1, [new("Köln", 1, 2.5m, at, DayOfWeek.Friday)]);
 
-        // The one that took over, and the one that does not know it.
+        // The new publisher and the stale one race to publish the same epoch.
         var next = Sink<Sale>("odd \"name");
         Assert.Equal(1, await next.LastPublishedAsync());
         await Task.WhenAll(new[] { sink, next }.Select(one => one.PublishAsync(2, [new("Ulm", 2, 1, at, DayOfWeek.Friday)])));

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Events that clients push to silos. <c>Cluster.Simulation.Pushed</c> has silos that crash.</summary>
+/// <summary>Tests events that clients push to silos. <c>Cluster.Simulation.Pushed</c> covers silo crashes.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class PushedEventTests(StreamSilos cluster)
 {

@@ -20,7 +20,7 @@ public sealed class RegisterTests(RegisterCluster cluster)
         await Sink().PublishAsync(3, [new("a", 1), new("b", 1), new("a", 2)]);
         Assert.Equal(3, await Sink().LastPublishedAsync());
 
-        // Somebody else changes one of them, which an epoch that comes again must not undo.
+        // Another writer changes a register. Replaying the epoch must not undo that change.
         var a = cluster.Client.Registers.Get<int>("clicks/a");
         Assert.Equal(2, (await a.ReadAsync(cancellationToken: TestContext.Current.CancellationToken)).Value);
         await a.WriteAsync(7, cancellationToken: TestContext.Current.CancellationToken);

@@ -7,7 +7,7 @@ using Cluster.Streams.Testing;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>A stream on one silo in memory, whose clock and epochs the test moves.</summary>
+/// <summary>An in-memory stream on one silo. The test advances its clock and epochs.</summary>
 internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
 {
     private readonly Dictionary<string, byte[]> _documents = [];
@@ -41,7 +41,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
     public static StreamCode CodeOf(Node[] outputs) => StreamCode.Read(StreamCode.Write(outputs, out var assemblies), assemblies);
 
     /// <summary>
-    /// Kills the silo and starts another from what is stored: with a changed record, or another build of the same pieces.
+    /// Simulates a crash and a restart from storage, optionally with a changed record or a new build of the same operators.
     /// </summary>
     public void Restart(Func<StreamRecord, StreamRecord>? change = null, params Node[] outputs)
     {
@@ -52,7 +52,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         _driving = Task.Run(() => Task.FromResult(_driver.RunAsync())).Result;
     }
 
-    /// <summary>Lets another build take over, unless it would drop something.</summary>
+    /// <summary>Upgrades to another build, unless that would drop state.</summary>
     /// <returns>The reasons for a refusal, or null.</returns>
     public string? Upgrade(params Node[] outputs)
     {
@@ -67,7 +67,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         return null;
     }
 
-    /// <summary>Runs epochs, each after some seconds and a read of all parts.</summary>
+    /// <summary>Runs epochs. Before each one, advances the clock and reads all parts.</summary>
     public void Run(int epochs = 3, double seconds = 1) => Task.Run(async () =>
     {
         for (; epochs > 0 && !_driving.IsCompleted; epochs--)
@@ -107,7 +107,7 @@ internal sealed class SteppedStream : IStreamSilos, IStreamDocuments
         return (false, refusal);
     }
 
-    /// <summary>Answers as to a repeated call, which is what a driver gets after a slow start.</summary>
+    /// <summary>Opens the share twice, because a driver retries the call after a slow start.</summary>
     public async Task<ShareAnswer> OpenAsync(string silo, StreamShare share)
     {
         _member.OpenAsync(share).Ignore();

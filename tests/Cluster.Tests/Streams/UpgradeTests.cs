@@ -3,7 +3,7 @@ using Cluster.Streams;
 namespace Cluster.Tests.Streams;
 
 /// <summary>
-/// A stream that another pipeline takes over. Lambdas that are written twice are different methods, as those of two builds are.
+/// Tests upgrading a stream to another pipeline. Duplicated lambdas compile to different methods, which simulates two builds.
 /// </summary>
 [Collection(nameof(StreamSilos))]
 public sealed class UpgradeTests(StreamSilos cluster)

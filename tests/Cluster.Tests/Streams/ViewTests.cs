@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>Streams that take pushed events and show views.</summary>
+/// <summary>Tests streams from pushed events to views.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class ViewTests(StreamSilos cluster)
 {

@@ -34,7 +34,7 @@ public sealed class DeltaLogTests(TableSilos silos) : TableTest
         await silos.WriteAsync(Name, WriteMode.Create, [1]);
         var commit = await File.ReadAllTextAsync(CommitPath(0), Token);
 
-        // The silo has cached the version, and must notice that it is another now.
+        // The silo has cached this version, and must detect that the commit file has changed.
         await File.WriteAllTextAsync(CommitPath(0), commit.Replace(text, replacement, StringComparison.Ordinal), Token);
 
         await AssertRefusedAsync(reason, () => silos.WriteAsync(Name, WriteMode.Replace, [2]));

@@ -22,7 +22,7 @@ public sealed class TableCommitTests(TableSilos silos) : TableTest
     {
         var first = await silos.PrepareAsync(Name, WriteMode.Create, [1, 2]);
 
-        // A write that believes the table exists leaves the catalog alone, like a silo that dies after its commit.
+        // A write to a supposedly existing table skips the catalog update. This simulates a crash right after the commit.
         await silos.CommitAsync(first with { Write = first.Write with { ReadVersion = 0 } });
         Assert.Null(await silos.Catalog.FindAsync(Name, Token));
         var again = await silos.Get<TableWrites>(1).BeginAsync(Name, WriteMode.Create, first.Write.OperationId, null, Token);

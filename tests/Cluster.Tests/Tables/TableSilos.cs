@@ -41,13 +41,13 @@ public sealed class TableSilos : IAsyncLifetime
         _store.Dispose();
     }
 
-    /// <summary>Where other programs find a managed table.</summary>
+    /// <summary>Returns a managed table's URL, for external programs.</summary>
     public string UrlOf(string table) => $"{Settings["Cluster:Stores:main:Url"]}/tables/{table}";
 
     internal T Get<T>(int silo = 0)
         where T : notnull => _silos[silo % _silos.Length].Services.GetRequiredService<T>();
 
-    /// <summary>A new instance of a service, which has cached nothing.</summary>
+    /// <summary>Creates a new instance of a service, with empty caches.</summary>
     internal T Create<T>(params object[] arguments) => ActivatorUtilities.CreateInstance<T>(_silos[0].Services, arguments);
 
     internal Task<TableSnapshot> ReadAsync(string table, long? version = null) => Catalog.ReadAsync(table, version, Token);
@@ -86,7 +86,7 @@ public sealed class TableSilos : IAsyncLifetime
 [CollectionDefinition(nameof(TableSilos))]
 public sealed class TableSilosCollection : ICollectionFixture<TableSilos>;
 
-/// <summary>A test with a table name of its own on the shared silos.</summary>
+/// <summary>Base class that gives each test a unique table name on the shared silos.</summary>
 public abstract class TableTest
 {
     protected static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -4,7 +4,7 @@ using Orleans.TestingHost;
 
 namespace Cluster.Tests.Testing;
 
-/// <summary>Two of Orleans' test clusters at once, with the same identities and silo names, as parallel tests have them.</summary>
+/// <summary>Runs two Orleans test clusters at once with the same IDs and silo names, as parallel tests do.</summary>
 public sealed class OrleansTestClusterTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

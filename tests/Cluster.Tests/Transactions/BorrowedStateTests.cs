@@ -8,7 +8,7 @@ using Orleans.Core.Internal;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>States that the sequencer has borrowed, as a program sees them, over three silos.</summary>
+/// <summary>Tests borrowed states through the public API, on three silos.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class BorrowedStateTests(RegisterCluster cluster)
 {
@@ -60,7 +60,7 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
         Assert.Equal(moved, await Transactions.ReadAsync(_ => to.BalanceAsync(), Patient, Token));
     }
 
-    /// <summary>Transfers until the target's record says that it is lent, and once more.</summary>
+    /// <summary>Transfers until the target's state is recorded as lent, and then once more.</summary>
     /// <returns>The target's balance.</returns>
     private async Task<long> LendAsync(IAccountGrain from, IAccountGrain to)
     {

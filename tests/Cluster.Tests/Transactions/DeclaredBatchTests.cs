@@ -38,7 +38,7 @@ public sealed class DeclaredBatchTests
         var (writes, _) = Run(Opened(), DeclaredAcknowledgement.None, Request(1, [X], state => state.Write(X, [1])));
         (writes, _) = Run(writes[Home], new DeclaredAcknowledgement(2, [2]), Request(2, [Y], state => state.Write(Y, [2])));
 
-        // With what the caller knew when it sent the first copy.
+        // The duplicate carries the caller's acknowledgement from the time of the original request.
         var (again, results) = Run(
             writes[Home], new DeclaredAcknowledgement(1, [1]), Request(1, [X], _ => throw new InvalidOperationException("It ran twice.")));
 

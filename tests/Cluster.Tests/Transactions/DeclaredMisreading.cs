@@ -2,7 +2,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Takes an account's balance for a truth value.</summary>
+/// <summary>Wrongly reads an account's balance as a boolean.</summary>
 [GenerateSerializer, Immutable]
 internal sealed record DeclaredMisreading([property: Id(0)] IAccountGrain Account) : IDeclaredTransaction<bool>
 {

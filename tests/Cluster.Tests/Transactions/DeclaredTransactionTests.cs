@@ -11,7 +11,7 @@ using Orleans.Core.Internal;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Declared transactions as a program uses them, over three silos.</summary>
+/// <summary>Tests the public API of declared transactions on three silos.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class DeclaredTransactionTests(RegisterCluster cluster)
 {
@@ -38,7 +38,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     {
         await OpenAsync("thrown/a", 10);
 
-        // In one batch with others, as far as may be.
+        // Try to get the failing transaction into a batch with others.
         var others = Enumerable.Range(0, 5).Select(_ => Transactions.RunDeclaredAsync(Transfer("thrown/a", "thrown/c", 1), Patient, Token))
             .ToArray();
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(
@@ -76,8 +76,8 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     [Fact]
     public void Answers_ToAParticipantThatAskedAboutADeclaredTransaction_AreNotItsSequencers()
     {
-        // A participant in doubt on the sequencer's own silo once never heard what it had asked, and all that came after it waited for
-        // ever.
+        // The sequencer must not consume the response to an in-doubt participant on the same silo. Otherwise that participant would block
+        // all later transactions forever.
         var silo = cluster.Silos[0].Services;
         var services = silo.GetRequiredService<SequencerServices>();
         using var sequencer = new SequencerHost("declaredsequencer/asked", services);
@@ -181,7 +181,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
         await over.CancelAsync();
         Assert.True(await ordinary > 0, "No ordinary transaction came between.");
 
-        // Ordinary ones go round in a circle, a unit to each and from each.
+        // The ordinary transactions move one unit around a cycle, so they leave the balances unchanged.
         await HoldAsync([.. moved.Select(net => 10_000 + net)], accounts);
     }
 

@@ -2,12 +2,12 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Moves an amount between two accounts and tells what is left.</summary>
+/// <summary>Transfers an amount between two accounts and returns the remaining balance.</summary>
 [GenerateSerializer, Immutable]
 internal sealed record DeclaredTransfer(
     [property: Id(0)] IAccountGrain From, [property: Id(1)] IAccountGrain To, [property: Id(2)] long Amount) : IDeclaredTransaction<long>
 {
-    /// <summary>What it does beside: for tests of what it must not.</summary>
+    /// <summary>Selects an invalid behavior, for negative tests.</summary>
     [Id(3)]
     public string? Oddity { get; init; }
 

@@ -5,7 +5,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Participants of a user's own, beside grains.</summary>
+/// <summary>Tests user-defined participants in transactions with grains.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class EnlistedParticipantTests(RegisterCluster cluster)
 {
@@ -55,7 +55,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         var (yes, no) =
             (new RecordingParticipant("yes", () => TransactionVote.Yes), new RecordingParticipant("no", () => TransactionVote.No));
 
-        // On a busy machine the time may be over in the middle of an attempt, which is another cause.
+        // On a busy machine, the timeout may expire during an attempt, which gives a different abort cause.
         var failure = default(TransactionAbortedException);
         for (var timeout = TimeSpan.FromMilliseconds(300); failure?.Cause is null or TransactionAbortCause.Deadline
             && timeout < TimeSpan.FromMinutes(1); timeout *= 3)
@@ -117,7 +117,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         var resolved = default(Task<TransactionDecision>);
         var participant = new RecordingParticipant("hasty", () => TransactionVote.Yes);
 
-        // As a recovery would, which takes the coordinator for lost; the first time.
+        // On the first attempt, simulate a recovery that presumes the coordinator dead.
         participant.BeforeItVotes = () => resolved ??= cluster.Other.Transactions.ResolveAsync(participant.Transaction!, Token);
         await RunAsync("hasty", participant);
 

@@ -4,7 +4,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Calls that write and then throw, in transactions whose code goes on: nothing that they wrote is ever committed.</summary>
+/// <summary>If a call writes and then throws, its writes never commit, even if the transaction's code continues.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class FailedCallTests(RegisterCluster cluster)
 {
@@ -90,7 +90,7 @@ public sealed class FailedCallTests(RegisterCluster cluster)
         {
             outer.Enlist(participant);
 
-            // What is done at a participant of the user's own nobody sees: it counts as written.
+            // The coordinator cannot observe a user-defined participant, so it assumes that the participant has written.
             await GiveUpAsync(_ => Task.CompletedTask);
         });
 
@@ -129,7 +129,7 @@ public sealed class FailedCallTests(RegisterCluster cluster)
         };
         await AbortedAsync(tx =>
         {
-            // Nobody awaits it, and it has not called yet when the code returns.
+            // This task is not awaited, and makes its call only after the transaction's code has returned.
             late = AddLaterAsync();
             tx.Enlist(participant);
             return Task.CompletedTask;
@@ -171,7 +171,7 @@ public sealed class FailedCallTests(RegisterCluster cluster)
         Assert.Equal((0, 50), (await BalanceAsync("poor"), await BalanceAsync("rich")));
     }
 
-    /// <summary>Runs code in a nested <c>RunAsync</c> that throws, and catches that.</summary>
+    /// <summary>Runs code in a nested <c>RunAsync</c> that throws, and catches the exception.</summary>
     private async Task GiveUpAsync(Func<ClusterTransaction, Task> code)
     {
         var given = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(async inner =>

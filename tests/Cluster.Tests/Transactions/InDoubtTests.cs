@@ -4,7 +4,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>A participant whose coordinator is gone, and somebody who doesn't want to wait.</summary>
+/// <summary>Tests how an in-doubt participant is resolved early when its coordinator is gone.</summary>
 public sealed class InDoubtTests : IParticipantWatch
 {
     private static readonly TransactionId Id = new(1, 2, 3, 1);
@@ -73,7 +73,7 @@ public sealed class InDoubtTests : IParticipantWatch
     [Fact]
     public void TickAt_OfAPromiseWhoseWriteGetsNoAnswer_IsWhenItIsWrittenAgain()
     {
-        // It once was the moment at which others were to be asked, long past: who waits for it never waited, and let nobody else tick.
+        // TickAt must not return the overdue time for querying other participants. The timer loop would spin and starve other ticks.
         PrepareWithoutAnswer();
         for (var now = TimeSpan.FromSeconds(5); now < TimeSpan.FromSeconds(8); now = _participant.TickAt!.Value)
         {

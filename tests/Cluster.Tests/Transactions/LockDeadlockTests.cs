@@ -6,7 +6,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Circles of waiting that locks and items of transactions are part of, over three silos and two clients.</summary>
+/// <summary>Tests deadlocks that involve both locks and transactional items, on three silos with two clients.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper output)
 {
@@ -147,7 +147,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
         }
     }
 
-    /// <summary>The caller gets the exception, unless the attempt was lost for another reason, too, and was run again.</summary>
+    /// <summary>The caller gets the exception, unless the attempt also aborted for another reason and was retried.</summary>
     private static async Task<bool> IsRefusedAsync(Task transaction)
     {
         var failure = await Record.ExceptionAsync(() => transaction.WaitAsync(LockCluster.MaxWait, Token));
@@ -162,7 +162,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     private Task<long> BalanceAsync(string name) =>
         cluster.Client.Transactions.RunAsync(_ => Account(cluster.Client, name).BalanceAsync(), Patient, Token);
 
-    /// <summary>Sees what the code of a transaction is told, in any attempt.</summary>
+    /// <summary>Captures the first deadlock exception that a transaction's code receives, in any attempt.</summary>
     private sealed class DeadlockObserver
     {
         private readonly TaskCompletionSource<DeadlockException> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);

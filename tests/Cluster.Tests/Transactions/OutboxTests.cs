@@ -7,8 +7,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Tests.Transactions;
 
 /// <summary>
-/// Messages that leave with the commit of a transaction, over three silos. After a stall of two seconds all three hand a message over, so
-/// it may come more than once.
+/// Tests outbox messages, which are sent when their transaction commits, on three silos. After a two-second stall, all three silos deliver
+/// a message, so duplicates are possible.
 /// </summary>
 public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster>
 {
@@ -47,7 +47,7 @@ public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster
             Patient,
             Token));
 
-        // What is sent after it and taken shows that nothing of it is on the way.
+        // The delivery of a later message shows that the failed transaction has none in flight.
         await SendAsync("after", "k/after");
         Assert.Empty(Script.Of("failed").Events);
     }

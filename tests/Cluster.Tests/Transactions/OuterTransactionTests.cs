@@ -6,7 +6,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Registers, locks and participants of one's own in transactions, over three silos.</summary>
+/// <summary>Tests registers, locks and user-defined participants in transactions, on three silos.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class OuterTransactionTests(RegisterCluster cluster)
 {
@@ -173,7 +173,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
         await WriteUnderAsync(held, register, 1);
         Assert.Equal(1, (await register.ReadAsync(cancellationToken: Token)).Value);
 
-        // As if a newer holder had committed: this one does not know yet.
+        // Simulate a commit by a newer holder, before this holder notices that it has lost the lock.
         var registers = cluster.Client.Registers;
         await registers.SendAsync(
             registers.WriteOp("$fences/guarded", RegisterDurability.Durable, registers.Bytes(held.FencingToken + 1), null, null),

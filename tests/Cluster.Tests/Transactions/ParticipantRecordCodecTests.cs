@@ -59,7 +59,7 @@ public sealed class ParticipantRecordCodecTests
     [Fact]
     public void Decode_OfTheLayoutBefore_KnowsNothingOfCoordinators()
     {
-        // The bytes of one promise and one commit as they were written before commits told whether their coordinators know.
+        // One prepare and one commit in the old layout, which did not record whether the coordinator knows of a commit.
         byte[] bytes =
         [
             1, 1, .. BitConverter.GetBytes(3L), .. BitConverter.GetBytes(99L), .. BitConverter.GetBytes(12L), 0, 0, 0,

@@ -3,7 +3,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>A participant that writes down what it is told.</summary>
+/// <summary>A participant that records the calls it receives.</summary>
 internal sealed class RecordingParticipant(string name, Func<TransactionVote> vote) : ITransactionParticipant
 {
     public string Name => name;

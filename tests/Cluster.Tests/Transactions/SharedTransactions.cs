@@ -2,7 +2,7 @@ using Cluster.Tests.Registers;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>One cluster for the tests that stop none of its silos, one after the other, each over names of its own.</summary>
+/// <summary>A shared cluster for tests that stop no silos. The tests run sequentially, and each uses its own names.</summary>
 [CollectionDefinition(Name)]
 public sealed class SharedTransactions : ICollectionFixture<RegisterCluster>
 {

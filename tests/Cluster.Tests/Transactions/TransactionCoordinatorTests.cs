@@ -2,7 +2,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>What a coordinator makes of work that others tell it of.</summary>
+/// <summary>Tests how a coordinator handles the work that is reported to it.</summary>
 public sealed class TransactionCoordinatorTests
 {
     private static readonly TransactionId Id = new(1, 1, 1, 1);

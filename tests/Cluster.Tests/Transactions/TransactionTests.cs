@@ -3,7 +3,7 @@ using Cluster.Transactions;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>Transactions as a program uses them, over three silos.</summary>
+/// <summary>Tests the public transaction API on three silos.</summary>
 [Collection(SharedTransactions.Name)]
 public sealed class TransactionTests(RegisterCluster cluster)
 {
@@ -92,7 +92,7 @@ public sealed class TransactionTests(RegisterCluster cluster)
         goOn.SetResult();
         await running;
 
-        // A snapshot has to wait for nobody, but what is about to be written is no state to tell of.
+        // The snapshot read races with the commit, so it may see the balance from before or after it.
         Assert.Contains(await before, new long[] { 0, 7 });
         Assert.Equal(7, await Transactions.ReadAsync(_ => Account("own").BalanceAsync(), Patient, Token));
     }

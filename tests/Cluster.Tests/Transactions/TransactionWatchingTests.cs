@@ -6,7 +6,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Transactions;
 
-/// <summary>What a person sees of transactions, over three silos and a client.</summary>
+/// <summary>Tests transaction monitoring, on three silos with a client.</summary>
 public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };

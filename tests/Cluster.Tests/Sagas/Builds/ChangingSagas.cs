@@ -10,7 +10,7 @@ internal sealed record Invoice<TAmount>([property: Id(0)] TAmount Amount, [prope
 
 internal sealed record SignedVerdict(bool Agrees, string Note, string Department);
 
-/// <summary>A saga whose new build has the change that its name says, under the same version.</summary>
+/// <summary>A saga whose new build changes its definition but keeps its version. The saga's name selects the change.</summary>
 internal abstract class ChangingSaga<TAmount>(Deployment deployment) : Saga<Invoice<TAmount>>
 {
     protected override void Define(SagaBuilder<Invoice<TAmount>> saga)

@@ -10,10 +10,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sagas.Builds;
 
-/// <summary>The table of type changes, against the state and the signals of running sagas.</summary>
+/// <summary>Applies each type change to the state and signals of running sagas.</summary>
 public sealed partial class SagaBuildTests
 {
-    /// <summary>What the steps have read: states by the saga's ID, and payloads by its kind.</summary>
+    /// <summary>The values that steps have read: states by saga ID, and payloads by saga kind.</summary>
     private readonly ConcurrentDictionary<string, object> _read = new();
 
     [LongFact]

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Sagas.Builds;
 
-/// <summary>Waiting sagas meet a new build of the application, and then the old build again.</summary>
+/// <summary>Tests waiting sagas across an upgrade of the application and a rollback.</summary>
 public sealed partial class SagaBuildTests : IAsyncDisposable
 {
     private static readonly Invoice<int> Initial = new(42, TimeSpan.FromDays(90), "");

@@ -129,7 +129,7 @@ public sealed partial class SagaTests
         return (parent, await ChildAsync(parent, "early"));
     }
 
-    /// <summary>Returns a step's child once that waits for its signals.</summary>
+    /// <summary>Returns a step's child saga once the child is waiting for its signals.</summary>
     private async Task<SagaHandle> ChildAsync(SagaHandle parent, string step)
     {
         var child = Sagas.Get((await Eventually.GivesAsync(() => AtAsync(parent, step), at => at.ChildId is not null)).ChildId!);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sql.Inputs;
 
-/// <summary>What tests of queries over stores share. Each silo has a cache of its own.</summary>
+/// <summary>Base class for tests of queries over stores. Each silo has its own cache.</summary>
 public abstract class InputTests(SplittingCluster cluster)
 {
     private protected static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Sql.Planning;
 
-/// <summary>One DuckDB with random orders, and a file of shops. It is the referee: it runs a stream's query as a batch query.</summary>
+/// <summary>A DuckDB with random orders and a file of shops. It gives reference results by running stream queries in batch.</summary>
 internal sealed partial class Orders : IDisposable
 {
     public const int Count = 240;
@@ -36,7 +36,7 @@ internal sealed partial class Orders : IDisposable
 
     public IReadOnlyList<ResultColumn> Columns { get; }
 
-    /// <summary>A stream's query over the first orders. Windows come from a join with all windows, unlike the planner's.</summary>
+    /// <summary>Converts a stream query to a batch query over the first orders. Unlike the planner, it joins with all windows.</summary>
     public static string Batch(string query, int rows = Count) => WindowCall().Replace(query, call => $"""
         (SELECT * FROM follow() JOIN (
             SELECT range AS window_start, range + INTERVAL {call.Groups["span"].Captures[^1]} SECOND AS window_end

@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Sql.Planning;
 
-/// <summary>Writes queries over <see cref="Orders"/> that a stream must accept, and that have exactly one right answer.</summary>
+/// <summary>Generates deterministic queries over <see cref="Orders"/> that a stream must accept.</summary>
 internal sealed class RandomStreamQuery(int seed)
 {
     private readonly Random _random = new(seed);

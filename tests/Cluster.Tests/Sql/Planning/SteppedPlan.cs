@@ -5,7 +5,7 @@ using static Cluster.Silo.Sql.Planning.ContinuousPlan;
 
 namespace Cluster.Tests.Sql.Planning;
 
-/// <summary>Runs the steps of a plan in the test's own DuckDB, over random cuts of the orders.</summary>
+/// <summary>Runs a plan's steps in the test's DuckDB, with the orders split into random batches.</summary>
 internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
 {
     private const string State = $"\"{PartsTable}\"";
@@ -24,7 +24,7 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
             var path = orders.Folder.File($"{Guid.NewGuid():N}.parquet");
             File.WriteAllBytes(path, table.Rows);
 
-            // A worker stores a double as its amount and its sign, and no copy here has a negative one.
+            // A worker stores a double as magnitude and sign. None of these tables has a negative double.
             var rows = $"FROM {SqlText.Quoted(path)}";
             var columns = orders.Describe(rows).Select(column =>
                 $"\"{column.Name}\"{(column.Type.StartsWith("STRUCT", StringComparison.Ordinal) ? ".amount" : "")} AS \"{column.Name}\"");
@@ -60,7 +60,7 @@ internal sealed class SteppedPlan(Orders orders, ContinuousPlan plan, int seed)
         }
     }
 
-    /// <summary>Checks that the key is one, and that windows and keys of the state can be finished separately.</summary>
+    /// <summary>Checks that the key is unique, and that the state's windows and keys can be finalized separately.</summary>
     private void CheckClaims(string result)
     {
         Assert.Equal(plan.PartialColumns, orders.Describe(State));

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sql.Planning;
 
-/// <summary>The steps of a plan give what one DuckDB gives. <c>CLUSTER_FAULTS=full</c> tries more queries, other ones each day.</summary>
+/// <summary>Compares plan results with DuckDB's. <c>CLUSTER_FAULTS=full</c> runs more queries, with new seeds each day.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class StreamPlannerTests(StreamSilos silos) : IDisposable
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>What travels between the steps of a query, and that it arrives unchanged.</summary>
+/// <summary>Tests which data a query's steps exchange, and that it arrives unchanged.</summary>
 [Collection(nameof(ExchangingCluster))]
 public sealed class ExchangeTests(ExchangingCluster cluster) : InputTests(cluster), IDisposable
 {

@@ -6,10 +6,10 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>Writes a table as files that differ in the ways that real ones do, and a query over it. The same seed gives the same.</summary>
+/// <summary>Generates, from a seed, a table whose files vary as real ones do, and a query over it.</summary>
 internal sealed class RandomFiles
 {
-    /// <summary>More rows than types are detected from.</summary>
+    /// <summary>More rows than type detection samples.</summary>
     private const int PastTheSample = 21_000;
 
     private static readonly string[] Columns = ["id", "amount", "name", "day"];
@@ -26,7 +26,7 @@ internal sealed class RandomFiles
         _dates = Pick("yyyy-MM-dd", "yyyy-MM-dd", "dd-MM-yy", "dd/MM/yyyy");
     }
 
-    /// <summary>Returns the query, and the files in words.</summary>
+    /// <summary>Returns the query and a description of the files.</summary>
     public static (string Query, string Files) Write(int seed, string folder) => new RandomFiles(seed).Write(folder);
 
     private (string Query, string Files) Write(string folder)
@@ -155,6 +155,6 @@ internal sealed class RandomFiles
 
     private T Pick<T>(params T[] items) => items[_random.Next(items.Length)];
 
-    /// <summary>How a file is written. <see cref="Late"/> is what changes in its last rows.</summary>
+    /// <summary>A file's layout. <see cref="Late"/> names the change in its last rows.</summary>
     private sealed record Form(string Order, char Separator, bool IsWindows, string Quotes, string Extra, int Rows = 0, string Late = "");
 }

@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>Writes queries over the tests' trips and airports, most of which silos can share. The same seed gives the same query.</summary>
+/// <summary>Generates queries over the trips and airports from a seed. Most of them can be split across silos.</summary>
 internal sealed class RandomQuery
 {
     private static readonly string[] Numbers =
@@ -28,8 +28,8 @@ internal sealed class RandomQuery
 
     private RandomQuery(int seed) => _random = new Random(seed);
 
-    /// <param name="seed">Any.</param>
-    /// <param name="isOrdered">Whether the query gives its rows in one possible order only.</param>
+    /// <param name="seed">The random seed.</param>
+    /// <param name="isOrdered">Whether the query's row order is deterministic.</param>
     public static string Write(int seed, out bool isOrdered) => new RandomQuery(seed).Write(out isOrdered);
 
     /// <summary>A join of two large tables, with conditions on each in ON and in WHERE.</summary>
@@ -100,7 +100,7 @@ internal sealed class RandomQuery
         return $"SELECT {string.Join(", ", selected)} FROM {from}{where}{by}{having}{order}";
     }
 
-    /// <summary>Tables in which each row has an id of its own.</summary>
+    /// <summary>Picks a FROM clause whose rows have unique IDs.</summary>
     private string From() => _random.Next(10) switch
     {
         0 => "'trips' JOIN 'airports.csv' ON origin = iata",
@@ -120,7 +120,7 @@ internal sealed class RandomQuery
 
     private string Value() => Pick(Pick(Numbers), Pick(Texts), Pick(Others));
 
-    /// <summary>An aggregate that is the same whatever the order of the rows, so that a query can filter and sort by it.</summary>
+    /// <summary>Picks an aggregate that does not depend on row order, so that a query can filter and sort by it.</summary>
     private string ExactAggregate() =>
         Pick("count(*)", $"count({Value()})", $"sum({Pick(Numbers)})", $"max({Pick(Numbers)})", $"min({Pick(Numbers)})");
 

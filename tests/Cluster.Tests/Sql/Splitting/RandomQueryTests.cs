@@ -4,7 +4,7 @@ using Cluster.Tests.Sql.Inputs;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>Queries that nobody has thought of. <c>CLUSTER_FAULTS=full</c> tries thousands, other ones each day.</summary>
+/// <summary>Tests random queries. <c>CLUSTER_FAULTS=full</c> runs thousands, with new seeds each day.</summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class RandomQueryTests(SplittingCluster cluster)
 {
@@ -54,9 +54,9 @@ public sealed class RandomQueryTests(SplittingCluster cluster)
         return ($"{query} over {files}", comparison.CompareAsync(query));
     });
 
-    /// <param name="count">How many seeds are tried.</param>
-    /// <param name="leastSplit">The share of the queries that must be split, since the others show nothing.</param>
-    /// <param name="compare">Begins the comparison for a seed, with an empty folder, and says what it compares.</param>
+    /// <param name="count">The number of seeds.</param>
+    /// <param name="leastSplit">The minimum fraction of queries that must be split. Unsplit queries prove nothing.</param>
+    /// <param name="compare">Starts the comparison for a seed in an empty folder, and returns its description.</param>
     internal static async Task TryAsync(int count, double leastSplit, Func<int, string, (string What, Task<SqlPlan> Plan)> compare)
     {
         var (split, failures) = (0, new ConcurrentQueue<Exception>());

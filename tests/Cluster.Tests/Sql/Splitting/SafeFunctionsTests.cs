@@ -3,7 +3,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>The lists agree with the catalog of the DuckDB that the worker has.</summary>
+/// <summary>Checks the function lists against the catalog of the worker's DuckDB.</summary>
 public sealed class SafeFunctionsTests
 {
     [Fact]

@@ -2,7 +2,7 @@ using Cluster.Sql;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>How queries end that silos share, other than with an answer.</summary>
+/// <summary>Tests split queries that end without a result.</summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class SharedQueryEndTests(SplittingCluster cluster)
 {

@@ -5,27 +5,25 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>Asks a query twice: the cluster, which may split it, and one DuckDB over the same files.</summary>
+/// <summary>Runs a query on the cluster, which may split it, and on a single DuckDB over the same files.</summary>
 internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = null)
 {
-    /// <summary>Sums of floating-point numbers differ in their last digits with the order of the numbers.</summary>
+    /// <summary>The last digits of a floating-point sum depend on the order of addition.</summary>
     private const double Precision = 1e-9;
 
-    /// <summary>Whether a query that selects nothing fails, since it would show nothing.</summary>
+    /// <summary>Whether an empty result fails the test, since it proves nothing.</summary>
     public bool NeedsValues { get; init; }
 
     /// <summary>Whether a query may fail. Both must then give the same error.</summary>
     public bool MayFail { get; init; }
 
-    /// <summary>Changes the text that the cluster gets, so that it reads the same rows from elsewhere.</summary>
+    /// <summary>Rewrites the cluster's query to read the same rows from another location.</summary>
     public Func<string, string> ForCluster { get; init; } = text => text;
 
-    /// <summary>The store path of the folder, which the cluster's errors have before each relative path.</summary>
+    /// <summary>The folder's store path, which prefixes relative paths in the cluster's errors.</summary>
     public string Prefix { get; init; } = "store://data/";
 
-    /// <summary>
-    /// Fails unless both give the same columns and rows, in the same order if the query has one. Returns how the cluster ran it.
-    /// </summary>
+    /// <summary>Asserts that columns and rows match, including row order if the query defines one. Returns the cluster's plan.</summary>
     public async Task<SqlPlan> CompareAsync(
         string text, bool isOrdered = false, IReadOnlyDictionary<string, object?>? parameters = null, int? maxRows = null)
     {
@@ -51,7 +49,7 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         Assert.Equal(Rows(expected, isOrdered), Rows(answer, isOrdered));
         return answer.Plan!;
 
-        // DuckDB's suggestions and marks depend on the text.
+        // DuckDB's suggestions and position markers depend on the query text.
         string Comparable(string message) => query.Text == text
             ? message
             : message.Replace(Prefix, "", StringComparison.Ordinal).Split("\n\nLINE ")[0].Split("\nDid you mean")[0].TrimEnd();
@@ -81,7 +79,7 @@ internal sealed class SplitAndWhole(SplittingCluster cluster, string? folder = n
         _ => $"{value.GetType().Name} {Convert.ToString(value, CultureInfo.InvariantCulture)}",
     };
 
-    /// <summary>The number without the digits that may differ.</summary>
+    /// <summary>Rounds off the digits that may differ.</summary>
     private static string Rounded(double number)
     {
         if (number == 0 || !double.IsFinite(number))

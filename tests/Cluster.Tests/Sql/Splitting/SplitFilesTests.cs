@@ -3,7 +3,7 @@ using Cluster.Sql;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>A part reads its files as the whole query does. The right values are worked out by hand.</summary>
+/// <summary>A part must read its files as the unsplit query does. The expected values are hard-coded.</summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class SplitFilesTests(SplittingCluster cluster) : IDisposable
 {

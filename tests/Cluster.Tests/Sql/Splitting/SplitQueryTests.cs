@@ -2,7 +2,7 @@ using Cluster.Tests.Cli;
 
 namespace Cluster.Tests.Sql.Splitting;
 
-/// <summary>A query that the silos share gives the answer of one DuckDB, and one that they cannot share runs whole.</summary>
+/// <summary>A split query returns the same result as a single DuckDB. A query that cannot be split runs on one silo.</summary>
 [Collection(nameof(SplittingCluster))]
 public sealed class SplitQueryTests(SplittingCluster cluster)
 {
@@ -61,7 +61,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData(
         "SELECT count(*), current_date - max(day) > 1 FROM 'trips' WHERE current_timestamp > TIMESTAMPTZ '2020-01-01 00:00:00+00' AND day "
         + "< today() AND now() = now()")]
-    // Aggregates of the values themselves, several sets of groups, and groups that several silos share.
+    // Aggregates that need all values, grouping sets, and groups that are merged on several silos.
     [InlineData(
         "SELECT carrier, median(delay), count(*), quantile_cont(price, [0.25, 0.5]), count(DISTINCT origin) FILTER (is_late) FROM "
         + "'trips' GROUP BY carrier")]
@@ -82,7 +82,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData(
         "SELECT id, delay - avg(delay) OVER (PARTITION BY t.origin) AS more, state FROM 'trips' t JOIN 'airports.csv' ON origin = iata "
         + "QUALIFY rank() OVER (PARTITION BY origin ORDER BY id) < 3 AND more > 0")]
-    // Joins, subqueries and named queries.
+    // Joins, subqueries and CTEs.
     [InlineData(
         "SELECT state, count(*) AS n, avg(price) FROM 'trips' JOIN 'airports.csv' ON origin = iata GROUP BY state ORDER BY n DESC, state",
         true)]
@@ -98,7 +98,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         "WITH late AS (SELECT *, delay / 60 AS hour FROM 'trips' WHERE delay > 0) SELECT hour::INT AS h, count(*) FROM late GROUP BY h")]
     [InlineData("WITH a AS (SELECT id, price FROM 'trips'), b(x, y) AS (SELECT * FROM a WHERE id > 5) SELECT sum(x), sum(y) FROM b")]
     [InlineData("WITH a AS (SELECT avg(price) AS mean FROM 'trips') SELECT count(*) FROM 'trips', a WHERE price > mean")]
-    // Tables that are divided by the key that joins them.
+    // Tables that are partitioned by the join key.
     [InlineData(
         "SELECT a.carrier, count(*), sum(b.delay) FROM 'trips' a JOIN 'trips/*.parquet' b ON a.id = b.id WHERE a.delay > "
         + "3 GROUP BY a.carrier")]
@@ -108,23 +108,23 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
     [InlineData("SELECT state, count(id), max(price) FROM 'airports.csv' LEFT JOIN 'trips' ON origin = iata AND delay > 20 GROUP BY state")]
     [InlineData("SELECT iata, id FROM 'airports.csv' FULL JOIN 'trips' ON origin = iata WHERE id IS NULL OR iata IS NULL")]
     [InlineData("SELECT city FROM 'airports.csv' ANTI JOIN 'trips' ON origin = iata")]
-    // A query within another one.
+    // Nested queries.
     [InlineData("SELECT count(*), max(n) FROM (SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin)")]
     [InlineData(
         "WITH best AS (SELECT origin, max(price) AS top FROM 'trips' GROUP BY origin) SELECT city, top FROM best JOIN 'airports.csv' ON "
         + "origin = iata WHERE top = (SELECT max(top) FROM best)")]
-    // What changes when DuckDB makes text of a tree, or when two numbers are added before they are rounded.
+    // Expressions that change when DuckDB prints a syntax tree, or when two numbers are added before rounding.
     [InlineData("SELECT count(*), sum(id + 1e2) FROM 'trips' WHERE (id % 4 + 0.5e0)::INT = 2")]
     [InlineData("SELECT id FROM 'trips' ORDER BY id LIMIT 1.5 OFFSET 1.5", true)]
     [InlineData("SELECT is_late IS TRUE, id * 1e0, tags[:1]::VARCHAR FROM 'trips' WHERE id % 500 = 0")]
     [InlineData("SELECT max(n) * 1e0, now() IS NULL FROM (SELECT origin, count(*) AS n FROM 'trips' GROUP BY origin)")]
     [InlineData("SELECT id % 7 AS g, avg(0.1 + id * 0) = 0.1, avg(-0.07 + id * 0) = -0.07 FROM 'trips' WHERE id < 23 GROUP BY g")]
-    // Names that mean something else in another place.
+    // Names whose meaning depends on the scope.
     [InlineData("SELECT day AS today FROM 'trips' WHERE today < DATE '2001-02-01' ORDER BY today DESC LIMIT 5", true)]
     [InlineData("SELECT max(d) FROM (SELECT now AS d FROM (SELECT day AS now FROM 'trips'))")]
     [InlineData("WITH b(delay, id) AS (SELECT id, delay FROM 'trips') SELECT sum(x), sum(id) FROM b t(x)")]
     [InlineData("SELECT id, price / (SELECT sum(price) FROM 'trips') FROM 'trips' WHERE id < 50")]
-    // A single file, divided by its rows.
+    // A single file, split by rows.
     [InlineData(
         "SELECT distance, count(*) AS flights, avg(delay) FROM 'flights-200k.parquet' GROUP BY distance ORDER BY flights DESC, distance",
         true)]
@@ -229,7 +229,7 @@ public sealed class SplitQueryTests(SplittingCluster cluster)
         Assert.Equal("all", Assert.Single(plan.Parts).Reads);
     }
 
-    /// <summary>What a CSV or JSON file of lines may have, and why it cannot be divided at them.</summary>
+    /// <summary>CSV and JSON Lines files, each with the reason, if any, why it cannot be split at line breaks.</summary>
     public static TheoryData<string, string, string?> Files => new()
     {
         { "plain.csv", "id,name\n" + Lines(i => $"{i},n{i}"), null },

@@ -4,8 +4,8 @@ using DuckDB.NET.Data;
 namespace Cluster.Tests.Sql.Splitting;
 
 /// <summary>
-/// The 22 queries of TPC-H over generated tables of its form, at the scale factor <c>CLUSTER_TPCH_SCALE</c>. DuckDB's answers count, not
-/// the official ones, which need the official data.
+/// Runs the 22 TPC-H queries over generated tables, at the scale factor <c>CLUSTER_TPCH_SCALE</c>. DuckDB is the reference, because the
+/// official answers require the official data.
 /// </summary>
 [Collection(nameof(ExchangingCluster))]
 public sealed class TpchTests(ExchangingCluster cluster)

@@ -6,7 +6,7 @@ using static Cluster.Tests.Sql.Statements.SqlSteps;
 
 namespace Cluster.Tests.Sql.Statements;
 
-/// <summary>Statements whose rows the parts write. In a statement, @ is a CSV file and # is the test's table.</summary>
+/// <summary>Tests distributed writes. In a statement, @ is a CSV file and # is the test's table.</summary>
 public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingCluster>
 {
     private const int Rows = 24_000;
@@ -63,7 +63,7 @@ public sealed class SharedWriteTests : IClassFixture<SharedWriteTests.WritingClu
         Assert.InRange((double)new FileInfo(DataFiles[0]).Length / new FileInfo(DataFiles[1]).Length, 0.8, 1.25);
     }
 
-    /// <summary>The long value reaches over the middle of the file.</summary>
+    /// <summary>The long value spans the middle of the file.</summary>
     [Theory]
     [InlineData(1, true)]
     [InlineData(150_000, false)]

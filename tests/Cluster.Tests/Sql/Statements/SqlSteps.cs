@@ -3,7 +3,7 @@ using Cluster.Sql;
 
 namespace Cluster.Tests.Sql.Statements;
 
-/// <summary>Short ways to run SQL text in a test.</summary>
+/// <summary>Helpers that run SQL in tests.</summary>
 internal static class SqlSteps
 {
     public static CancellationToken Token => TestContext.Current.CancellationToken;

@@ -106,7 +106,7 @@ public sealed class StatementRetryTests(SqlCluster cluster)
 
     private ISqlStatementGrain NewGrain() => cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());
 
-    /// <summary>Runs a statement as if its silo died right after the commit: the next call reaches a grain that knows nothing.</summary>
+    /// <summary>Runs a statement as if its silo crashed right after the commit: the next call reaches a fresh grain.</summary>
     private async Task<SqlStatementResult> LoseFirstAnswerAsync(string statement, string? meanwhile = null)
     {
         var (grain, isLost) = (NewGrain(), false);

@@ -9,7 +9,7 @@ public sealed class WholeTargetTypeTests(SqlCluster cluster) : TargetTypeTests(c
 [Collection(nameof(SplittingCluster))]
 public sealed class SplitTargetTypeTests(SplittingCluster cluster) : TargetTypeTests(cluster);
 
-/// <summary>Files are read by the types of the columns that they fill. In a statement, @ is the file's path.</summary>
+/// <summary>Files are parsed with the types of the target columns. In a statement, @ is the file's path.</summary>
 public abstract class TargetTypeTests(SqlCluster cluster)
 {
     private const string Names = "id,version,country,grade,sku,share,seen,amount";

@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Storage.Log;
 
-/// <summary>Crashes at every step of a log's life, over a disk that loses, tears and reorders what was not synced.</summary>
+/// <summary>Crashes the log at every operation, on a disk that loses, tears and reorders unsynced writes.</summary>
 public sealed class LogCrashTests
 {
     private static readonly int Seeds = SampleSize.Of(300);

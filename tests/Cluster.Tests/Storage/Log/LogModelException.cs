@@ -1,4 +1,4 @@
 namespace Cluster.Tests.Storage.Log;
 
-/// <summary>The log did something that its model does not allow.</summary>
+/// <summary>Thrown when the log's behavior violates the model.</summary>
 internal sealed class LogModelException(string message) : Exception(message);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Tests.Storage.Log;
 
 /// <summary>
-/// Drives a log over a disk that fails, through several lives, and checks each recovery against a model: what was acknowledged is there,
-/// in order, followed at most by a prefix of what was in flight.
+/// Runs a log on a faulty disk through several restarts, and checks each recovery against a model. All acknowledged records must be present
+/// and in order, followed at most by a prefix of the in-flight records.
 /// </summary>
 internal sealed class LogScenario(SimulatedDisk disk, Random random)
 {
@@ -15,12 +15,12 @@ internal sealed class LogScenario(SimulatedDisk disk, Random random)
     private int _acknowledged;
     private int _next = 1;
 
-    /// <summary>Planted fault: recovery trusts what it can read.</summary>
+    /// <summary>Planted fault: recovery assumes that readable data is durable.</summary>
     public bool RecoveryWritesNothing { get; init; }
 
     public IReadOnlyList<int> Appended => _appended;
 
-    /// <summary>Opens, checks what came back, appends, and goes on until the disk stops the log or the steps are done.</summary>
+    /// <summary>Opens the log, checks the recovered records, and appends until the disk fails or all steps have run.</summary>
     /// <exception cref="LogModelException">Recovery disagrees with the model.</exception>
     public async Task LiveAsync(int steps)
     {
@@ -120,7 +120,7 @@ internal sealed class LogScenario(SimulatedDisk disk, Random random)
         }
         catch (IOException exception) when (exception is not LogFailedException)
         {
-            // The snapshot's own file could not be written; the log must be as it was.
+            // Writing the snapshot file failed. The log must be unchanged.
         }
     }
 

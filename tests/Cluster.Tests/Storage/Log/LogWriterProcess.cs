@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Cluster.Tests.Storage.Log;
 
 /// <summary>
-/// A process that appends to a log until it is killed: this test program itself, started with a variable that sends it here instead of
-/// to the tests.
+/// A process that appends to a log until it is killed. It is the test executable, started with an environment variable that runs this class
+/// instead of the tests.
 /// </summary>
 internal static class LogWriterProcess
 {
@@ -29,7 +29,7 @@ internal static class LogWriterProcess
 
     public static ILogDirectory Folder(string folder) => new PhysicalLogDirectory(Path.Combine(folder, "log"));
 
-    /// <summary>How many records the writers of this folder have acknowledged: one byte each.</summary>
+    /// <summary>Returns the number of acknowledged records. Writers append one byte to a file for each.</summary>
     public static long Acknowledged(string folder) =>
         new FileInfo(Path.Combine(folder, "acknowledged")) is { Exists: true } file ? file.Length : 0;
 

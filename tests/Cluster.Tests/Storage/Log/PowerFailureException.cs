@@ -1,4 +1,4 @@
 namespace Cluster.Tests.Storage.Log;
 
-/// <summary>The simulated machine stopped at this operation.</summary>
+/// <summary>Thrown when the simulated machine loses power.</summary>
 internal sealed class PowerFailureException() : Exception("The simulated machine has no power.");

@@ -2,7 +2,7 @@ using Cluster.Silo.Storage.Log;
 
 namespace Cluster.Tests.Storage.Log;
 
-/// <summary>The folder of a <see cref="SimulatedDisk"/> as the log sees it.</summary>
+/// <summary>Exposes a <see cref="SimulatedDisk"/> as a log directory.</summary>
 internal sealed class SimulatedDirectory(SimulatedDisk disk) : ILogDirectory
 {
     public string Path => "simulated";
@@ -33,7 +33,7 @@ internal sealed class SimulatedDirectory(SimulatedDisk disk) : ILogDirectory
         var inode = disk.Names[from];
         disk.Change(names =>
         {
-            // Unsynced, the new name may reach the disk whether or not the old one did.
+            // Without a sync, the new name may reach the disk whether or not the old one did.
             names[to] = inode;
             if (names.TryGetValue(from, out var old) && old == inode)
                 names.Remove(from);

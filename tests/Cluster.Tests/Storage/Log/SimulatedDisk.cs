@@ -3,8 +3,8 @@ using Cluster.Silo.Storage.Log;
 namespace Cluster.Tests.Storage.Log;
 
 /// <summary>
-/// A disk on which a crash loses or tears whatever was not synced: writes sector by sector, lengths, and creations, renames and
-/// deletions in any combination. It stops at a chosen operation, fails a chosen sync, and can be full.
+/// A simulated disk. A crash loses any combination of unsynced sectors, file lengths, creations, renames and deletions. A test can crash
+/// the disk at a chosen operation, fail a chosen sync, or limit its capacity.
 /// </summary>
 internal sealed class SimulatedDisk
 {
@@ -14,18 +14,16 @@ internal sealed class SimulatedDisk
 
     public Dictionary<string, Inode> Names { get; private set; } = [];
 
-    /// <summary>How many operations were asked for in this life.</summary>
+    /// <summary>The number of operations since the last restart.</summary>
     public int Operations { get; private set; }
 
     /// <summary>The operation at which the machine stops; it and all later ones throw.</summary>
     public int? CrashAt { get; set; }
 
-    /// <summary>
-    /// The operation that fails if it is a sync of a file, as fsync does: the data stays readable, and a later sync says it is fine.
-    /// </summary>
+    /// <summary>The operation that fails if it is a file sync. As with fsync, the data stays readable and a later sync succeeds.</summary>
     public int? FailSyncAt { get; set; }
 
-    /// <summary>How many bytes all files may have together.</summary>
+    /// <summary>The maximum total size of all files, in bytes.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 
     /// <summary>Planted fault: syncs of files do nothing.</summary>
@@ -41,10 +39,10 @@ internal sealed class SimulatedDisk
 
     public ILogDirectory Mount() => new SimulatedDirectory(this);
 
-    /// <summary>The machine loses power and starts again.</summary>
+    /// <summary>Simulates a power failure and a reboot.</summary>
     public void Crash(Random random)
     {
-        // All, nothing or a mixture: each is a different bug's favourite.
+        // Keep all, none or some of the unsynced changes. Each case exposes different bugs.
         var survives = random.Next(4) switch { 0 => 0.0, 1 => 1.0, _ => random.NextDouble() };
         var names = new Dictionary<string, Inode>(_durableNames);
         foreach (var change in _pendingNames)
@@ -61,7 +59,7 @@ internal sealed class SimulatedDisk
         Names = new Dictionary<string, Inode>(names);
     }
 
-    /// <summary>Only the process dies: what it wrote can still be read, whether it is on the disk or not.</summary>
+    /// <summary>Simulates a process crash. All written data stays readable, even if it was not synced.</summary>
     public void Restart()
     {
         Operations = 0;
@@ -107,7 +105,7 @@ internal sealed class SimulatedDisk
 
     internal void Write(Inode inode, long offset, ReadOnlySpan<byte> bytes)
     {
-        // A write that the crash interrupts has been done in part.
+        // A write that the crash interrupts is partially applied.
         var crashing = Operations >= CrashAt;
         if (IgnoreWrites)
             return;

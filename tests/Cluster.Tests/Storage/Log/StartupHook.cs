@@ -1,8 +1,6 @@
 using Cluster.Tests.Storage.Log;
 
-/// <summary>
-/// Runs before the program's own entry point where DOTNET_STARTUP_HOOKS names this assembly; the runtime looks for this name.
-/// </summary>
+/// <summary>Runs before the entry point when DOTNET_STARTUP_HOOKS names this assembly. The runtime requires this class name.</summary>
 internal static class StartupHook
 {
     public static void Initialize() => LogWriterProcess.RunIfAsked();

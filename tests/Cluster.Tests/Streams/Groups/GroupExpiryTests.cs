@@ -109,7 +109,7 @@ public sealed class GroupExpiryTests
         return Output((life is null ? users : users.ExpireAfter(life.Value)).Select(g => $"{g.Key}{g.Count()}"));
     }
 
-    /// <summary>The watermark follows the events by an epoch.</summary>
+    /// <summary>Runs two epochs, because the watermark lags the events by one.</summary>
     private string After(SteppedStream stream, int seconds, params (string, int)[] visits)
     {
         _visits.AddRange(visits);

@@ -5,7 +5,7 @@ using Cluster.Silo.Files;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Records of files that cannot be read, or not yet, and the places of those that can.</summary>
+/// <summary>Tests malformed and incomplete file records, and the locations reported for valid ones.</summary>
 public sealed class BadRecordTests : IDisposable
 {
     private const string Rows = "Stock\nid,name\n1,a\n\n2,\"b\nc\"\n";

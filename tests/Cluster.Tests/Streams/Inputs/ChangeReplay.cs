@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Reads changes as a stream does, with commits and crashes, and applies them to a set of rows that tolerates no repeat.</summary>
+/// <summary>Reads changes as a stream does, with commits and crashes. Applies them to a row set that rejects duplicates.</summary>
 internal sealed class ChangeReplay<T>(IStreamSource<RowChange<T>> source, StreamPlan? plan = null) : IAsyncDisposable
 {
     private (string? Position, int Count, T[] Rows) _committed = (null, 0, []);
@@ -56,7 +56,7 @@ internal sealed class ChangeReplay<T>(IStreamSource<RowChange<T>> source, Stream
 
     public void Restore(string position) => _committed.Position = position;
 
-    /// <summary>Goes back to the last commit, and returns the old reader, which is still open.</summary>
+    /// <summary>Rolls back to the last commit, and returns the old reader, which is still open.</summary>
     public IStreamReader<RowChange<T>> Abandon()
     {
         (var old, Reader, Rows) = (Reader!, null, [.. _committed.Rows]);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Sources of changes in running streams.</summary>
+/// <summary>Tests change data capture sources in running streams.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class ChangeStreamTests(StreamSilos silos, PostgresForStreams server) : PostgresTestBase(server)
 {

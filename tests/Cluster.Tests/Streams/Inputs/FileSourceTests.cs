@@ -13,7 +13,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Files that grow while they are read, and what becomes of logs.</summary>
+/// <summary>Tests files that grow or are rotated while they are read.</summary>
 public sealed class FileSourceTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -85,8 +85,8 @@ public sealed class FileSourceTests : IDisposable
     }
 
     /// <summary>
-    /// Logs that programs write, rotate and compress in all orders, read by somebody who is restarted now and then: each line comes once,
-    /// and in its order.
+    /// Writes, rotates and compresses logs in random order, and occasionally restarts the reader. Each line must be read exactly once and
+    /// in order.
     /// </summary>
     [Fact]
     public async Task Logs_HoweverTheyAreRotated_GiveEachLineOnce()
@@ -248,7 +248,7 @@ public sealed class FileSourceTests : IDisposable
             Assert.Contains($"{file} does not fit Sale in line 4", run.Bad?.Error);
         }
 
-        // As an editor saves it: a new file under the old name.
+        // Save as an editor does, by moving a new file over the old one.
         File.WriteAllText(_folder.File("new"), File.ReadAllText(file).Replace("oops", """{"productId":4,"city":"Ulm","price":4}"""));
         File.Move(_folder.File("new"), file, overwrite: true);
         Assert.Equal([new Sale(4, "Ulm", 4), new Sale(5, "Bonn", 5)], await ReadAsync(run));
@@ -335,14 +335,14 @@ public sealed class FileSourceTests : IDisposable
         new(() => new CsvFileSource<Sale>(
             new CsvFiles<Sale>(path), Options.Create(new ClusterDataOptions()), new Logger<CsvFileSource<Sale>>(_loggers), _time));
 
-    /// <summary>Reads a moment later, so that a new look is taken at the files.</summary>
+    /// <summary>Advances the clock so that the source lists its files again, and then reads.</summary>
     private Task<List<T>> ReadAsync<T>(SourceRun<T> run, int limit = int.MaxValue)
     {
         _time.Advance(TimeSpan.FromSeconds(1));
         return run.ReadAsync(limit);
     }
 
-    /// <summary>As logrotate does it.</summary>
+    /// <summary>Rotates a log as logrotate does.</summary>
     private static void Rotate(string log, string way)
     {
         for (var age = 40; age > 0; age--)

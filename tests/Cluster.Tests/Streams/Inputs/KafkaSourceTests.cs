@@ -5,7 +5,7 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>A partition as a source.</summary>
+/// <summary>Tests reading a Kafka partition.</summary>
 public sealed class KafkaSourceTests : IDisposable
 {
     private readonly MockKafka _kafka = new(("sales", 1));

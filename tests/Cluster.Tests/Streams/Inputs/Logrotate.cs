@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Runs the real logrotate on one file, with a configuration and a state of its own.</summary>
+/// <summary>Runs the real logrotate on one file, with private configuration and state files.</summary>
 internal static class Logrotate
 {
     private const string Program = "/usr/sbin/logrotate";
 
-    /// <param name="log">The file.</param>
-    /// <param name="directives">Lines of the configuration, separated by commas.</param>
-    /// <param name="day">The day that <c>dateext</c> gives: logrotate takes no second rotation with the same date.</param>
+    /// <param name="log">The file to rotate.</param>
+    /// <param name="directives">Configuration lines, separated by commas.</param>
+    /// <param name="day">The day in the <c>dateext</c> suffix. logrotate refuses to rotate twice with the same date.</param>
     public static void Run(string log, string directives, int day = 1)
     {
         Assert.SkipUnless(File.Exists(Program), $"{Program} is missing. Install the package logrotate.");

@@ -157,7 +157,7 @@ public sealed partial class PostgresChangeTests
         await run.ReadSomeAsync();
         await run.Reader!.Arrival!;
 
-        // The server ends a younger session of the same role.
+        // The server terminates a newer session of the same role.
         await using var other = new NpgsqlConnection($"{As(_table)};Pooling=false");
         await other.OpenAsync(TestContext.Current.CancellationToken);
         await ExecuteAsync(other, version == 17 ? "BEGIN" : "SELECT");

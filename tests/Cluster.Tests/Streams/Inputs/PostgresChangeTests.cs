@@ -422,7 +422,7 @@ public sealed partial class PostgresChangeTests(PostgresForStreams server) : Pos
 
     private static string SlotOf(ChangeReplay<Item> run) => ChangeSlot.NameOf(run.Plan, run.Plan.Pieces[0]);
 
-    /// <summary>The key's collation orders otherwise than its bytes, and updates move rows across the snapshot's last key.</summary>
+    /// <summary>The key's collation differs from byte order, and updates move rows across the snapshot's last key.</summary>
     private async Task WriteAndCrashAsync(int seed)
     {
         const string Name = "substr('aBcDéF', 1 + floor(random() * 6)::int, 1)";

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>The source reads each row of the table <c>t</c> once, or says why it cannot.</summary>
+/// <summary>The source reads each row of the table <c>t</c> exactly once, or reports why it cannot.</summary>
 public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTestBase(server), IAsyncLifetime
 {
     private const string Serial = "CREATE TABLE t (id serial PRIMARY KEY, n int);";
@@ -182,7 +182,7 @@ public sealed class PostgresSourceTests(PostgresForStreams server) : PostgresTes
         await ReadAsync(running);
         var (position, read, resumed) = (running.Position, new List<int>(), new List<int>());
 
-        // The stopped stream looks only at the empty steps, and at the end.
+        // The stopped stream reads only at the empty steps and at the end.
         foreach (var step in $"{steps}|".Split('|'))
         {
             if (step.Length > 0)

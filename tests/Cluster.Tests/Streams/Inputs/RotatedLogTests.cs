@@ -155,7 +155,7 @@ public sealed class RotatedLogTests : IDisposable
         Assert.Empty(_folder.Log.Lines);
     }
 
-    /// <summary>That release finds no copy in another folder, and drops the log from the position.</summary>
+    /// <summary>The old release does not find a copy in another folder, and drops the log from the position.</summary>
     [Fact]
     public async Task Generation_ThatTheOldReleaseForgot_IsNotReadAgain()
     {

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>A temporary folder, and file sources that read it by a clock of their own.</summary>
+/// <summary>A temporary folder, and file sources that read it with a fake clock.</summary>
 internal sealed class SourceFolder : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -44,7 +44,7 @@ internal sealed class SourceFolder : IDisposable
         ? new CsvFileSource<T>(new CsvFiles<T>(File(name), options), _options, Logger<CsvFileSource<T>>(), Time)
         : new JsonFileSource<T>(new JsonFiles<T>(File(name)), _options, Logger<JsonFileSource<T>>(), Time));
 
-    /// <summary>Reads a moment later, so that the source lists its files again.</summary>
+    /// <summary>Advances the clock so that the source lists its files again, and then reads.</summary>
     public Task<List<T>> ReadAsync<T>(SourceRun<T> run, int limit = int.MaxValue)
     {
         Time.Advance(TimeSpan.FromSeconds(1));

@@ -3,7 +3,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Which files a source takes for its own, and when it lists them.</summary>
+/// <summary>Tests which files a source matches, and when it lists them.</summary>
 public sealed class SourceFolderTests : IDisposable
 {
     private readonly SourceFolder _folder = new();
@@ -17,7 +17,7 @@ public sealed class SourceFolderTests : IDisposable
         var source = _folder.Source("");
         var part = Assert.Single(await source.FindPartsAsync(TestContext.Current.CancellationToken));
 
-        // Any listing fails on a link that leads nowhere.
+        // A dangling symlink makes any listing fail.
         File.CreateSymbolicLink(_folder.File("b.log"), _folder.File("nowhere"));
 
         Assert.Equal(["one"], await ReadAsync(source, part));

@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Inputs;
 
-/// <summary>Reads a source as a stream does: each part that is found, and each that was begun, from its position on.</summary>
+/// <summary>Reads a source as a stream does: opens newly found parts, and resumes known parts from their positions.</summary>
 internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDisposable
 {
     private readonly Dictionary<string, IStreamReader<T>> _readers = [];
@@ -18,7 +18,7 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
     /// <summary>Reads to the present end, or to a bad event.</summary>
     public Task<List<T>> ReadAsync() => ReadAsync(int.MaxValue);
 
-    /// <summary>Reads so many events of each part at most.</summary>
+    /// <summary>Reads at most <paramref name="limit"/> events from each part.</summary>
     public async Task<List<T>> ReadAsync(int limit)
     {
         foreach (var part in await _source.FindPartsAsync(default))
@@ -40,10 +40,10 @@ internal sealed class SourceRun<T>(Func<IStreamSource<T>> create) : IAsyncDispos
         return events;
     }
 
-    /// <summary>Goes on from the positions in another process.</summary>
+    /// <summary>Simulates a process restart, and resumes from the saved positions.</summary>
     public Task RestartAsync() => RestartAsync(() => { });
 
-    /// <summary>Stops, and goes on in another process after something has happened.</summary>
+    /// <summary>Simulates a process restart, and runs <paramref name="meanwhile"/> while the source is stopped.</summary>
     public async Task RestartAsync(Action meanwhile, Func<string, string>? stored = null)
     {
         var positions = _readers.ToDictionary(reader => reader.Key, reader => reader.Value.Position);

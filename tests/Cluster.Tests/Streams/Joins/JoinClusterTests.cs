@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cluster.Tests.Streams.Joins;
 
-/// <summary>Purchases that two silos join with each kind of table.</summary>
+/// <summary>Joins purchases with each kind of table on two silos.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class JoinClusterTests(StreamSilos cluster)
 {

@@ -4,7 +4,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Streams.Joins;
 
-/// <summary>Joins of one input with itself, while silos die, against DuckDB. Every third event belongs to the right side.</summary>
+/// <summary>Compares self-joins with DuckDB while silos crash. Every third event belongs to the right side.</summary>
 public sealed class JoinRefereeTests : JoinTestBase
 {
     [LongTheory]

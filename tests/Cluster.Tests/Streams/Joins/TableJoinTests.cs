@@ -152,7 +152,7 @@ public sealed class TableJoinTests : JoinTestBase
         Start(Timed(Left).LeftJoinAsOf(Timed(Right).AsTable(KeyOf), KeyOf, Pair));
         Add([new("z", 9000)], [.. Enumerable.Range(1, 50).Select(second => new Mark("a", second)), new(null, 9000)]);
 
-        // The waiting event, the current row, and the time before which its key is forgotten.
+        // The entries are the pending event, the current row, and the time before which its key's history was dropped.
         Assert.Equal(3, Stream.Report.Stages[1].Entries);
         Stream.Restart(record => record.RewoundTo(Noon.Ticks));
         Add([new("a", 49), new("a", 50), new("a", 99)], [new(null, 99)]);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Streams.Joins;
 
-/// <summary>Two versions of a row pass a join on different silos. PostgreSQL's own join is the referee for each keyed sink.</summary>
+/// <summary>Two versions of a row pass through a join on different silos. Each keyed sink must match PostgreSQL's own join.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class UpsertOrderTests(StreamSilos silos, PostgresForStreams server) : PostgresTestBase(server)
 {

@@ -5,7 +5,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Outputs;
 
-/// <summary>Files that epochs are appended to, by publishers that die and are replaced.</summary>
+/// <summary>Tests appending epochs to files while publishers crash and are replaced.</summary>
 public sealed class FileSinkTests : IDisposable
 {
     private static readonly StreamOutput Output = new("page-clicks", 0);
@@ -28,13 +28,13 @@ public sealed class FileSinkTests : IDisposable
         await second.PublishAsync(3, [new("d", 3)]);
         await second.PublishAsync(4, [new("e", 4)]);
 
-        // One that was replaced, and does not know it.
+        // A stale publisher repeats the epoch.
         await first.PublishAsync(4, [new("e", 4)]);
         Assert.Equal("Page,Clicks\na,1\n\"b, c\",2\nd,3\ne,4\n", File.ReadAllText(Path));
         Assert.Equal(4, await Csv().LastPublishedAsync());
     }
 
-    /// <summary>A publisher that dies leaves a part of an epoch, and a power failure may tear it.</summary>
+    /// <summary>A crashed publisher leaves a partial epoch, and a power failure may tear the write.</summary>
     [Theory]
     [InlineData("d,")]
     [InlineData("d,3\n")]

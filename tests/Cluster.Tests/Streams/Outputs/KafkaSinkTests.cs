@@ -6,7 +6,7 @@ using ErrorCode = Confluent.Kafka.ErrorCode;
 
 namespace Cluster.Tests.Streams.Outputs;
 
-/// <summary>A topic as a sink.</summary>
+/// <summary>Tests writing to a Kafka topic.</summary>
 public sealed class KafkaSinkTests : IDisposable
 {
     private readonly MockKafka _kafka = new(("notes", 1), ("wide", 16));

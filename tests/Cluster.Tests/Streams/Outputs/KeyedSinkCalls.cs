@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Outputs;
 
-/// <summary>Publishes to a sink with keys as a stream does, in fewer words.</summary>
+/// <summary>Shorthand for publishing to a keyed sink.</summary>
 internal static class KeyedSinkCalls
 {
     public static Task ChangeAsync<T>(this IStreamSink<T> sink, long epoch, IReadOnlyList<T> items, IReadOnlyList<T> removed) =>

@@ -5,7 +5,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Outputs;
 
-/// <summary>The sink writes each result to the table <c>t</c> once, or says why it cannot.</summary>
+/// <summary>The sink writes each result to the table <c>t</c> exactly once, or reports why it cannot.</summary>
 public sealed class PostgresSinkTests(PostgresForStreams server) : PostgresTestBase(server), IAsyncLifetime
 {
     private const string Plain = "CREATE TABLE t (k text, n int);";

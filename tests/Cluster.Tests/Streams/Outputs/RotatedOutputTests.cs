@@ -66,7 +66,7 @@ public sealed class RotatedOutputTests : IDisposable
         File.AppendAllText(Path, "2\n");
         Rotate(way);
 
-        // A folder under the name of the next mark ends the publisher after it has written.
+        // A folder with the next marker file's name makes the publisher fail after it has written.
         var obstacle = Directory.CreateDirectory(_folder.File(".out.csv.numbers.0.2.12.published"));
         await Assert.ThrowsAnyAsync<Exception>(() => Csv().PublishAsync(2, [2, 3, 4, 5]));
         obstacle.Delete();

@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams.Outputs;
 
-/// <summary>Publishes as a stream does, in fewer words.</summary>
+/// <summary>Shorthand for calling a sink.</summary>
 internal static class SinkCalls
 {
     public static Task PublishAsync<T>(this IStreamSink<T> sink, long epoch, IReadOnlyList<T> items) =>

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>SQL streams whose state is spread over a changing number of silos. One DuckDB is the referee.</summary>
+/// <summary>Tests SQL streams whose state is spread over a changing number of silos. A single DuckDB is the reference.</summary>
 public sealed class SpreadStateTests : IAsyncDisposable
 {
     /// <summary>One query for each way in which silos share a result. The first has too few keys for that.</summary>

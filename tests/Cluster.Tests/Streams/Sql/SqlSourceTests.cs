@@ -3,7 +3,7 @@ using Cluster.Tests.Streams.Statements;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>A SQL stream reads its source as the batch query does, or says why not.</summary>
+/// <summary>A SQL stream reads its source as the batch query does, or reports why it cannot.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class SqlSourceTests(StreamSilos silos) : IAsyncDisposable
 {

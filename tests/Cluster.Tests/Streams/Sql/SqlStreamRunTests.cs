@@ -5,7 +5,7 @@ using Cluster.Streams;
 
 namespace Cluster.Tests.Streams;
 
-/// <summary>What a SQL stream does with types, bad events and event time.</summary>
+/// <summary>Tests how a SQL stream handles types, bad events and event time.</summary>
 [Collection(nameof(StreamSilos))]
 public sealed class SqlStreamRunTests(StreamSilos silos) : IAsyncDisposable
 {

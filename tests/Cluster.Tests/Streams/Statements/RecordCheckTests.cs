@@ -7,7 +7,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Tests.Streams.Statements;
 
-/// <summary>DuckDB reads the records that the check lets through.</summary>
+/// <summary>DuckDB must be able to read every record that passes the check.</summary>
 public sealed class RecordCheckTests
 {
     [Theory]
@@ -72,7 +72,7 @@ public sealed class RecordCheckTests
 
     private static byte[] Record(string value) => Encoding.UTF8.GetBytes($"{{\"a\":{value}}}");
 
-    /// <summary>Also checks that the columns that are cut out have the values that DuckDB finds in the JSON.</summary>
+    /// <summary>Also checks that the extracted columns match the values that DuckDB reads from the JSON.</summary>
     private static List<string> Read(SqlField[] columns, IEnumerable<SqlEvent> events, string value)
     {
         using var folder = new TemporaryFolder();

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Streams.Statements;
 
-/// <summary>Short ways to run the statements of streams in a test.</summary>
+/// <summary>Helpers that run stream statements in tests.</summary>
 internal static class StreamSql
 {
     public static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -36,7 +36,7 @@ internal static class StreamSql
         }
     }
 
-    /// <summary>Waits until SHOW STREAMS has a text.</summary>
+    /// <summary>Waits until the output of SHOW STREAMS contains the text.</summary>
     public static Task ReportsAsync(this ClusterSql sql, string text) =>
         Eventually.GivesAsync(() => RowsAsync(sql, "SHOW STREAMS"), rows => rows.Contains(text, StringComparison.Ordinal));
 

@@ -179,7 +179,7 @@ public sealed class StreamStatementTests(StreamSilos cluster)
 
         static StatementOrder Order(string text) => new(Guid.NewGuid(), Question(text), StatementPurpose.Execute);
 
-        // Runs an attempt up to its permit, and returns the rest.
+        // Runs an attempt until it needs its permit, and returns a function that completes it.
         async Task<Func<Task<StatementProgress>>> PrepareAsync(StatementOrder order)
         {
             var grain = cluster.Client.Grains.GetGrain<ISqlStatementGrain>(Guid.NewGuid());

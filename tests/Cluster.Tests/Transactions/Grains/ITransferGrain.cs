@@ -4,12 +4,10 @@ public interface ITransferGrain : IGrainWithIntegerKey
 {
     Task TransferAsync(string from, string to, long amount);
 
-    /// <summary>Adds in a <c>RunAsync</c> of its own that throws, and catches that.</summary>
+    /// <summary>Adds the amount in its own <c>RunAsync</c>, which throws, and catches the exception.</summary>
     Task AddAndGiveUpAsync(string to, long amount);
 
-    /// <summary>
-    /// Runs a transaction that needs three attempts, and tells how many of them ran as the grain's own code does, one at a time.
-    /// </summary>
+    /// <summary>Runs a transaction that needs three attempts, and returns how many of them ran on the grain's scheduler.</summary>
     Task<int> CountAttemptsInTheGrainAsync();
 
     Task TransferDeclaredAsync(string from, string to, long amount);

@@ -23,7 +23,7 @@ internal sealed class TransferGrain(ClusterClient cluster) : Grain, ITransferGra
         }
         catch (InvalidOperationException)
         {
-            // What it wrote must not be committed.
+            // The failed call's writes must not be committed.
         }
     }
 

@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cluster.Tests.Transactions.Postgres;
 
-/// <summary>A database's part in a transaction, step by step, and what recovery makes of it when the steps stop.</summary>
+/// <summary>Tests each step of a transaction's database branch, and recovery when the branch is interrupted.</summary>
 public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>, IAsyncLifetime
 {
     private static long _numbers;
@@ -157,7 +157,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         if (isDecided is { } decided)
             Assert.Equal(decided, await Decisions.DecideAsync(_transaction, decided, Token));
 
-        // The branch is dropped here without a word, as by a client that was killed.
+        // Abandon the branch, as a killed client would.
         await RecoverAsync();
         Assert.Equal(expected, await BalanceAsync());
         Assert.Equal(isDecided ?? false, await Decisions.DecideAsync(_transaction, isCommitted: true, Token));
@@ -255,7 +255,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
 
     private async Task RecoverAsync()
     {
-        // Two at once get into nobody's way.
+        // Two concurrent recoveries must not interfere with each other.
         using var first = Recovery(TimeSpan.Zero);
         using var second = Recovery(TimeSpan.Zero);
         await Task.WhenAll(first.PollAsync(Token), second.PollAsync(Token));
