@@ -35,7 +35,7 @@ public sealed class ShownResourceTests : IDisposable
     }
 
     [Fact]
-    public void Container_ThatItsEngineCannotStart_IsToldWithTheEnginesReason_AndLeftToAspire()
+    public void Container_ThatItsEngineCannotStart_IsReportedWithTheEnginesReason_AndLeftToAspire()
     {
         var server = Create("postgres");
         server.Observe(Snapshot("Starting", hasStarted: true));

@@ -89,7 +89,7 @@ public sealed class ApiTests(RunningCluster cluster)
     }
 
     [Fact]
-    public async Task Job_RunAgain_IsANewJobWithTheSameArguments_OrRefusedWithTheReason()
+    public async Task Job_RunAgain_StartsAnotherJobWithTheSameArguments_OrRefusedWithTheReason()
     {
         var text = Path.Combine(cluster.Folder, "api again.txt");
         await File.WriteAllTextAsync(text, "a b b", Cancel);

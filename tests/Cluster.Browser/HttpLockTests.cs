@@ -81,7 +81,7 @@ public sealed class HttpLockTests(RunningCluster cluster)
     [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lock_WhoseSiloEnds_IsGrantedToNobodyWhileItsLeaseLasts(bool isKilled)
+    public async Task Lock_WhoseSiloEnds_IsNotGrantedWhileItsLeaseLasts(bool isKilled)
     {
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();

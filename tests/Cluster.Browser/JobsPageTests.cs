@@ -129,7 +129,7 @@ public sealed class JobsPageTests(RunningCluster cluster, Chromium chromium)
     }
 
     [LongFact]
-    public async Task Job_RunAgain_IsANewJobWithTheSameResult_UntilItsInputIsGone()
+    public async Task Job_RunAgain_StartsAnotherJobWithTheSameResult_UntilItsInputIsGone()
     {
         var text = Path.Combine(cluster.Folder, "again.txt");
         await File.WriteAllTextAsync(text, "Once more once MORE stop", Cancel);

@@ -95,7 +95,7 @@ public sealed class OidcTests(IdentityProvider provider, Chromium chromium) : IC
     }
 
     [LongestFact]
-    public async Task Dashboard_WithOnlyAProviderThatCannotBeRead_LetsNobodyIn()
+    public async Task Dashboard_WithOnlyAProviderThatCannotBeRead_RejectsEveryone()
     {
         await using var own = new LoneDashboard();
         own.Variables["Cluster__Dashboard__Oidc__Authority"] = $"{provider.Authority}/nowhere";

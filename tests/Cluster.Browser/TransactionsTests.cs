@@ -8,7 +8,7 @@ namespace Cluster.Browser;
 [Collection(ClusterCollection.Name)]
 public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
 {
-    private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
+    private static readonly TransactionOptions LongTimeout = new() { Timeout = TimeSpan.FromMinutes(1) };
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -55,7 +55,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
                     transaction.Write(from, (await transaction.ReadAsync(from)).Value - amount);
                     transaction.Write(to, (await transaction.ReadAsync(to)).Value + amount);
                 },
-                Patient,
+                LongTimeout,
                 Cancel);
         }
 
@@ -70,7 +70,7 @@ public sealed class TransactionsTests(RunningCluster cluster, Chromium chromium)
                 overtaken = transaction.Name;
                 await from.WriteAsync(7, cancellationToken: Cancel);
             },
-            Patient,
+            LongTimeout,
             Cancel);
         return overtaken;
     }

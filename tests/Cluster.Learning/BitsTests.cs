@@ -3,7 +3,7 @@ namespace Cluster.Learning.Training;
 public sealed class BitsTests
 {
     [Fact]
-    public void HashOfAll_TrainingThatAddsDoubles_IsFoundOut() =>
+    public void HashOfAll_TrainingThatAddsDoubles_FailsTheCheck() =>
         Assert.ThrowsAny<Xunit.Sdk.XunitException>(
             () => Bits.HashOfAll(Tables.Read("diabetes"), () => new SumPass(), sum => Bits.Hash([sum])));
 

@@ -12,7 +12,7 @@ public sealed class Tab : IAsyncDisposable
     private const int TallestShot = 5000;
 
     private readonly IBrowserContext _context;
-    private readonly ConcurrentQueue<string> _sins = new();
+    private readonly ConcurrentQueue<string> _violations = new();
     private volatile TaskCompletionSource? _networkChanged;
 
     internal Tab(IBrowserContext context, IPage page, string origin)
@@ -20,11 +20,11 @@ public sealed class Tab : IAsyncDisposable
         _context = context;
         Page = page;
         var authority = new Uri(origin).Authority;
-        page.PageError += (_, error) => _sins.Enqueue($"script error: {error}");
+        page.PageError += (_, error) => _violations.Enqueue($"script error: {error}");
         context.Request += (_, request) =>
         {
             if (new Uri(request.Url) is { Scheme: "http" or "https" or "ws" or "wss" } url && url.Authority != authority)
-                _sins.Enqueue($"loaded from outside: {url}");
+                _violations.Enqueue($"loaded from outside: {url}");
         };
         page.RequestFailed += (_, request) =>
         {
@@ -34,7 +34,7 @@ public sealed class Tab : IAsyncDisposable
         page.Console += (_, message) =>
         {
             if (message.Type == "error" && message.Text.Contains("Content Security Policy", StringComparison.Ordinal))
-                _sins.Enqueue(message.Text);
+                _violations.Enqueue(message.Text);
         };
     }
 
@@ -63,7 +63,7 @@ public sealed class Tab : IAsyncDisposable
         await Page.ScreenshotAsync(new PageScreenshotOptions { Path = Repository.Screenshot(name), FullPage = fullPage, Clip = top });
         var overflow = await Page.EvaluateAsync<int>("document.documentElement.scrollWidth - document.documentElement.clientWidth");
         Assert.True(overflow <= 0, $"{name} is {overflow} px wider than the screen.");
-        Assert.True(_sins.IsEmpty, $"{name}: {string.Join('\n', _sins.Distinct())}");
+        Assert.True(_violations.IsEmpty, $"{name}: {string.Join('\n', _violations.Distinct())}");
     }
 
     /// <summary>Drops the page's connection abruptly, as when a laptop goes to sleep.</summary>

@@ -142,7 +142,7 @@ public sealed class PostgresClientTests(PostgresCluster postgres) : IClassFixtur
     }
 
     [LongTheory]
-    [InlineData("the-token-of-nobody-at-all", "28P01")]
+    [InlineData("the-token-of-no-known-user", "28P01")]
     [InlineData(LoneDashboard.ViewersToken, "42501")]
     public async Task Login_WithoutADevelopersToken_IsRefused(string token, string state) =>
         Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => postgres.ConnectAsync(token))).SqlState);

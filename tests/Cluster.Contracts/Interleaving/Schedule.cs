@@ -69,7 +69,7 @@ internal static class Schedule
             for (var step = 0; strands.Any(strand => !strand.HasEnded); step++)
             {
                 if (step > StepsToTheEnd)
-                    throw new InvalidOperationException("It never ends: somebody waits for what does not come.");
+                    throw new InvalidOperationException("The step limit was exceeded: a strand makes no progress.");
                 foreach (var strand in strands.Where(strand => !strand.HasEnded))
                 {
                     strand.GoOn(99);

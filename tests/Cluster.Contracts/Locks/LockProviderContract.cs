@@ -41,7 +41,7 @@ public abstract partial class LockProviderContract<TSetting>(TSetting setting, I
     }
 
     [Fact]
-    public async Task Acquire_FreeLock_GivesAHandleThatTellsOfIt()
+    public async Task Acquire_FreeLock_ReturnsAHandleThatDescribesTheGrant()
     {
         var mine = await LockAsync();
 

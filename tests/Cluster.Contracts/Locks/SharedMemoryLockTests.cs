@@ -42,7 +42,7 @@ public sealed class SharedMemoryLockTests(SharedMemoryLockTests.Provider setting
     [InlineData("fuse.glusterfs", true)]
     [InlineData("fuse.sshfs", true)]
     [InlineData("fuse.s3fs", true)]
-    [InlineData("fuse.one-that-nobody-knows", true)]
+    [InlineData("fuse.unknown-file-system", true)]
     [InlineData("fuse", true)]
     [InlineData("nfs4", true)]
     [InlineData("ceph", true)]

@@ -81,7 +81,7 @@ public sealed class CsvTests
     }
 
     [Fact]
-    public void Columns_ThatHoldNoValues_AreTold()
+    public void Columns_ThatHoldNoValues_AreDetected()
     {
         var names = string.Concat(Enumerable.Range(0, 1200).Select(row => $"{row},n{row},,{row % 3}\n"));
         var table = Read(",name,note,n\n" + names);

@@ -77,7 +77,7 @@ public sealed class ClusterCommandTests : IAsyncLifetime
     }
 
     [LongestFact]
-    public async Task Backup_RestoredIntoANewClusterAndRecovered_RestartsTheSilos_AndRaisesVersionsAndTokens()
+    public async Task Backup_RestoredIntoAFreshClusterAndRecovered_RestartsTheSilos_AndRaisesVersionsAndTokens()
     {
         _cluster.Variables["Cluster__Locks__Lease"] = "00:00:03";
         _cluster.Variables["Cluster__Locks__Authority"] = "00:00:02";
@@ -230,11 +230,12 @@ public sealed class ClusterCommandTests : IAsyncLifetime
         Assert.True(exitCode == 5, error);
         Assert.Equal("one", output.Split(' ')[0]);
 
-        using (var told = await StartUnderLockAsync("one", "trap 'exit 9' TERM; echo started; while :; do sleep 0.1; done"))
+        using (var signaled = await StartUnderLockAsync("one", "trap 'exit 9' TERM; echo started; while :; do sleep 0.1; done"))
         {
-            using var kill = Process.Start("kill", ["-TERM", told.Id.ToString()]);
-            await told.WaitForExitAsync(TestContext.Current.CancellationToken).WaitAsync(Limit, TestContext.Current.CancellationToken);
-            Assert.Equal(9, told.ExitCode);
+            using var kill = Process.Start("kill", ["-TERM", signaled.Id.ToString()]);
+            await signaled.WaitForExitAsync(TestContext.Current.CancellationToken)
+                .WaitAsync(Limit, TestContext.Current.CancellationToken);
+            Assert.Equal(9, signaled.ExitCode);
         }
 
         using (var killed = await StartUnderLockAsync("one", "echo started; sleep 600"))

@@ -15,7 +15,7 @@ public sealed class AppHostDeathTests : IDisposable
     public async Task Kill9_OfTheAppHost_LeavesNoProcess()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         await AddGrandchildAsync(appHost);
         var family = ProcessFamily.DescendantsOf(appHost.Id);
 
@@ -32,7 +32,7 @@ public sealed class AppHostDeathTests : IDisposable
     public async Task Kill9_WithTheStandardStreamsClosed_LeavesNoProcess()
     {
         await using var appHost = AppHostProcess.Start("exec \"$@\" <&- >&- 2>&-", _folder.FolderPath, ["--embedded"]);
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var family = ProcessFamily.DescendantsOf(appHost.Id);
 
         appHost.Signal(AppHostProcess.Kill);
@@ -54,8 +54,8 @@ public sealed class AppHostDeathTests : IDisposable
             appHost.Signal(AppHostProcess.Kill);
             await appHost.EndAsync();
 
-            await appHost.TrueAsync(() => ProcessFamily.SpeakingOf(_folder.FolderPath).Count == 0,
-                $"no process speaks of {_folder.FolderPath} after a death at {moment} ms");
+            await appHost.TrueAsync(() => ProcessFamily.Mentioning(_folder.FolderPath).Count == 0,
+                $"no process mentions {_folder.FolderPath} after a kill at {moment} ms");
         }
     }
 
@@ -63,7 +63,7 @@ public sealed class AppHostDeathTests : IDisposable
     public async Task Kill9_OfTheGuardianAndThenOfTheAppHost_LeavesNoProcess()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--embedded");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var guardian = GuardianOf(appHost);
 
         AppHostProcess.Send(guardian!.Value, AppHostProcess.Kill);
@@ -81,7 +81,7 @@ public sealed class AppHostDeathTests : IDisposable
         IReadOnlyList<int> family;
         await using (var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers"))
         {
-            await appHost.StandsAsync();
+            await appHost.WaitUntilReadyAsync();
             var guardian = GuardianOf(appHost)!.Value;
             family = [.. ProcessFamily.DescendantsOf(appHost.Id).Where(id => id != guardian)];
             AppHostProcess.Send(guardian, AppHostProcess.Kill);
@@ -90,7 +90,7 @@ public sealed class AppHostDeathTests : IDisposable
         }
 
         await using var next = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1");
-        await next.StandsAsync();
+        await next.WaitUntilReadyAsync();
 
         await next.GoneAsync(family);
         next.Signal(AppHostProcess.Terminate);
@@ -103,7 +103,7 @@ public sealed class AppHostDeathTests : IDisposable
     public async Task Signal_ToStop_StopsEverythingInOrder(int signal)
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var family = ProcessFamily.DescendantsOf(appHost.Id);
 
         Assert.SkipWhen(signal == AppHostProcess.Interrupt && Interrupt.IsIgnoredBy(appHost.Id), Interrupt.WhyIgnored);
@@ -128,7 +128,7 @@ public sealed class AppHostDeathTests : IDisposable
     public async Task Second_OverTheSameFolder_IsRefusedWhileTheFirstLives()
     {
         await using var first = AppHostProcess.Start(_folder.FolderPath, "--embedded");
-        await first.StandsAsync();
+        await first.WaitUntilReadyAsync();
         await using var second = AppHostProcess.Start(_folder.FolderPath, "--embedded");
 
         Assert.Equal(1, await second.EndAsync());

@@ -92,9 +92,9 @@ internal sealed partial class AppHostProcess : IAsyncDisposable
     /// Waits until every service runs and the program that starts last has ended. Skips the test when the AppHost needs servers that this
     /// machine does not have.
     /// </summary>
-    public async Task StandsAsync()
+    public async Task WaitUntilReadyAsync()
     {
-        await TrueAsync(() => Info is not null || _process.HasExited, "the AppHost tells how to reach it");
+        await TrueAsync(() => Info is not null || _process.HasExited, "the AppHost has written apphost.json");
         if (_process.HasExited)
         {
             await _process.WaitForExitAsync(TestContext.Current.CancellationToken); // Drains the output.

@@ -43,7 +43,7 @@ internal static class ProcessFamily
     }
 
     /// <summary>Returns the running processes whose command line or environment contains the folder's path.</summary>
-    public static IReadOnlyList<int> SpeakingOf(string folder) =>
+    public static IReadOnlyList<int> Mentioning(string folder) =>
         [
             .. Table().Select(p => p.Id)
                 .Where(id => id != Environment.ProcessId && (CommandOf(id) + EnvironmentOf(id)).Contains(folder, StringComparison.Ordinal)),

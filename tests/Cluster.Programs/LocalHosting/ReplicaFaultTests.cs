@@ -15,7 +15,7 @@ public sealed class ReplicaFaultTests : IDisposable
     public async Task Scale_UpAndDownFromOutside_DrainsTheHighestNumbers()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--embedded");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
 
         await appHost.Client.ScaleAsync("silo", 4, Cancelled);
         await UntilAsync(appHost, silos => silos.Count == 4 && silos.All(s => s.State == ResourceState.Running));
@@ -33,7 +33,7 @@ public sealed class ReplicaFaultTests : IDisposable
     public async Task Kill9_OfAReplicaAgainAndAgain_IsAnsweredEachTime()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--embedded");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
 
         for (var deaths = 1; deaths <= 3; deaths++)
         {
@@ -50,10 +50,10 @@ public sealed class ReplicaFaultTests : IDisposable
     }
 
     [Fact]
-    public async Task Output_ThroughAPipe_TellsWhatHappenedInItsOrder()
+    public async Task Output_ThroughAPipe_ReportsEventsInOrder()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--embedded", "--silos", "1");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         await appHost.TrueAsync(() => appHost.Output.Contains("Ctrl+C stops everything."), "it says that it is ready");
         var address = (await appHost.StatusAsync("silo-1")).Endpoints[0];
         var dashboard = (await appHost.StatusAsync("dashboard")).Endpoints[0];

@@ -21,7 +21,7 @@ public sealed class ServerFaultTests : IDisposable
     {
         await using (var first = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1"))
         {
-            await first.StandsAsync();
+            await first.WaitUntilReadyAsync();
             var (redis, grains) = await ConnectionStringsAsync(first);
             await using var connection = await ConnectionMultiplexer.ConnectAsync(redis);
             await connection.GetDatabase().StringSetAsync("kept", "in redis");
@@ -34,7 +34,7 @@ public sealed class ServerFaultTests : IDisposable
         }
 
         await using var second = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1");
-        await second.StandsAsync();
+        await second.WaitUntilReadyAsync();
         var (redisAgain, grainsAgain) = await ConnectionStringsAsync(second);
 
         await using var again = await ConnectionMultiplexer.ConnectAsync(redisAgain);
@@ -48,7 +48,7 @@ public sealed class ServerFaultTests : IDisposable
     public async Task Kill9_OfAServer_IsAnsweredByOneAtTheSameAddress(string server)
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var before = await appHost.StatusAsync(server);
 
         AppHostProcess.Send(before.ProcessId!.Value, AppHostProcess.Kill);
@@ -69,7 +69,7 @@ public sealed class ServerFaultTests : IDisposable
     public async Task Servers_OfThisMachine_ListenOnLoopbackWithAPassword()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var (redis, grains) = await ConnectionStringsAsync(appHost);
 
         var withoutPassword = ConfigurationOptions.Parse(redis);
@@ -91,7 +91,7 @@ public sealed class ServerFaultTests : IDisposable
     public async Task Postgres_OfThisMachine_AllowsPreparedTransactions()
     {
         await using var appHost = AppHostProcess.Start(_folder.FolderPath, "--storage", "servers", "--silos", "1");
-        await appHost.StandsAsync();
+        await appHost.WaitUntilReadyAsync();
         var (_, grains) = await ConnectionStringsAsync(appHost);
 
         await ExecuteAsync(grains, "begin; create table branch (value text); prepare transaction 'branch'");

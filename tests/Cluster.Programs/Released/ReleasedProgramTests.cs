@@ -121,7 +121,7 @@ public sealed class ReleasedProgramTests
     }
 
     [LongFact]
-    public async Task Backup_WrittenByTheThirdRelease_RestoresIntoANewClusterWithItsStore()
+    public async Task Backup_WrittenByTheThirdRelease_RestoresIntoAFreshClusterWithItsStore()
     {
         using var old = new TemporaryFolder();
         Unpack("format3.tar.gz")(old.Path);

@@ -28,11 +28,11 @@ public sealed class FileLockModelTests
 
     /// <summary>The checks must detect planted faults: excessive clock drift, and a rename that succeeds twice.</summary>
     [Fact]
-    public void FileLock_WithDriftBeyondTheBound_IsFoundOut() =>
+    public void FileLock_WithDriftBeyondTheBound_FailsTheCheck() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, [0.5, 1, 3], new Folder()), near: 99));
 
     [Fact]
-    public void FileLock_OverRenamesThatAreNotAtomic_IsFoundOut() =>
+    public void FileLock_OverRenamesThatAreNotAtomic_FailsTheCheck() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, [1, 1, 1], new Folder { RenamesAreAtomic = false })));
 
     private static void Run((int Strand, int Fate, int Dice)[] choices, double[] rates, Folder folder, bool checkHolders = true)

@@ -11,9 +11,9 @@ namespace Cluster.Contracts.Locks;
 /// <param name="turn">The attempt.</param>
 /// <param name="strand">The process.</param>
 /// <param name="hasMessages">Whether the queue had messages when it was declared.</param>
-/// <param name="patience">The number of steps to wait before probing again. Like leases, it differs among clients.</param>
+/// <param name="timeoutSteps">The number of steps to wait before probing again. Like leases, it differs among clients.</param>
 internal sealed class ModelClient(
-    ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int patience)
+    ModelConnection consuming, ModelConnection publishing, ModelTurn turn, Strand strand, bool hasMessages, int timeoutSteps)
 {
     private const int StepsOfHolding = 12;
     private readonly Queue<(TurnMessage Message, ulong Tag, bool IsRedelivered)> _deliveries = new();
@@ -31,7 +31,7 @@ internal sealed class ModelClient(
             if (!Read())
                 return false;
             var step = _deliveries.TryDequeue(out var delivery) ? turn.Deliver(delivery.Message, delivery.Tag, delivery.IsRedelivered)
-                : waited > patience ? turn.LookAgain()
+                : waited > timeoutSteps ? turn.LookAgain()
                 : TurnStep.None;
             if (!Do(step))
                 return false;

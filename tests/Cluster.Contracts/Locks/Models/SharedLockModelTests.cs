@@ -21,7 +21,7 @@ public sealed class SharedLockModelTests
 
     /// <summary>The check must detect a planted fault: a compare-and-swap that is a separate read and write.</summary>
     [Fact]
-    public void SharedLock_OverMemoryThatIsNotAtomic_IsFoundOut() =>
+    public void SharedLock_OverMemoryThatIsNotAtomic_FailsTheCheck() =>
         Assert.True(Schedule.FindsTheFault(5000, choices => Run(choices, killsPerHundred: 3, isAtomic: false), near: 1));
 
     [Fact]

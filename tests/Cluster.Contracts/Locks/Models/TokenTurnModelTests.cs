@@ -30,11 +30,11 @@ public sealed class TokenTurnModelTests
 
     /// <summary>The checks must detect planted faults: a queue with several active consumers, and one that loses messages.</summary>
     [LongestFact]
-    public void TokenTurn_AtABrokerThatServesSeveralAtOnce_IsFoundOut() =>
+    public void TokenTurn_AtABrokerThatServesSeveralAtOnce_FailsTheCheck() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { ServesAll = true }), near: 3));
 
     [Fact]
-    public void TokenTurn_AtABrokerThatForgets_IsFoundOut() =>
+    public void TokenTurn_AtABrokerThatForgets_FailsTheCheck() =>
         Assert.True(Schedule.FindsTheFault(20_000, choices => Run(choices, new ModelBroker { Forgets = true })));
 
     [Fact]
@@ -181,8 +181,8 @@ public sealed class TokenTurnModelTests
                         publishing = Connect(strand);
                     var turn = client < released ? ModelTurn.Released() : ModelTurn.Today();
                     var work = new ModelClient(
-                        connection, client < released ? connection : publishing, turn, strand, broker.HasMessages, patience: 100 * (client
-                        + 1));
+                        connection, client < released ? connection : publishing, turn, strand, broker.HasMessages,
+                        timeoutSteps: 100 * (client + 1));
                     if (work.Take())
                     {
                         grants.Add(turn.Token(), newest);

@@ -44,7 +44,7 @@ public sealed partial class RabbitMqLockTests
     [InlineData(null, true, true)]
     [InlineData(false, true, false)]
     [InlineData(true, false, true)]
-    public async Task OpenAsync_NewLock_GetsTheQueueThatSuitsTheBroker_UnlessToldOtherwise(bool? replicated, bool isVersion4, bool isQuorum)
+    public async Task OpenAsync_NewLock_GetsTheQueueThatSuitsTheBroker_UnlessConfigured(bool? replicated, bool isVersion4, bool isQuorum)
     {
         await using var broker = new Broker(Setting.Broker.Address, TimeSpan.FromSeconds(10));
 

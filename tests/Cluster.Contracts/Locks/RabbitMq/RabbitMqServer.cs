@@ -82,7 +82,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
             .. new[] { _first, this }.Distinct().Select(
                 (node, i) => string.Create(CultureInfo.InvariantCulture, $"cluster_formation.classic_config.nodes.{i + 1} = {node.Name}")),
         ]);
-        _server = Run(_file, [], new(Surroundings)
+        _server = Run(_file, [], new(SharedVariables)
         {
             // Run as under a service manager, so that the process started here is the broker itself.
             ["RUNNING_UNDER_SYSTEMD"] = "1",
@@ -142,7 +142,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     /// <summary>Runs a <c>rabbitmqctl</c> command, such as <c>eval</c> with an Erlang expression.</summary>
     public async Task ControlAsync(params string[] command)
     {
-        using var control = Run(Path.Combine(Folder, "rabbitmqctl"), ["--node", Name, .. command], Surroundings);
+        using var control = Run(Path.Combine(Folder, "rabbitmqctl"), ["--node", Name, .. command], SharedVariables);
         await control.WaitForExitAsync();
         Assert.True(control.ExitCode == 0, $"rabbitmqctl {string.Join(' ', command)} failed:\n{await LogAsync()}");
     }
@@ -175,7 +175,7 @@ internal sealed class RabbitMqServer : IAsyncDisposable
     private string Name => string.Create(CultureInfo.InvariantCulture, $"cluster-test-{_ports[0]}@localhost");
 
     /// <summary>The environment in which the nodes and their tools find and authenticate each other.</summary>
-    private Dictionary<string, string> Surroundings => new()
+    private Dictionary<string, string> SharedVariables => new()
     {
         ["HOME"] = _first._folder.Path,
         ["ERL_EPMD_PORT"] = _first.Text(1),
