@@ -33,7 +33,7 @@ public sealed class SagaTakeOverTests
         Assert.Equal(1, Script.Of(one).Count("one"));
 
         await Eventually.TrueAsync(
-            async () => (await forgotten.GetStatusAsync(Token)).Problem is not null, "the saga that nobody knows says so");
+            async () => (await forgotten.GetStatusAsync(Token)).Problem is not null, "the unregistered saga reports a problem");
         Assert.Contains("No saga 'forgotten' is registered", (await forgotten.GetStatusAsync(Token)).Problem, StringComparison.Ordinal);
 
         await forgotten.TerminateAsync("its code is gone", "ada", Token);

@@ -52,7 +52,7 @@ public sealed partial class SagaTests
     }
 
     [Fact]
-    public async Task Saga_WhoseSignalTimesOutOrSaysNo_OrThatIsCancelledInItsSleep_TurnsBack()
+    public async Task Saga_WhoseSignalTimesOutOrSaysNo_OrThatIsCancelledInItsSleep_Compensates()
     {
         var late = await StartWaitingAsync(new Waits { VerdictWithin = TimeSpan.FromMilliseconds(50) });
         var refused = await StartWaitingAsync(new Waits());
@@ -185,7 +185,7 @@ public sealed partial class SagaTests
     }
 
     [Fact]
-    public async Task Terminate_OfACompletedSagaWhoseMessageNobodyTakes_DropsOnlyTheMessage()
+    public async Task Terminate_OfACompletedSagaWithAnUndeliverableMessage_DropsOnlyTheMessage()
     {
         var (id, script) = New();
         script.On("letter last/run/letter", _ => throw new InvalidOperationException("no such address"));

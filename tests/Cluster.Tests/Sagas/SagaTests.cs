@@ -187,7 +187,7 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
     }
 
     [Fact]
-    public async Task Cancel_BeforeThePivot_TurnsBack_AndAfterItIsRefused()
+    public async Task Cancel_BeforeThePivot_Compensates_AndAfterItIsRefused()
     {
         var (id, script) = New();
         var gate = new TaskCompletionSource();
@@ -210,7 +210,7 @@ public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaC
     }
 
     [Fact]
-    public async Task Watch_TellsEachStepAndEndsWithTheLastState()
+    public async Task Watch_ReportsEachStepAndEndsWithTheLastState()
     {
         var (id, script) = New();
         var watched = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -10,7 +10,7 @@ public sealed class StateDeltaTests
     [InlineData("""{"a":1,"gone":2}""", """{"a":1}""", """{"gone":null}""")]
     [InlineData("\"one\"", "\"two\"", "\"two\"")]
     [InlineData("[1,2]", "[1,2,3]", "[1,2,3]")]
-    public void Delta_OfTwoStates_LeadsBack_AndTellsWhatIsNew(string before, string after, string result)
+    public void Delta_OfTwoStates_IsReversible_AndReportsTheChanges(string before, string after, string result)
     {
         var delta = StateDelta.Between(before, after)!;
 

@@ -18,9 +18,9 @@ public sealed class TripsTests : IAsyncLifetime
     [Fact]
     public async Task Shelves_ThatASagaFoundEmpty_AreFilledAllTheSame_AndOnce()
     {
-        var patience = new Dictionary<string, string?> { ["Cluster:Registers:Timeout"] = "00:01:00" };
-        await _cluster.StartSiloAsync("silo-1", silo => silo.AddSaga<TripSaga>().AddOutboxHandler<Ticket, TicketOffice>(), patience);
-        var client = await _cluster.StartClientAsync(settings: patience);
+        var settings = new Dictionary<string, string?> { ["Cluster:Registers:Timeout"] = "00:01:00" };
+        await _cluster.StartSiloAsync("silo-1", silo => silo.AddSaga<TripSaga>().AddOutboxHandler<Ticket, TicketOffice>(), settings);
+        var client = await _cluster.StartClientAsync(settings: settings);
 
         var early = await BookAsync(client, "early");
         await Stock.OpenAsync(client, Lisbon, 5, 5, 5, Token);

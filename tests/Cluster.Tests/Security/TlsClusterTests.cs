@@ -102,7 +102,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     [LongFact]
-    public async Task Client_OfAnotherIssuer_IsToldWhoseCertificateWasRefused()
+    public async Task Client_OfAnotherIssuer_ReportsWhoseCertificateWasRefused()
     {
         await StartSiloAsync();
         _others.Issue("billing");
@@ -114,7 +114,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     [LongFact]
-    public async Task Client_ThatTrustsAnotherIssuer_IsToldWhoseCertificateItRefused()
+    public async Task Client_ThatTrustsAnotherIssuer_ReportsWhoseCertificateItRefused()
     {
         await StartSiloAsync();
         _certificates.Issue("billing");
@@ -127,7 +127,7 @@ public sealed class TlsClusterTests : IAsyncDisposable
     }
 
     [LongFact]
-    public async Task Client_WithoutTls_IsToldOfTheSetting()
+    public async Task Client_WithoutTls_GetsAnErrorNamingTheSetting()
     {
         await StartSiloAsync();
 

@@ -50,7 +50,7 @@ public sealed class TlsLinkTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Question_AfterAnIdleTime_IsGivenUpWhenItsPatienceEnds()
+    public async Task Request_AfterAnIdlePeriod_TimesOutOnTime()
     {
         var (silo, time) = (Listen([]), new FakeTimeProvider());
         silo.Handle<int, int>(LinkKind.LockRequests, (_, _) => new TaskCompletionSource<int>().Task);

@@ -65,7 +65,7 @@ public sealed class ClusterSqlTests(SqlCluster cluster)
     }
 
     [Fact]
-    public async Task Parameters_GivenByName_AreValues_AndTheTableTellsWhoRanIt()
+    public async Task Parameters_GivenByName_AreValues_AndTheTableReportsWhoRanIt()
     {
         var query = SqlQuery.FromText(
             "SELECT $name AS name, len($ids) AS ids", new Dictionary<string, object?> { ["name"] = "x'; --", ["ids"] = new[] { 3, 5 } });

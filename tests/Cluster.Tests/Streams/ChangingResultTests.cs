@@ -65,7 +65,7 @@ public sealed class ChangingResultTests
     }
 
     [Fact]
-    public void NewBuild_WithAnotherFilterBetweenTheGroups_MakesTheLaterOneAnew()
+    public void NewBuild_WithAnotherFilterBetweenTheGroups_RebuildsTheLaterOne()
     {
         var counts = _events.Add(_shops).CountByKey();
         var stream = new SteppedStream(_events, Output(Sales(counts)));

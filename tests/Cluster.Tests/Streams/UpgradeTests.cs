@@ -47,7 +47,7 @@ public sealed class UpgradeTests(StreamSilos cluster)
     }
 
     [LongFact]
-    public async Task NewBuild_WithAnotherKeyAggregateOrWindow_DropsStateOnlyWhenTold()
+    public async Task NewBuild_WithAnotherKeyAggregateOrWindow_DropsStateOnlyOnRequest()
     {
         var stream = await Purchases.GroupBy(sale => sale.Shop).Select(g => new Takings(g.Key, g.Sum(sale => sale.Price))).ToView("dropped")
             .StartAsync("dropped", Ended);

@@ -50,7 +50,7 @@ public sealed class BorrowedStateTests(RegisterCluster cluster)
     }
 
     [LongFact]
-    public async Task State_ThatNobodyUsesAnyMore_IsReturned()
+    public async Task State_NoLongerUsed_IsReturned()
     {
         var (from, to) = (Account("lent/idle/a"), Account("lent/idle/b"));
         var moved = await LendAsync(from, to);

@@ -47,11 +47,11 @@ public sealed class DeclaredBatchTests
     }
 
     [Fact]
-    public void Acknowledgements_InWhateverOrderTheyCome_TellTheSame()
+    public void Acknowledgements_InAnyOrder_MergeToTheSameResult()
     {
-        DeclaredAcknowledgement[] told = [new(2, [1, 2]), new(2, [2]), new(4, [2, 4]), new(4, [4])];
+        DeclaredAcknowledgement[] acknowledgements = [new(2, [1, 2]), new(2, [2]), new(4, [2, 4]), new(4, [4])];
 
-        Assert.All(Permutations(told), order =>
+        Assert.All(Permutations(acknowledgements), order =>
         {
             var all = order.Aggregate(DeclaredAcknowledgement.None, (one, other) => one.With(other));
             Assert.Equal((4, "4"), (all.Through, string.Join(',', all.Open)));

@@ -124,7 +124,7 @@ public sealed class DeclaredTransactionTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task RunDeclaredAsync_StateThatIsNotThere_IsToldSo_AndOthersGoOn()
+    public async Task RunDeclaredAsync_MissingState_IsReported_AndOthersContinue()
     {
         await OpenAsync("odd/a", 10);
         var good = Transactions.RunDeclaredAsync(Transfer("odd/a", "odd/b", 1), Patient, Token);

@@ -23,7 +23,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             new RecordingParticipant("second", () => TransactionVote.Yes) { FailingCommits = 1 });
         await RunAsync("all", first, second);
 
-        await Eventually.TrueAsync(() => second.Calls.Contains("commit"), "the commit that failed is told again");
+        await Eventually.TrueAsync(() => second.Calls.Contains("commit"), "the failed commit is retried");
         Assert.Equal(["prepare", "commit"], first.Calls);
         Assert.Equal(["prepare", "commit"], second.Calls);
         Assert.Equal(1, await BalanceAsync("all"));
@@ -46,7 +46,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             Patient,
             Token);
 
-        await Eventually.TrueAsync(() => alone.Calls.Contains("commit"), "it is told");
+        await Eventually.TrueAsync(() => alone.Calls.Contains("commit"), "the participant receives the decision");
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         }
 
         Assert.Equal(TransactionAbortCause.Refused, failure!.Cause);
-        await Eventually.TrueAsync(() => yes.Calls.Contains("abort"), "it is told");
+        await Eventually.TrueAsync(() => yes.Calls.Contains("abort"), "the participant receives the decision");
         Assert.DoesNotContain("commit", yes.Calls);
         Assert.Equal(0, await BalanceAsync("no"));
     }
@@ -77,20 +77,20 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         var participant = new RecordingParticipant("fails", () => ++votes == 1 ? throw new IOException("not now") : TransactionVote.Yes);
         await RunAsync("fails", participant);
 
-        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "it is told");
+        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "the participant receives the decision");
         Assert.Equal(["abort", "commit", "prepare", "prepare"], participant.Calls.Order(StringComparer.Ordinal));
         Assert.Equal(1, await BalanceAsync("fails"));
     }
 
     [Fact]
-    public async Task Enlist_ReadOnly_IsToldNothingMore()
+    public async Task Enlist_ReadOnly_ReceivesNoFurtherCalls()
     {
         var (reader, writer) = (
             new RecordingParticipant("reader", () => TransactionVote.ReadOnly),
             new RecordingParticipant("writer", () => TransactionVote.Yes));
         await RunAsync("reader", reader, writer);
 
-        await Eventually.TrueAsync(() => writer.Calls.Contains("commit"), "the other is told");
+        await Eventually.TrueAsync(() => writer.Calls.Contains("commit"), "the writer receives the decision");
         Assert.Equal(["prepare"], reader.Calls);
     }
 
@@ -107,7 +107,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
             Patient,
             Token));
 
-        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "the participant receives the decision");
         Assert.Equal(["abort"], participant.Calls);
     }
 
@@ -122,7 +122,7 @@ public sealed class EnlistedParticipantTests(RegisterCluster cluster)
         await RunAsync("hasty", participant);
 
         Assert.Equal(TransactionDecision.Aborted, await resolved!);
-        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "it is told");
+        await Eventually.TrueAsync(() => participant.Calls.Contains("commit"), "the participant receives the decision");
         Assert.Contains("abort", participant.Calls);
         Assert.Equal(1, await BalanceAsync("hasty"));
     }

@@ -94,7 +94,7 @@ public sealed class FailedCallTests(RegisterCluster cluster)
             await GiveUpAsync(_ => Task.CompletedTask);
         });
 
-        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "the participant receives the decision");
         Assert.Equal(["abort"], participant.Calls);
     }
 
@@ -135,7 +135,7 @@ public sealed class FailedCallTests(RegisterCluster cluster)
             return Task.CompletedTask;
         });
 
-        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "it is told");
+        await Eventually.TrueAsync(() => participant.Calls.Contains("abort"), "the participant receives the decision");
         Assert.Equal(["prepare", "abort"], participant.Calls);
         Assert.Equal(0, await BalanceAsync("refused late"));
 

@@ -51,7 +51,7 @@ public sealed class InDoubtTests : IParticipantWatch
     }
 
     [Fact]
-    public void Refresh_WithoutPromises_WritesTheRecordAnew_ForAReplicaThatWasAway()
+    public void Refresh_WithoutPromises_RewritesTheRecord_ForAReplicaThatWasAway()
     {
         _participant.Refresh(TimeSpan.Zero);
 

@@ -18,21 +18,21 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     public async Task OwnerWhoseTransactionWaitsForAnItem_AndTransactionThatWaitsForItsLock_OneIsRefused_AndTheOtherGetsOn()
     {
         var (holdsItem, holdsLock) = (Signal(), Signal());
-        var (began, told) = (0L, new DeadlockObserver());
+        var (began, observer) = (0L, new DeadlockObserver());
         var closing = cluster.Client.Transactions.RunAsync(
             async _ =>
             {
                 await Account(cluster.Client, "owner").AddAsync(1);
                 holdsItem.TrySetResult();
                 await holdsLock.Task;
-                await told.ByAsync(async () => await (await cluster.Client.Locks.AcquireAsync("ledger", Token)).DisposeAsync());
+                await observer.ByAsync(async () => await (await cluster.Client.Locks.AcquireAsync("ledger", Token)).DisposeAsync());
             },
             Patient,
             Token);
         await holdsItem.Task;
         var transferring = OwnerAsync();
 
-        var refused = await told.FirstAsync();
+        var refused = await observer.FirstAsync();
         output.WriteLine($"after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:F0} ms: {refused.Message}");
         var isRefused = await IsRefusedAsync(closing);
         await transferring.WaitAsync(LockCluster.MaxWait, Token);
@@ -55,14 +55,14 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     [Fact]
     public async Task LocksOfTransactionsWithoutOwners_OneInAGrain_AreFound()
     {
-        var (holdsItem, holdsLock, told) = (Signal(), Signal(), new DeadlockObserver());
+        var (holdsItem, holdsLock, observer) = (Signal(), Signal(), new DeadlockObserver());
         var older = cluster.Client.Transactions.RunAsync(
             async _ =>
             {
                 await Account(cluster.Client, "plain").AddAsync(1);
                 holdsItem.TrySetResult();
                 await holdsLock.Task;
-                await told.ByAsync(() => Account(cluster.Client, "plain").AddThenLockAsync(1, "journal"));
+                await observer.ByAsync(() => Account(cluster.Client, "plain").AddThenLockAsync(1, "journal"));
             },
             Patient,
             Token);
@@ -77,7 +77,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
             Patient,
             Token);
 
-        var refused = await told.FirstAsync();
+        var refused = await observer.FirstAsync();
         var isRefused = await IsRefusedAsync(older);
         await younger.WaitAsync(LockCluster.MaxWait, Token);
 
@@ -87,7 +87,7 @@ public sealed class LockDeadlockTests(RegisterCluster cluster, ITestOutputHelper
     }
 
     [Fact]
-    public async Task OlderTransactionThatNeedsAnItem_EndsTheYoungerThatWaitsForItsLock_AndNobodyIsRefused()
+    public async Task OlderTransactionThatNeedsAnItem_EndsTheYoungerThatWaitsForItsLock_AndNeitherIsRefused()
     {
         var (holdsItem, holdsLock) = (Signal(), Signal());
         var older = cluster.Client.Transactions.RunAsync(

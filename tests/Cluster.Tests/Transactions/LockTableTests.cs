@@ -29,7 +29,7 @@ public sealed class LockTableTests
     }
 
     [Fact]
-    public void Older_WhoNeedsWhatAYoungerHolds_WoundsIt_AndGetsItWhenItLetsGo()
+    public void Older_WhoNeedsWhatAYoungerHolds_WoundsIt_AndGetsItOnRelease()
     {
         _locks.Acquire(_youngest, "x", exclusive: true);
         _locks.TakeGranted();

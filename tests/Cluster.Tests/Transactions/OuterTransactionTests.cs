@@ -185,9 +185,9 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task RequireLock_LetGoOf_IsRefused()
+    public async Task RequireLock_AfterRelease_IsRefused()
     {
-        var held = await cluster.Client.Locks.AcquireAsync("let go", cancellationToken: Token);
+        var held = await cluster.Client.Locks.AcquireAsync("already released", cancellationToken: Token);
         await held.DisposeAsync();
 
         await Assert.ThrowsAsync<LeaseLostException>(() => WriteUnderAsync(held, Register("under no lock"), 1));
@@ -195,7 +195,7 @@ public sealed class OuterTransactionTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task RunAsync_AbortedBySomebodyInDoubt_BetweenPromisesAndDecision_IsRunAgain()
+    public async Task RunAsync_AbortedByAnInDoubtParticipant_BetweenPromisesAndDecision_IsRunAgain()
     {
         var register = Register("resolved");
         var attempts = 0;

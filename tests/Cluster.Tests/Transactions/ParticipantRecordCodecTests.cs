@@ -49,7 +49,7 @@ public sealed class ParticipantRecordCodecTests
     }
 
     [Fact]
-    public void HasPromises_TellsByTheFirstBytes()
+    public void HasPromises_IsReadFromTheFirstBytes()
     {
         Assert.True(ParticipantRecordCodec.HasPromises(ParticipantRecordCodec.Encode(Full)));
         Assert.False(ParticipantRecordCodec.HasPromises(ParticipantRecordCodec.Encode(Full.Abort(Session))));
@@ -76,7 +76,7 @@ public sealed class ParticipantRecordCodecTests
     }
 
     [Fact]
-    public void OwnerOf_TellsWhoWroteByTheFirstBytes()
+    public void OwnerOf_ReadsTheWriterFromTheFirstBytes()
     {
         Assert.Equal(99, ParticipantRecordCodec.OwnerOf(ParticipantRecordCodec.Encode(Full)));
         Assert.Equal(0, ParticipantRecordCodec.OwnerOf([]));

@@ -78,7 +78,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
-    public void Receive_NoWithACause_TellsIt()
+    public void Receive_NoWithACause_ReportsIt()
     {
         _coordinator.Join("a", Session, 1, writes: true);
         _coordinator.Commit();
@@ -113,7 +113,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
-    public void Commit_OfManyWriters_TellsOnlyTheLastOfAll()
+    public void Commit_OfManyWriters_NotifiesOnlyTheLastOfAll()
     {
         foreach (var writer in new[] { "a", "b", "c", "d" })
             _coordinator.Join(writer, Session, 1, writes: true);

@@ -77,7 +77,7 @@ public sealed class TransactionTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task RunAsync_WhatItWrote_ItReads_AndNobodyElseBefore()
+    public async Task RunAsync_ReadsItsOwnWrites_AndOthersSeeThemAfterCommit()
     {
         var (wrote, goOn) = (new TaskCompletionSource(), new TaskCompletionSource());
         var running = RunAsync(async () =>

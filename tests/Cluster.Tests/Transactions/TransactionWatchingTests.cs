@@ -16,7 +16,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
     private ClusterTransactions Transactions => cluster.Client.Transactions;
 
     [LongFact]
-    public async Task Describe_OfACommittedTransfer_TellsOfBothGrainsAndTheCoordinator()
+    public async Task Describe_OfACommittedTransfer_ReportsBothGrainsAndTheCoordinator()
     {
         var before = await Transactions.StatisticsAsync(Token);
         var name = await Transactions.RunAsync(
@@ -48,13 +48,13 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
     [LongFact]
     public async Task List_WhileOneWaitsForAnother_SaysForWhom()
     {
-        var (isHeld, letGo) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
+        var (isHeld, release) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
         var holding = Transactions.RunAsync(
             async transaction =>
             {
                 await Account("waits").AddAsync(1);
                 isHeld.TrySetResult(transaction.Name);
-                await letGo.Task;
+                await release.Task;
             },
             Patient,
             Token);
@@ -66,7 +66,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
                 .Any(status => status.Events.Any(one => one.WaitsFor.Contains(holder))),
             "one is seen to wait for the other");
         var statistics = await Transactions.StatisticsAsync(Token);
-        letGo.SetResult();
+        release.SetResult();
         await Task.WhenAll(holding, waiting);
 
         Assert.Contains(active, status => status.Name == holder);
@@ -87,7 +87,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             Token));
         TransactionStatus? status = null;
         await Eventually.TrueAsync(
-            async () => (status = await Transactions.DescribeAsync(name, Token)) is { Cause: not null }, "the client has told of it");
+            async () => (status = await Transactions.DescribeAsync(name, Token)) is { Cause: not null }, "the client has reported it");
 
         Assert.Equal((TransactionState.Aborted, TransactionAbortCause.Requested), (status!.State, status.Cause!.Value));
     }
@@ -112,7 +112,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
         await Eventually.TrueAsync(
             async () => (status = (await Transactions.ListAsync(TransactionState.Committed, cancellationToken: Token))
                 .FirstOrDefault(one => one.Name == name)) is { Participants.Count: > 1 },
-            "the client has told of it");
+            "the client has reported it");
 
         Assert.Equal(
             ["a file", "lock seen", "register seen/read", "register seen/written"],
@@ -165,7 +165,7 @@ public sealed class TransactionWatchingTests(RegisterCluster cluster) : IClassFi
             Patient,
             Token);
         await Eventually.TrueAsync(
-            async () => (await Transactions.DescribeAsync(name, Token))?.Participants.Count == 4, "the client has told of it");
+            async () => (await Transactions.DescribeAsync(name, Token))?.Participants.Count == 4, "the client has reported it");
 
         foreach (var search in new[] { "seen/ONE", "seen/two", "seen/three", name })
         {

@@ -82,7 +82,7 @@ public abstract class TargetTypeTests(SqlCluster cluster)
     [InlineData("SELECT v, count(*) FROM '@' GROUP BY v")]
     [InlineData("FROM (SELECT v, count(*) FROM '@' GROUP BY v)")]
     [InlineData("SELECT b.v, count(*) FROM '@' a JOIN read_csv('@') b USING (id) GROUP BY ALL")]
-    public Task Insert_OfGroups_TellsSpellingsApart(string statement) =>
+    public Task Insert_OfGroups_DistinguishesSpellings(string statement) =>
         CheckAsync("v TEXT, n INT", "csv", "id,v\n1,1.10\n2,1.1\n3,1.10\n", statement, "1.1,1; 1.10,2", "");
 
     [LongTheory]

@@ -55,7 +55,7 @@ public sealed class BadRecordTests : IDisposable
     [InlineData("id,name\n", true)]
     [InlineData("Stock\nid,name\n", true)]
     [InlineData("", false)]
-    public async Task FirstRow_ThatIsBad_IsToldFromTheHeader(string header, bool hasTitles)
+    public async Task FirstRow_ThatIsBad_IsDistinguishedFromTheHeader(string header, bool hasTitles)
     {
         Write("a.csv", $"{header}x\n2,b\n");
         await using var run = _folder.Records<Item>("a.csv", new CsvOptions { HasTitles = hasTitles });

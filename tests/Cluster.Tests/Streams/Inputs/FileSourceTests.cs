@@ -147,7 +147,7 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task FileThatIsWrittenAnew_IsReadFromItsBeginning_AndNamed()
+    public async Task FileThatIsRewritten_IsReadFromItsBeginning_AndNamed()
     {
         File.WriteAllText(Log, "starting\none\ntwo\n");
         await using var run = Lines(Log);

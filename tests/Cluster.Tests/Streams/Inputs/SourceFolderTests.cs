@@ -24,7 +24,7 @@ public sealed class SourceFolderTests : IDisposable
     }
 
     [Fact]
-    public async Task Open_AFileWrittenAnewSinceTheListing_LeavesItToItsOwnPart()
+    public async Task Open_AFileRewrittenSinceTheListing_LeavesItToItsOwnPart()
     {
         File.WriteAllText(_folder.File("a.log"), "one\n");
         var source = _folder.Source("");

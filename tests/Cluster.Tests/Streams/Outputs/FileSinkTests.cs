@@ -52,7 +52,7 @@ public sealed class FileSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task FileThatIsMovedAway_IsBegunAnew()
+    public async Task FileThatIsMovedAway_IsRecreated()
     {
         var sink = Csv();
         await sink.PublishAsync(1, [new("a", 1)]);
@@ -83,7 +83,7 @@ public sealed class FileSinkTests : IDisposable
     }
 
     [Fact]
-    public async Task FileOfSomebodyElse_IsRefused()
+    public async Task FileOfAnotherWriter_IsRefused()
     {
         File.WriteAllText(Path, "mine");
         Assert.Equal(

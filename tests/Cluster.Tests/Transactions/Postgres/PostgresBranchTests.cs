@@ -230,7 +230,7 @@ public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture
         var name = new PreparedName(Guid.NewGuid(), new RegisterPromise(long.MaxValue, -1, -1, int.MaxValue), int.MaxValue);
 
         Assert.Equal(name, PreparedName.TryParse(name.ToString()));
-        Assert.Null(PreparedName.TryParse("somebody else's"));
+        Assert.Null(PreparedName.TryParse("another program's"));
     }
 
     private RegisterPromise _transaction = null!;

@@ -152,7 +152,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
     public async Task RunAsync_NoRoomForAnotherPreparedTransaction_IsRunAgainWhenThereIs()
     {
         for (var number = 0; number < 20; number++)
-            await ExecuteAsync($"BEGIN; PREPARE TRANSACTION 'somebody else''s {number}'");
+            await ExecuteAsync($"BEGIN; PREPARE TRANSACTION 'another program''s {number}'");
         var attempts = 0;
         await cluster.Client.Transactions.RunAsync(
             async tx =>
@@ -160,7 +160,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
                 await using var database = await tx.EnlistAsync(_source, cancellationToken: Token);
                 await AddAsync(database, 1, -10);
                 if (++attempts == 2)
-                    await ExecuteAsync("ROLLBACK PREPARED 'somebody else''s 0'");
+                    await ExecuteAsync("ROLLBACK PREPARED 'another program''s 0'");
             },
             Patient,
             Token);
@@ -168,7 +168,7 @@ public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFi
         Assert.True(attempts > 1);
         await Eventually.TrueAsync(async () => await BalanceAsync(1) == 90, "the database has committed");
         for (var number = 1; number < 20; number++)
-            await ExecuteAsync($"ROLLBACK PREPARED 'somebody else''s {number}'");
+            await ExecuteAsync($"ROLLBACK PREPARED 'another program''s {number}'");
     }
 
     [LongFact]
