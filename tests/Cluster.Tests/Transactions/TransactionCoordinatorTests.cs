@@ -113,7 +113,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact]
-    public void Commit_OfManyWriters_NotifiesOnlyTheLastOfAll()
+    public void Commit_OfManyWriters_SendsTheFullListOnlyToTheLast()
     {
         foreach (var writer in new[] { "a", "b", "c", "d" })
             _coordinator.Join(writer, Session, 1, writes: true);
