@@ -1,4 +1,4 @@
-# The programs of a cluster, an image each:
+# Builds one image for each program of a cluster:
 #   docker build --target silo -t cluster-silo .
 #   docker build --target dashboard -t cluster-dashboard .
 #   docker build --target command -t cluster-command .
@@ -13,7 +13,7 @@ COPY ServiceDefaults ServiceDefaults
 COPY samples/data samples/data
 COPY deploy/precompile deploy/precompile
 COPY src src
-# Analyzers and the audit of packages are the work of continuous integration.
+# Skip the analyzers and the package audit, because CI runs them.
 RUN --mount=type=cache,id=nuget,target=/root/.nuget/packages \
     for project in Node Dashboard Cli; do \
         dotnet publish src/Cluster.$project -c Release -o /publish/$project --use-current-runtime --self-contained false \
@@ -26,7 +26,7 @@ RUN --mount=type=cache,id=nuget,target=/root/.nuget/packages \
 FROM ${RUNTIME_IMAGE} AS runtime
 WORKDIR /app
 COPY LICENSE THIRD-PARTY-NOTICES.md ./
-# The program's user may write to /data and /files only. A volume takes the owner of the folder that it is mounted on.
+# The app user may write only to /data and /files. A volume inherits the owner of its mount point.
 RUN install -d -o $APP_UID -g $APP_UID -m 0750 /data /tls /tls/silo /tls/dashboard /files /files/out
 ENV CLUSTER_DATA=/data
 # The base image has no Kerberos library, and Npgsql's search for it prints an error. A connection string can override this.
@@ -50,7 +50,7 @@ COPY --from=build /publish/Dashboard .
 ENTRYPOINT ["dotnet", "Cluster.Dashboard.dll"]
 
 FROM server AS silo
-# Jobs spill what does not fit into memory: onto the volume, since /tmp may be memory, too.
+# Jobs spill to the volume, because /tmp may be backed by memory.
 ENV Cluster__Data__WorkFolder=/data/work
 ENV Cluster__Silo__LinkPort=30001
 EXPOSE 11111 30000 30001

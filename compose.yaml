@@ -1,7 +1,7 @@
 # A cluster of three silos on one machine, with encrypted connections:
 #   for name in REDIS_PASSWORD POSTGRES_PASSWORD OBJECTS_KEY DASHBOARD_TOKEN; do echo "$name=$(openssl rand -hex 16)"; done > .env
 #   docker compose up --build
-# docs/operations/deployment.md describes it, and clusters of several machines.
+# docs/operations/deployment.md describes this setup and multi-machine clusters.
 
 x-cluster: &cluster
   Orleans__ClusterId: ${CLUSTER_ID:-production}
@@ -23,7 +23,7 @@ x-silo-environment: &silo-environment
   Cluster__Stores__main__Endpoint: http://objects:8333
   Cluster__Stores__main__AccessKey: cluster
   Cluster__Stores__main__SecretKey: ${OBJECTS_KEY:?write it to .env}
-  # Local paths reach the volume "files" and nothing else.
+  # Restrict local paths to the "files" volume.
   Cluster__Files__Folders__0: /files
   Cluster__Files__WritableFolders__0: /files/out
 
@@ -42,7 +42,7 @@ x-silo: &silo
     objects: { condition: service_healthy }
 
 services:
-  # A service for each silo. Its host name is its name, and belongs to its volume: registers are stored under it.
+  # One service per silo. Keep each host name with its volume: it is the silo's name, under which its registers are stored.
   silo-1: { <<: *silo, hostname: silo-1, volumes: ["silo-1:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
   silo-2: { <<: *silo, hostname: silo-2, volumes: ["silo-2:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
   silo-3: { <<: *silo, hostname: silo-3, volumes: ["silo-3:/data", "files:/files", "silo-tls:/tls/silo:ro", /tmp] }
@@ -64,7 +64,8 @@ services:
       certificates: { condition: service_completed_successfully }
       redis: { condition: service_healthy }
 
-  # Renews the certificates whenever it runs ("docker compose run --rm certificates"); running programs take the new ones. The issuer's key stays in a volume of its own.
+  # Renews the certificates on every run ("docker compose run --rm certificates"). Running programs reload them. The issuer's key stays in a
+  # separate volume.
   certificates:
     image: cluster-command
     build: { context: ., target: command, args: [SDK_IMAGE, RUNTIME_IMAGE] }
@@ -90,7 +91,7 @@ services:
     image: ${POSTGRES_IMAGE:-postgres:17}
     command: [postgres, -c, max_prepared_transactions=300, -c, max_connections=300]
     environment: { POSTGRES_USER: cluster, POSTGRES_DB: cluster, POSTGRES_PASSWORD: "${POSTGRES_PASSWORD}" }
-    # Over TCP: while the image creates the database, a temporary server answers on the Unix socket.
+    # Check over TCP, because a temporary server answers on the Unix socket while the image creates the database.
     healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1, -U, cluster], interval: 2s }
     restart: unless-stopped
     volumes: ["postgres:/var/lib/postgresql/data"]

@@ -12,7 +12,7 @@ internal sealed class MetricsEndpoint(IServiceProvider services, HealthCheckServ
 {
     public const string Path = "/metrics";
 
-    /// <summary>The library's own boundaries are meant for milliseconds.</summary>
+    /// <summary>Histogram buckets in seconds. OpenTelemetry's default boundaries assume milliseconds.</summary>
     private static readonly double[] Seconds = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60, 600];
 
     /// <summary>

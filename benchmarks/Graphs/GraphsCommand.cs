@@ -5,7 +5,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Graphs;
 
-/// <summary>Graph algorithms on a skewed random graph, beside igraph and GraphX.</summary>
+/// <summary>Compares graph algorithms with igraph and GraphX on a skewed random graph.</summary>
 internal static class GraphsCommand
 {
     public static Command Create()
@@ -83,7 +83,7 @@ internal static class GraphsCommand
         }
     }
 
-    // R-MAT with Graph500's probabilities. Vertices are numbered as they appear, because igraph takes gaps for lone vertices.
+    // R-MAT with Graph500's probabilities. Vertices are numbered as they appear, because igraph treats gaps as isolated vertices.
     public static int Write(string file, int edges)
     {
         var (random, numbers, bits) = (new Random(1), new Dictionary<int, int>(), int.Log2(edges / 16) + 1);

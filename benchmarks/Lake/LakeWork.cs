@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Lake;
 
-/// <summary>Work that given processes do.</summary>
+/// <summary>A contender whose work runs in the given processes.</summary>
 internal sealed record LakeContender(string Name, IReadOnlyList<int> Processes, Func<CancellationToken, Task<string>> Run) : IContender
 {
     public Task<string> RunAsync(CancellationToken cancellationToken) => Run(cancellationToken);
@@ -19,7 +19,7 @@ internal static class LakeWork
 
     private const int BytesPerSale = 46;
 
-    /// <summary>Writes sales in the format of the file's extension. As CSV, they take about that many bytes.</summary>
+    /// <summary>Writes sales in the format of the file's extension. <paramref name="bytes"/> is their approximate size as CSV.</summary>
     public static void WriteSales(string file, long bytes) => Execute($"""
         COPY (SELECT range AS id, 'City ' || hash(range, 1) % 5000 AS city, (hash(range, 2) % 200000)::INT AS product,
             (hash(range, 3) % 100000000)::INT AS cents, DATE '2026-01-01' + (hash(range, 4) % 365)::INT AS day, month(day) AS month

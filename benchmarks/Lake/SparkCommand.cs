@@ -8,7 +8,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Lake;
 
-/// <summary>Everyday jobs on one silo, beside Spark in local mode. Each job gets new processes.</summary>
+/// <summary>Compares one silo with Spark in local mode on common jobs. Each job gets new processes.</summary>
 internal static partial class SparkCommand
 {
     private static readonly string[] Jobs = ["words", "tpch", "table"];

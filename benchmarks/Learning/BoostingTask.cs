@@ -22,7 +22,7 @@ internal sealed record BoostingTask(string Name, int Cores) : TrainingTask(Name,
         return Accuracy(block => Array.ConvertAll(model.Predict(block), number => (int)number));
     }
 
-    // Curves and products of neighboring features, which matter less and less, with noise.
+    // The target is a noisy sum of sines and products of neighboring features, with decreasing weights.
     protected override void Fill(Random random)
     {
         for (var row = 0; row < Target.Length; row++)

@@ -4,14 +4,14 @@ using Spectre.Console;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>A program that trains a model, and what was measured of it.</summary>
-/// <param name="Name">Its name.</param>
+/// <summary>A program that trains a model, and its measurements.</summary>
+/// <param name="Name">The name in the report.</param>
 /// <param name="Train">Trains once, and returns the processor time and the score.</param>
 internal sealed record Contender(string Name, Func<Task<(double Seconds, double Score)>> Train)
 {
     private readonly List<(double Seconds, double Score)> _runs = [];
 
-    /// <summary>The most memory that its first training took beside the table; null if it was not measured.</summary>
+    /// <summary>The peak memory of the first training run, excluding the table, or null if it was not measured.</summary>
     public long? Bytes { get; set; }
 
     /// <summary>The median processor time.</summary>

@@ -56,14 +56,14 @@ internal sealed record EstimatorTask(string Name, int Rows, int Columns) : Train
                 squares += column < 5 ? value * value : 0;
             }
 
-            // A plane for linear models, a ball for the others, with noise at the border.
+            // The decision boundary is a noisy plane for linear models, and a noisy sphere for the others.
             Target[row] = !IsClassifier ? sum + Normal(random)
                 : Name == "logistic regression" ? sum + Normal(random) > 0 ? 1 : 0
                 : squares + 0.5 * Normal(random) > 4.35 ? 1 : 0;
         }
     }
 
-    // As letters: every class has a few forms, which overlap with those of others.
+    // Imitates letter recognition: each class has a few clusters, which overlap with those of other classes.
     private void MakeClusters(Random random, int classes, double spread)
     {
         var centres = Enumerable.Range(0, classes * 3)

@@ -5,7 +5,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>From a CSV file to one with IDs, classes and probabilities. The score is the mean probability of the second class.</summary>
+/// <summary>Measures batch prediction from one CSV file to another. The score is the mean probability of the second class.</summary>
 internal static class FileScoring
 {
     private const int TrainRows = 2000;

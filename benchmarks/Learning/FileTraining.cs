@@ -5,10 +5,10 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>From a CSV file to a model, in processor time of the silos.</summary>
+/// <summary>Measures the silos' processor time for training a model from a CSV file.</summary>
 internal static class FileTraining
 {
-    /// <summary>Each silo compiles its own code, and any of them may drive a training.</summary>
+    /// <summary>Each silo needs its own JIT warm-up, and any silo may be the driver of a run.</summary>
     private const int WarmUps = 3;
 
     public static async Task RunAsync(TrainingTask task, int runs, CancellationToken cancellationToken)
@@ -47,7 +47,7 @@ internal static class FileTraining
 
         async Task<(double, double)> TrainAsync(SiloProcesses silos, ClusterClient cluster)
         {
-            // Silos keep the rows of a file that has not changed.
+            // Touch the file, because silos cache the rows of an unchanged one.
             File.SetLastWriteTimeUtc(file, DateTime.UtcNow);
             var before = SecondsOf(silos);
             var table = await cluster.Learning.ReadAsync(file, cancellationToken: cancellationToken);

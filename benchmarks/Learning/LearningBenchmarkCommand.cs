@@ -4,7 +4,7 @@ using Cluster.Benchmarks.Measuring;
 namespace Cluster.Benchmarks.Learning;
 
 /// <summary>
-/// Trainings of Cluster beside Python libraries and ML.NET: processor time, which does not depend on what else the machine does.
+/// Compares training with Python libraries and ML.NET. Measures processor time, which does not depend on other load on the machine.
 /// </summary>
 internal static class LearningBenchmarkCommand
 {
@@ -91,7 +91,7 @@ internal static class LearningBenchmarkCommand
         }
     }
 
-    // What is compiled while it runs is slow at first.
+    // JIT-compiled code is slow at first.
     private static async Task<Contender> WarmUpAsync(string name, Func<Func<double>> train)
     {
         var contender = new Contender(name, () => Task.FromResult(Measure(train)));

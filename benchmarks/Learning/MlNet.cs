@@ -3,7 +3,7 @@ using Microsoft.ML.Data;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>ML.NET in this process, with the trainer of its own that comes nearest.</summary>
+/// <summary>Runs the closest equivalent ML.NET trainer in this process.</summary>
 internal sealed class MlNet
 {
     private readonly MLContext _context = new(seed: 1);
@@ -29,7 +29,7 @@ internal sealed class MlNet
         _sample = _context.Data.LoadFromEnumerable(rows[task.Rows..], schema);
     }
 
-    /// <summary>Whether it has anything like this model.</summary>
+    /// <summary>Whether ML.NET has a comparable trainer.</summary>
     public static bool Has(EstimatorTask task) =>
         task.Name is "least squares" or "logistic regression" or "forest" or "forest, 256 bins";
 

@@ -7,7 +7,7 @@ internal sealed record TextTask(bool IsBayes) : TrainingTask(IsBayes ? "text, na
 {
     private const int Words = 50_000;
 
-    /// <summary>About a megabyte, as silos cut a file.</summary>
+    /// <summary>About a megabyte, the size of the blocks into which silos split a file.</summary>
     private const int BlockTexts = 3000;
 
     private string[] _texts = [];

@@ -3,15 +3,15 @@ using Cluster.Learning.Training;
 
 namespace Cluster.Benchmarks.Learning;
 
-/// <summary>A table and a model to train on it. The tables are made up, the same ones each time.</summary>
-/// <param name="Name">What is trained.</param>
-/// <param name="Rows">How many rows the table has.</param>
-/// <param name="Columns">How many features.</param>
+/// <summary>A model to train on a synthetic table, which is generated from a fixed seed.</summary>
+/// <param name="Name">The task's name.</param>
+/// <param name="Rows">The number of training rows.</param>
+/// <param name="Columns">The number of features.</param>
 internal abstract record TrainingTask(string Name, int Rows, int Columns)
 {
     private const int BlockRows = 65_536;
 
-    /// <summary>The trainings whose times are promised.</summary>
+    /// <summary>The tasks that have performance targets.</summary>
     public static readonly TrainingTask[] All =
     [
         new EstimatorTask("least squares", 800_000, 20),
@@ -36,10 +36,10 @@ internal abstract record TrainingTask(string Name, int Rows, int Columns)
     /// <summary>The features, column by column. The test rows come after the rows of the table.</summary>
     public double[][] Features { get; private set; } = [];
 
-    /// <summary>What is to be predicted: a number, or the number of a class.</summary>
+    /// <summary>The value to predict for each row: a number or a class index.</summary>
     public double[] Target { get; private set; } = [];
 
-    /// <summary>How many threads Cluster and the peers use. Idle threads of a peer spin, so one thread costs it the least.</summary>
+    /// <summary>The thread count for Cluster and its peers. A peer's idle threads spin, so one thread is its best case.</summary>
     public virtual int Threads => 1;
 
     /// <summary>The Python programs that train the same model.</summary>
@@ -51,7 +51,7 @@ internal abstract record TrainingTask(string Name, int Rows, int Columns)
 
     protected FeatureBlock Test { get; private set; } = new(0, [], []);
 
-    /// <summary>Makes the table.</summary>
+    /// <summary>Generates the table.</summary>
     public void Make()
     {
         Features = [.. Enumerable.Range(0, Columns).Select(_ => new double[Rows + TestRows])];

@@ -5,11 +5,11 @@ namespace Cluster.Benchmarks.Learning;
 /// <summary>
 /// KMeans with its defaults, scored by the inertia per row, and PCA with 10 components, scored by the variance that they explain.
 /// </summary>
-/// <param name="Name">What is trained.</param>
-/// <param name="Rows">How many rows the table has.</param>
-/// <param name="Columns">How many features.</param>
-/// <param name="Blobs">Around how many points the rows lie.</param>
-/// <param name="Spread">The standard deviation of these points. That of a blob is 1.</param>
+/// <param name="Name">The task's name.</param>
+/// <param name="Rows">The number of training rows.</param>
+/// <param name="Columns">The number of features.</param>
+/// <param name="Blobs">The number of Gaussian blobs from which the rows are drawn.</param>
+/// <param name="Spread">The standard deviation of the blob centers. Within a blob, it is 1.</param>
 internal sealed record UnsupervisedTask(string Name, int Rows, int Columns, int Blobs = 40, double Spread = 1)
     : TrainingTask(Name, Rows, Columns)
 {
@@ -27,7 +27,7 @@ internal sealed record UnsupervisedTask(string Name, int Rows, int Columns, int 
         if (IsPca)
             return Run(new PcaTrainer { NComponents = 10 }.Start(Columns)).Ratios.Sum;
 
-        // A user always pays for the silhouette and the picture.
+        // Include the sample for the silhouette score and the plot, because a user's run always computes it.
         var found = Run(new KMeansTrainer { RandomState = 1 }.Start(Columns));
         Run(ClusterSample.Start(found));
         return () => found.Totals.Inertia / Rows;

@@ -4,7 +4,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>Locks of a client process of silo processes.</summary>
+/// <summary>Cluster's locks, acquired by a client from separate silo processes.</summary>
 internal sealed class ClusterContender(string name, ClusterLocks locks, SiloProcesses silos) : ILockContender
 {
     public string Name => name;

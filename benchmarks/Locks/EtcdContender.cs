@@ -5,7 +5,7 @@ using LockService = Cluster.Benchmarks.Locks.Etcd.Lock;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>etcd's own lock service over gRPC. A lease is what it tells holders apart by: each caller has one, made beforehand.</summary>
+/// <summary>etcd's lock service over gRPC. etcd identifies holders by lease, so each caller is granted one in advance.</summary>
 internal sealed class EtcdContender : ILockContender, IDisposable
 {
     private const int LeaseSeconds = 3600;

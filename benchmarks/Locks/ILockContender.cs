@@ -5,11 +5,11 @@ internal interface ILockContender
 {
     string Name { get; }
 
-    /// <summary>The processor time that its servers have taken so far, or null where nobody asked for it.</summary>
+    /// <summary>The processor time that the servers have used so far, or null if it is not measured.</summary>
     TimeSpan? ServerTime => null;
 
-    /// <summary>Takes a lock; disposing of what it gives lets go.</summary>
-    /// <param name="caller">Who takes it, from 0: for services that tell holders apart by something that costs to make.</param>
-    /// <param name="name">The lock.</param>
+    /// <summary>Acquires a lock. Disposing the result releases it.</summary>
+    /// <param name="caller">The caller's zero-based index, for services whose holder identities are expensive to create.</param>
+    /// <param name="name">The lock's name.</param>
     ValueTask<IAsyncDisposable> AcquireAsync(int caller, string name);
 }

@@ -5,14 +5,14 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Locks;
 
 /// <summary>
-/// Runs contenders in turns, after one run each that is not measured and as long as just-in-time compilers take to settle, and prints
-/// medians. Ratios are how many times as fast the first one is.
+/// Runs the contenders in turn and prints medians. Each first gets an unmeasured run for JIT warm-up. A ratio is the first contender's
+/// throughput divided by another's.
 /// </summary>
 internal sealed class LockComparison(int runs, TimeSpan duration, TimeSpan warmUp)
 {
     private const int PipeWidth = 160;
 
-    /// <summary>What there is to write down, a line for each contender and workload.</summary>
+    /// <summary>The results for the JSON report, one per contender and workload.</summary>
     public List<object> Figures { get; } = [];
 
     public async Task RunAsync(LockWorkload workload, IReadOnlyList<ILockContender> contenders, CancellationToken cancellationToken)

@@ -4,7 +4,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>What names take in a silo: a shard's state machine alone, fed as a silo feeds it.</summary>
+/// <summary>Measures a silo's memory per lock name, by sending requests directly to a shard's state machine.</summary>
 internal sealed class LockMemory : ILockShardHost
 {
     private const int Idle = 1_000_000;

@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace Cluster.Benchmarks.Locks;
 
 /// <summary>
-/// Other lock services, each with its server, as its documentation has it. One whose server is not installed is left out with a word.
+/// Starts other lock services as their documentation describes. Skips a service, with a message, if its server is not installed.
 /// </summary>
 internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
 {
@@ -38,7 +38,7 @@ internal sealed class LockPeers(DirectoryInfo folder) : IAsyncDisposable
         if (Missing("initdb") is not { } initdb || Missing("postgres") is not { } program)
             return;
 
-        // The server refuses to be root; its package brings a user along.
+        // PostgreSQL refuses to run as root, so run it as the user that its package creates.
         var user = Environment.UserName == "root" ? "postgres" : null;
         var place = folder.CreateSubdirectory("postgres");
         if (user is not null)

@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>Callers of one process that take a lock, do nothing with it, let go and take the next.</summary>
-/// <param name="Title">What it is.</param>
-/// <param name="Callers">How many.</param>
-/// <param name="Pick">Which lock a caller takes next.</param>
+/// <summary>Callers in one process that repeatedly acquire a lock and release it immediately.</summary>
+/// <param name="Title">The title in the report.</param>
+/// <param name="Callers">The number of concurrent callers.</param>
+/// <param name="Pick">Chooses a caller's next lock.</param>
 internal sealed record LockWorkload(string Title, int Callers, Func<int, Random, string> Pick)
 {
     public async Task<LockRun> RunAsync(ILockContender contender, TimeSpan duration, CancellationToken cancellationToken)

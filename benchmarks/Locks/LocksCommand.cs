@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>Locks of one client process over silo processes, beside other lock services on the same machine in the same run.</summary>
+/// <summary>Compares locks with other lock services in the same run, using one client process and separate silo processes.</summary>
 internal static class LocksCommand
 {
     private const int Names = 1000;
@@ -125,7 +125,7 @@ internal static class LocksCommand
         }
     }
 
-    /// <summary>Locks that callers of this process do not pass on among themselves: what processes that compete for a lock see.</summary>
+    /// <summary>Disables local hand-off, so that callers contend for a lock as separate processes would.</summary>
     private static ClusterLocks Strict(ClusterClient cluster) =>
         new(new LockSession(
             cluster.Grains, TimeProvider.System, NullLogger<LockSession>.Instance, new ClusterLocksClientOptions { PassedOnLocally = 0 },

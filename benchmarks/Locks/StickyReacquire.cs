@@ -3,12 +3,12 @@ using Cluster.Benchmarks.Measuring;
 
 namespace Cluster.Benchmarks.Locks;
 
-/// <summary>One caller that takes the same sticky lock over and over: the process keeps it, and no message is sent.</summary>
+/// <summary>One caller reacquires a sticky lock in a loop. The process keeps the lock, so no messages are sent.</summary>
 internal static class StickyReacquire
 {
     private const int Batch = 1000;
 
-    /// <summary>Prints and gives the median of how often a second.</summary>
+    /// <summary>Prints and returns the median number of acquisitions per second.</summary>
     public static double Measure(ClusterClient cluster, int runs, TimeSpan duration)
     {
         var rates = Enumerable.Range(0, runs + 1).Select(_ => Run(cluster, duration)).Skip(1).ToList();

@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// Runs contenders in turns, so that whatever else the machine does falls on all of them alike, after one run each that is not measured.
-/// Refuses to compare contenders that come to different results.
+/// Runs the contenders in turn, so that background load affects them equally. The first run of each is a warm-up. Throws if their results
+/// differ.
 /// </summary>
 internal static class Comparison
 {

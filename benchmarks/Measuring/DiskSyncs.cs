@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>Counts the calls of fsync and fdatasync by some processes, with <c>perf stat</c>.</summary>
+/// <summary>Counts the fsync and fdatasync calls of the given processes with <c>perf stat</c>.</summary>
 internal sealed class DiskSyncs(Process perf) : IDisposable
 {
     /// <summary>Returns null if perf is not installed or may not read tracepoints.</summary>

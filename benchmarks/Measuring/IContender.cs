@@ -1,6 +1,6 @@
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>One way to do the work that is measured.</summary>
+/// <summary>One implementation of the measured work.</summary>
 internal interface IContender
 {
     string Name { get; }
@@ -11,6 +11,6 @@ internal interface IContender
     /// <summary>If not empty, the processor time and the memory are the totals of these processes and their descendants.</summary>
     IReadOnlyList<int> Processes => [];
 
-    /// <summary>Does the work once and yields what it came to, in a form that is the same for all who do it rightly.</summary>
+    /// <summary>Runs the work once and returns its result, in a form that is identical for all correct contenders.</summary>
     Task<string> RunAsync(CancellationToken cancellationToken);
 }

@@ -6,7 +6,7 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// The processor time of silos that hold registers, have served locks, and get no calls; beside silos of Orleans without Cluster.
+/// Compares the processor time of idle silos, which hold registers and have served locks, with that of plain Orleans silos.
 /// </summary>
 internal static class IdleCommand
 {

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// The most memory that this process, or one that it has started, has held since <see cref="Begin"/>. Zero where there is no <c>/proc</c>.
+/// The peak resident memory of this process or its descendants since <see cref="Begin"/>. Zero on systems without <c>/proc</c>.
 /// </summary>
 internal static class PeakMemory
 {
     private const string Peak = "VmHWM:";
 
-    /// <summary>What <c>/proc</c> takes to forget the peak so far.</summary>
+    /// <summary>Writing this value to <c>clear_refs</c> resets the peak.</summary>
     private const string Forget = "5";
 
     public static void Begin()
@@ -18,13 +18,13 @@ internal static class PeakMemory
             File.WriteAllText(Path.Combine(process, "clear_refs"), Forget);
     }
 
-    /// <summary>The peak of this process, or the highest peak among those that it has started.</summary>
+    /// <summary>The peak of this process, or the highest peak among its descendants.</summary>
     public static long Bytes(bool own) => own ? Read("/proc/self") : Family().Skip(1).Select(Read).DefaultIfEmpty().Max();
 
     /// <summary>The sum of the peaks of some processes and their descendants.</summary>
     public static long Total(IEnumerable<int> roots) => roots.SelectMany(id => Family($"/proc/{id}")).Sum(Read);
 
-    /// <summary>The folders in <c>/proc</c> of a process and of all that it has started; its own comes first.</summary>
+    /// <summary>Returns the <c>/proc</c> folder of a process, followed by those of its descendants.</summary>
     private static List<string> Family(string root = "/proc/self")
     {
         var family = new List<string> { root };
@@ -39,7 +39,7 @@ internal static class PeakMemory
             }
             catch (IOException)
             {
-                // It, or a thread of it, has ended meanwhile.
+                // The process or one of its threads has exited.
             }
         }
 
@@ -61,7 +61,7 @@ internal static class PeakMemory
         }
         catch (IOException)
         {
-            // It has ended meanwhile.
+            // The process has exited.
             return 0;
         }
     }

@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Cluster.Benchmarks.Measuring;
 
 /// <summary>
-/// How much processor time this process and all that it has started have used, servers of peers among them: unlike a rate it does not
-/// depend on what else the machine does.
+/// The processor time of this process and its descendants, including the peers' servers. Unlike throughput, it does not depend on other
+/// load on the machine.
 /// </summary>
 internal static class ProcessorTime
 {
@@ -27,8 +27,8 @@ internal static class ProcessorTime
     }
 
     /// <summary>
-    /// The time of one process, to the nanosecond; zero when it has ended. <c>/proc</c> counts in hundredths of a second, which is as long
-    /// as a small query takes.
+    /// Reads a process's CPU clock, which has nanosecond resolution. Returns zero if the process has exited. <c>/proc</c> is too coarse:
+    /// its 10 ms tick is as long as a small query.
     /// </summary>
     private static TimeSpan Of(int process) =>
         FindClock(process, out var clock) == 0 && ReadClock(clock, out var time) == 0
@@ -42,7 +42,7 @@ internal static class ProcessorTime
 
         try
         {
-            // What stands behind the program's name, which is in parentheses and may have any characters.
+            // Skip the program's name, which is in parentheses and may contain any character.
             var line = File.ReadAllText(Path.Combine(folder, "stat"));
             var fields = line[(line.LastIndexOf(')') + 2)..].Split(' ');
             return (id, (int)Field(Parent), TimeSpan.FromMilliseconds(10 * (Field(EndedChildrenUser) + Field(EndedChildrenKernel))));
@@ -51,7 +51,7 @@ internal static class ProcessorTime
         }
         catch (IOException)
         {
-            // It has ended meanwhile.
+            // The process has exited.
             return null;
         }
     }

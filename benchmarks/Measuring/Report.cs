@@ -5,9 +5,7 @@ using Spectre.Console;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>
-/// Prints a comparison as a table and writes it as JSON. Ratios are to the first contender: how many times as long another one takes.
-/// </summary>
+/// <summary>Prints a comparison as a table and writes it as JSON. A ratio is a contender's time divided by the first contender's.</summary>
 internal static class Report
 {
     private static readonly JsonSerializerOptions Indented = new(JsonSerializerDefaults.Web) { WriteIndented = true };

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>How long a user waits for the command and for the README's first command, in several versions in turns.</summary>
+/// <summary>Measures the startup time of the CLI and of the README's first command, alternating between versions.</summary>
 internal static class StartCommand
 {
     private const int Runs = 5;
@@ -55,7 +55,7 @@ internal static class StartCommand
         }
     }
 
-    /// <summary>Does work that starts a cluster in a new folder, and ends that cluster.</summary>
+    /// <summary>Runs work that starts a cluster in a new folder, and then stops that cluster.</summary>
     private static async Task<T> InEmptyFolderAsync<T>(
         string program, Func<string, Func<string[], Task<double>>, Task<T>> work, string[] first, CancellationToken cancellationToken)
     {

@@ -1,9 +1,9 @@
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>What is told of several runs.</summary>
+/// <summary>Summary statistics over runs.</summary>
 internal static class Statistics
 {
-    /// <summary>The middle one of at least one value; the mean of the middle two when their number is even.</summary>
+    /// <summary>Returns the median of a non-empty sequence. For an even count, this is the mean of the two middle values.</summary>
     public static double Median(IEnumerable<double> values)
     {
         var sorted = values.Order().ToList();

@@ -4,10 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Benchmarks.Measuring;
 
-/// <summary>What has passed through the open TCP connections of some processes, as <c>ss</c> reports it.</summary>
+/// <summary>The traffic on the open TCP connections of the given processes, as reported by <c>ss</c>.</summary>
 internal sealed partial class TcpTraffic
 {
-    // A connection between two of the processes is listed twice, and so has one entry for each direction like any other.
+    // Keyed by direction, so that a connection between two measured processes counts once, although ss lists it twice.
     private readonly Dictionary<(long FromPort, long ToPort), (long Segments, long Bytes)> _sent = [];
 
     public static async Task<TcpTraffic> ReadAsync(int[] processes, CancellationToken cancellationToken)

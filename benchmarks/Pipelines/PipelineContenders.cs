@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Pipelines;
 
-/// <summary>The most frequent words, one way or another.</summary>
+/// <summary>A contender that finds the most frequent words.</summary>
 internal sealed class TopWordsContender(
     string name, bool isOnSilos, Func<CancellationToken, Task<IEnumerable<(string Word, long Count)>>> count) : IContender
 {

@@ -32,7 +32,7 @@ internal static class PipelinesCommand
             var input = Path.Combine(folder.FullName, "input.txt");
             Corpus.Write(input, bytes);
 
-            // As many workers as cores in all, since the silos share this machine.
+            // The silos share this machine, so divide its cores among them.
             var settings = new Dictionary<string, string>
             {
                 ["Cluster__Data__Workers"] = Math.Max(1, Environment.ProcessorCount / siloCount).ToString(CultureInfo.InvariantCulture),

@@ -7,11 +7,11 @@ internal static class WordPipelines
 {
     private static readonly char[] Spaces = ['\t', '\n', '\v', '\f', '\r', ' '];
 
-    /// <summary>The form that has a mapper of its own on the silos.</summary>
+    /// <summary>The form that the silos recognize and run with a specialized mapper.</summary>
     public static Dataset<KeyValuePair<string, long>> Recognised(ClusterData data, string input) =>
         data.ReadText(input).SelectMany(line => line.Words()).CountByKey();
 
-    /// <summary>The same with a function that the silos call for each line, and that reads its bytes.</summary>
+    /// <summary>Uses a custom function that splits the bytes of each line.</summary>
     public static Dataset<KeyValuePair<string, long>> CalledWithBytes(ClusterData data, string input) =>
         data.ReadText(input).SelectMany((line, words) =>
         {
@@ -28,7 +28,7 @@ internal static class WordPipelines
             }
         }).CountByKey();
 
-    /// <summary>The same with a function that makes a string of each word.</summary>
+    /// <summary>Uses a custom function that allocates a string for each word.</summary>
     public static Dataset<KeyValuePair<string, long>> Called(ClusterData data, string input) =>
         data.ReadText(input).SelectMany(line => line.Split(Spaces, StringSplitOptions.RemoveEmptyEntries)).CountByKey();
 }

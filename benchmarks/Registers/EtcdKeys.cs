@@ -5,7 +5,7 @@ using Grpc.Net.Client;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>
-/// Keys of etcd over gRPC: puts, and ranges, which are linearizable unless they ask not to be. Callers are spread over the nodes.
+/// Reads and writes etcd keys over gRPC. Reads are linearizable unless marked serializable. Callers are spread over the nodes.
 /// </summary>
 internal sealed class EtcdKeys : IDisposable
 {

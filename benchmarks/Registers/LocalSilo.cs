@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Benchmarks.Registers;
 
-/// <summary>A silo in this process, beside two in processes of their own: what code in a silo sees of registers.</summary>
+/// <summary>One silo in this process and two in separate processes, to measure register calls from inside a silo.</summary>
 internal sealed class LocalSilo : IAsyncDisposable
 {
     private readonly SiloProcesses _others;

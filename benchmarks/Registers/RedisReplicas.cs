@@ -4,15 +4,15 @@ using StackExchange.Redis;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>
-/// A Redis with two replicas on loopback, in memory. WAIT holds up its connection, so that each caller has one of its own. What it says is
-/// that a replica has the write in memory: this is neither durable nor linearizable.
+/// An in-memory Redis primary with two replicas on loopback. WAIT blocks its connection, so each caller has its own. WAIT confirms only
+/// that a replica has the write in memory, so writes are neither durable nor linearizable.
 /// </summary>
 internal sealed class RedisReplicas : IAsyncDisposable
 {
     private readonly List<ServerProcess> _servers = [];
     private readonly List<ConnectionMultiplexer> _connections = [];
 
-    /// <summary>Starts the servers; null, with a word, when Redis is not installed.</summary>
+    /// <summary>Starts the servers. Prints a message and returns null if Redis is not installed.</summary>
     public static async Task<RedisReplicas?> StartAsync(DirectoryInfo folder, int callers, CancellationToken cancellationToken)
     {
         if (ServerProcess.Find("redis-server") is not { } program)

@@ -1,6 +1,6 @@
 namespace Cluster.Benchmarks.Registers;
 
-/// <summary>One way to do what a workload does.</summary>
-/// <param name="Name">Whose, and at which level.</param>
-/// <param name="Call">Does it once, for one of the callers and one of the names.</param>
+/// <summary>One implementation of a workload's operation.</summary>
+/// <param name="Name">The system and its consistency level.</param>
+/// <param name="Call">Runs the operation once, given a caller index and a register name.</param>
 internal sealed record RegisterContender(string Name, Func<int, string, Task> Call);

@@ -3,14 +3,12 @@ using System.Diagnostics;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>One run of one contender.</summary>
-/// <param name="PerSecond">How many calls were answered.</param>
-/// <param name="ProcessorMicroseconds">
-/// How much processor time a call took, in all processes together; null where that cannot be had.
-/// </param>
+/// <param name="PerSecond">Completed calls per second.</param>
+/// <param name="ProcessorMicroseconds">The processor time per call, summed over all processes, or null if unavailable.</param>
 /// <param name="SortedTicks">How long each call took.</param>
 internal sealed record RegisterRun(double PerSecond, double? ProcessorMicroseconds, long[] SortedTicks)
 {
-    /// <summary>A quantile of the time from call to answer, in microseconds.</summary>
+    /// <summary>A quantile of the call latency, in microseconds.</summary>
     public double Microseconds(double quantile) =>
         SortedTicks.Length == 0
             ? 0

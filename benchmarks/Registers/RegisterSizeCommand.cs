@@ -7,12 +7,12 @@ using Grpc.Core;
 
 namespace Cluster.Benchmarks.Registers;
 
-/// <summary>What many registers take in memory and on disk, and how long a new disk takes to catch up, beside etcd.</summary>
+/// <summary>Compares with etcd the memory and disk usage of many registers, and the time to catch up after a disk is replaced.</summary>
 internal sealed class RegisterSizeCommand(int count, int valueBytes, CancellationToken cancellationToken)
 {
     private const int NameBytes = 16;
 
-    /// <summary>Buffers of the load are given up meanwhile.</summary>
+    /// <summary>A delay that lets the servers release the buffers that they used under load.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(15);
 
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(30) };
@@ -125,7 +125,7 @@ internal sealed class RegisterSizeCommand(int count, int valueBytes, Cancellatio
         }
     }
 
-    /// <summary>Prints the resident memory of the largest process, and its growth for each register beside name and value.</summary>
+    /// <summary>Prints the resident memory of the largest process, and its overhead per register, excluding name and value.</summary>
     private async Task PrintSizeAsync(string when, IEnumerable<int> processes, double empty, string folder)
     {
         await Task.Delay(Rest, cancellationToken);

@@ -3,14 +3,14 @@ using Cluster.Benchmarks.Measuring;
 
 namespace Cluster.Benchmarks.Registers;
 
-/// <summary>Callers that call again as soon as they are answered, for a time.</summary>
+/// <summary>Callers that call in a closed loop for a fixed duration.</summary>
 internal sealed record RegisterWorkload(string Title, int Callers, IReadOnlyList<RegisterContender> Contenders)
 {
     public const int Names = 1000;
 
     public static IReadOnlyList<string> AllNames { get; } = [.. Enumerable.Range(0, Names).Select(name => $"bench/{name}")];
 
-    /// <summary>Calls once for each name, so that none is absent later.</summary>
+    /// <summary>Calls the contender once for each name, so that all registers exist.</summary>
     public static async Task TouchAllAsync(RegisterContender contender)
     {
         foreach (var name in AllNames)

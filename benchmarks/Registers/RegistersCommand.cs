@@ -11,8 +11,8 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Registers;
 
 /// <summary>
-/// Registers at several levels, from a client process of three silo processes and from code in a silo, beside etcd, Redis with replicas and
-/// Akka.NET's distributed data on the same machine in the same run.
+/// Compares registers with etcd, replicated Redis and Akka.NET Distributed Data in the same run. Measures several consistency levels on
+/// three silos, both from a client and from inside a silo.
 /// </summary>
 internal static class RegistersCommand
 {
@@ -185,7 +185,7 @@ internal static class RegistersCommand
         {
             if (!isTouched)
             {
-                // The first workload writes: nobody reads what is absent later.
+                // The first workload writes. Use it to create every register that later workloads read.
                 isTouched = true;
                 await Task.WhenAll(workload.Contenders.Select(RegisterWorkload.TouchAllAsync));
             }
@@ -198,8 +198,8 @@ internal static class RegistersCommand
     }
 
     /// <summary>
-    /// Runs contenders in turns, after one run each that is longer and not measured, and prints medians. Ratios are how many times as fast
-    /// the first one is.
+    /// Runs the contenders in turn and prints medians. Each first gets a longer, unmeasured warm-up run. A ratio is the first contender's
+    /// throughput divided by another's.
     /// </summary>
     private static async Task<List<object>> CompareAsync(RegisterWorkload workload, int runs, TimeSpan duration, TimeSpan warmUp)
     {

@@ -5,7 +5,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Benchmarks.Scale;
 
-/// <summary>The time from the kill of one silo of a quiet cluster until all shards serve writes and locks again.</summary>
+/// <summary>Kills one silo of an idle cluster, and measures the time until all shards serve writes and locks again.</summary>
 internal static class FailoverCommand
 {
     private const int Runs = 5;

@@ -92,7 +92,7 @@ internal sealed class ScaleCommand(ParseResult arguments, CancellationToken canc
         }
     }
 
-    /// <summary>Work is split as on several machines, and queries keep no copies of files. This process's variables win.</summary>
+    /// <summary>Splits work as on several machines, and disables file caching for queries. Environment variables override this.</summary>
     private Dictionary<string, string> Settings() => new Dictionary<string, string>
     {
         ["Cluster__Sql__SplitBytes"] = $"{(long)((64 << 20) * Math.Min(1, _size))}",

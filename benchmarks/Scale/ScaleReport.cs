@@ -13,7 +13,7 @@ internal sealed record ScalePoint(int Silos, List<ScaleCost> Runs)
     public double Median(Func<ScaleCost, double> figure) => Statistics.Median(Runs.Select(figure));
 }
 
-/// <summary>One work on all clusters, the smallest first.</summary>
+/// <summary>One workload's results on all clusters, smallest cluster first.</summary>
 internal sealed record ScaleRow(string Name, string Title, ScalePoint[] Points)
 {
     public double Gain(ScalePoint point) => Points[0].Busiest / point.Busiest;

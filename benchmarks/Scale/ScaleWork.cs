@@ -11,7 +11,7 @@ internal sealed record ScaleWork(string Title, Func<ScaleRun, Task<Func<Task<str
     /// <summary>Runs once on each cluster, before the first run.</summary>
     public Func<ScaleRun, Task> Prepare { get; init; } = _ => Task.CompletedTask;
 
-    /// <summary>For work that has its result when it ends.</summary>
+    /// <summary>Wraps a result that is already available when the measured part ends.</summary>
     public static Func<Task<string>> Result(object result) => () => Task.FromResult($"{result}");
 }
 

@@ -15,7 +15,7 @@ internal sealed class EtcdServers : IAsyncDisposable
 
     public string FolderOf(int node) => Path.Combine(_folder, $"etcd-{node}");
 
-    /// <summary>Starts the nodes and gives their addresses; null, with a word, when etcd is not installed.</summary>
+    /// <summary>Starts the nodes and returns their addresses. Prints a message and returns null if etcd is not installed.</summary>
     public async Task<IReadOnlyList<Uri>?> StartAsync(DirectoryInfo folder, CancellationToken cancellationToken)
     {
         if (ServerProcess.Find("etcd") is null)
@@ -29,7 +29,7 @@ internal sealed class EtcdServers : IAsyncDisposable
         return [.. Enumerable.Range(0, 3).Select(node => new Uri(ClientUrl(node)))];
     }
 
-    /// <summary>Kills all nodes and starts them over their data.</summary>
+    /// <summary>Kills all nodes and restarts them with their existing data.</summary>
     public async Task RestartAllAsync(CancellationToken cancellationToken)
     {
         await KillAllAsync();
@@ -45,7 +45,7 @@ internal sealed class EtcdServers : IAsyncDisposable
         _servers.RemoveAt(2);
         Directory.Delete(FolderOf(2), recursive: true);
 
-        // It may have been the leader.
+        // Allow time for an election, in case the killed node was the leader.
         await Task.Delay(TimeSpan.FromSeconds(5), cancellationToken);
         await PostAsync("cluster/member/remove", new { ID = id }, cancellationToken);
         await PostAsync("cluster/member/add", new { peerURLs = new[] { PeerUrl(2) } }, cancellationToken);

@@ -3,9 +3,7 @@ using System.Net.Sockets;
 
 namespace Cluster.Benchmarks.Servers;
 
-/// <summary>
-/// A server of another project, started for the benchmark on loopback with its data in a folder of its own, and ended with it.
-/// </summary>
+/// <summary>A third-party server that runs on loopback, with its own data folder, until the benchmark ends.</summary>
 internal sealed class ServerProcess : IAsyncDisposable
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
@@ -16,7 +14,7 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     public int Id => _process.Id;
 
-    /// <summary>Where a program is, or null when it is not installed.</summary>
+    /// <summary>Returns a program's path, or null if it is not installed.</summary>
     public static string? Find(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
         .Concat(Directory.Exists("/usr/lib/postgresql")
@@ -25,7 +23,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         .Select(folder => Path.Combine(folder, program))
         .LastOrDefault(File.Exists);
 
-    /// <summary>Starts a server; with <paramref name="user"/> as that user, for servers that refuse to be root.</summary>
+    /// <summary>Starts a server. Pass <paramref name="user"/> for a server that refuses to run as root.</summary>
     public static ServerProcess Start(string program, IEnumerable<string> arguments, string? user = null)
     {
         var info = user is null
@@ -41,7 +39,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         return new ServerProcess(process);
     }
 
-    /// <summary>Runs a program to its end.</summary>
+    /// <summary>Runs a program to completion.</summary>
     public static async Task RunAsync(string program, IEnumerable<string> arguments, string? user, CancellationToken cancellationToken)
     {
         await using var run = Start(program, arguments, user);

@@ -8,16 +8,16 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Sql;
 
-/// <summary>Queries over files of growing length: one silo, several that share the work, and DuckDB.NET in this process.</summary>
+/// <summary>Compares queries over files of increasing size on one silo, across several silos, and in DuckDB.NET in this process.</summary>
 internal static class SqlBenchmarkCommand
 {
     private const int SmallRows = 15_000;
 
-    /// <summary>Silos that have just started still compile.</summary>
+    /// <summary>A delay that lets newly started silos finish JIT compilation.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Each with a place for the table. They give whole numbers only, which are the same in whatever order they are added.
+    /// Queries with placeholders for the tables. Their numeric results are integers, so the order of summation does not matter.
     /// </summary>
     private static readonly (string Name, string Query)[] Queries =
     [
@@ -76,7 +76,7 @@ internal static class SqlBenchmarkCommand
         var folder = Directory.CreateTempSubdirectory("cluster-benchmark-");
         try
         {
-            // Silos of one machine share no query unless they are told to.
+            // By default, silos on the same machine do not distribute a query.
             await using var whole = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken);
             await using var sharing = await SiloProcesses.StartAsync(
                 NodeAssembly.Path, siloCount, cancellationToken, new Dictionary<string, string> { ["Cluster__Sql__SplitBytes"] = "0" });
@@ -127,7 +127,7 @@ internal static class SqlBenchmarkCommand
         string.Format(CultureInfo.InvariantCulture, query, $"'{Path.Combine(folder, $"sales.{format}")}'",
             $"'{Path.Combine(folder, "products.parquet")}'");
 
-    /// <summary>A process has one first query, so each of these is a single run.</summary>
+    /// <summary>Measures each contender's cold query. A process has only one, so there is a single run.</summary>
     private static async Task FirstAnswersAsync(ClusterClient cluster, string query, CancellationToken cancellationToken)
     {
         using var peer = new DuckDbSqlContender(query);

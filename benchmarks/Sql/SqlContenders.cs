@@ -5,7 +5,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.Sql;
 
-/// <summary>A query as a user asks it, from the call to the last row.</summary>
+/// <summary>Runs a query through the public API, timed from the call to the last row.</summary>
 internal sealed class ClusterSqlContender(ClusterClient cluster, string query, string name) : IContender
 {
     public string Name => name;

@@ -13,12 +13,12 @@ public static class Clicks
     /// <summary>The counts of the keys below this are compared.</summary>
     public const int ComparedKeys = 100;
 
-    /// <summary>How many keys <see cref="Expiring"/> makes of each pushed number.</summary>
+    /// <summary>The number of keys that <see cref="Expiring"/> generates for each pushed number.</summary>
     public const int NewKeys = 20_000;
 
     private const int LastEvents = 100;
 
-    /// <summary>An event whose key is as good as random.</summary>
+    /// <summary>Creates an event with a pseudorandom key.</summary>
     public static Click Of(long number, int keys)
     {
         var mixed = (ulong)number * 0x9E3779B97F4A7C15;
@@ -33,7 +33,7 @@ public static class Clicks
     public static StreamOutputs Processed(ClusterStreams streams, long events, int keys) =>
         Processed(streams.From(new NumberSequence(events)).Select(number => Of(number, keys)));
 
-    /// <summary>The same in the order of event time. Some last events with other keys move the watermark beyond the counted ones.</summary>
+    /// <summary>The same counts in event-time order. Trailing events with another key move the watermark past the counted ones.</summary>
     public static StreamOutputs ProcessedInOrder(ClusterStreams streams, long events, int keys) => Processed(
         streams.From(new NumberSequence(events + LastEvents)).Select(number => number < events ? Of(number, keys) : new Click(keys, number))
             .WithTime(click => DateTime.UnixEpoch.AddTicks(click.Time), TimeSpan.Zero, Idleness.Never));

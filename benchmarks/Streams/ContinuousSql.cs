@@ -32,7 +32,7 @@ internal static class ContinuousSql
         Report.Print($"Continuous SQL, {bytes / 1e6:F0} MB, {runs} alternating runs", measurements, bytes);
     }
 
-    /// <summary>The stream has all keys. Each epoch adds a file of random ones, and sends the changes of the top 10 to a sink.</summary>
+    /// <summary>Preloads all keys. Each epoch then adds a file of random keys, and sends the changes of the top 10 to a sink.</summary>
     public static async Task MeasureEpochsAsync(int keys, int epochs, CancellationToken cancellationToken)
     {
         const int Lines = 100_000;
@@ -52,7 +52,7 @@ internal static class ContinuousSql
             Write(folder.File("next.part"), Lines, $"hash(range, {epoch}) % {keys}");
             File.Move(folder.File("next.part"), folder.File($"{epoch}.jsonl"));
 
-            // The status has an epoch's events before it has its time.
+            // The status reports an epoch's event count before its duration.
             earlier = (await stream.WaitAsync(status =>
             {
                 earlier = status.Events < keys + (epoch * Lines) ? status.EpochTime : earlier;

@@ -2,7 +2,7 @@ using Cluster.Streams;
 
 namespace Cluster.Benchmarks.Streams;
 
-/// <summary>A stream that is forgotten after its measurement.</summary>
+/// <summary>A stream that is stopped and deleted on disposal.</summary>
 internal sealed class MeasuredStream(StreamJob job, CancellationToken cancellationToken) : IAsyncDisposable
 {
     public StreamJob Job => job;

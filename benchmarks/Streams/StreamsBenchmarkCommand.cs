@@ -7,7 +7,7 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Benchmarks.Streams;
 
 /// <summary>
-/// Streams on silo processes: throughput beside Akka.Streams and Dataflow, the time from an event to a view, and the pause after a kill.
+/// Measures streams on silo processes: throughput against Akka.Streams and Dataflow, event-to-view latency, and crash recovery time.
 /// </summary>
 internal static class StreamsBenchmarkCommand
 {
@@ -73,7 +73,7 @@ internal static class StreamsBenchmarkCommand
         return command;
     }
 
-    /// <summary>From before a push until a client has read a view with the event, one event at a time.</summary>
+    /// <summary>Measures the time from pushing an event until a client reads it in a view, one event at a time.</summary>
     private static async Task MeasureLatencyAsync(ClusterStreams streams, int runs, CancellationToken cancellationToken)
     {
         await using var stream = await MeasuredStream.StartAsync(Clicks.Pushed(streams), cancellationToken);

@@ -3,14 +3,14 @@ using Cluster.Transactions;
 
 namespace Cluster.Benchmarks.Transactions;
 
-/// <summary>Transfers between grains of this project, durable on a majority of the silos.</summary>
+/// <summary>Transfers between grains in Cluster's transactions, which are durable on a majority of the silos.</summary>
 internal static class ClusterTransfers
 {
     public const long Opening = 1_000_000;
 
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
 
-    /// <param name="name">What to call it.</param>
+    /// <param name="name">The name in the report.</param>
     /// <param name="cluster">A client.</param>
     /// <param name="isOrdered">Whether the account with the lower number comes first.</param>
     public static TransferContender Create(string name, ClusterClient cluster, bool isOrdered = true)
@@ -44,10 +44,10 @@ internal static class ClusterTransfers
                 _ => Task.WhenAll(Enumerable.Range(0, accounts).Select(account => Account(account).BalanceAsync())), Patient)).Sum());
     }
 
-    /// <summary>The same transfers over the same accounts, declared.</summary>
-    /// <param name="name">What to call it.</param>
+    /// <summary>Runs the same transfers over the same accounts as declared transactions.</summary>
+    /// <param name="name">The name in the report.</param>
     /// <param name="cluster">A client.</param>
-    /// <param name="opens">Whether it opens the accounts; no other contender has.</param>
+    /// <param name="opens">Whether to open the accounts. Pass false if another contender opens them.</param>
     public static TransferContender CreateDeclared(string name, ClusterClient cluster, bool opens)
     {
         IBankAccount Account(int account) => cluster.Grains.GetGrain<IBankAccount>($"account/{account}");

@@ -9,8 +9,8 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Transactions;
 
 /// <summary>
-/// Transfers between two accounts over two silo processes, beside Orleans.Transactions over several storages and PostgreSQL's own two-phase
-/// commit, in the same run.
+/// Compares transfers on two silo processes with Orleans.Transactions on several storage providers, and with PostgreSQL's two-phase commit,
+/// in the same run.
 /// </summary>
 internal static class TransactionsCommand
 {
@@ -197,7 +197,7 @@ internal static class TransactionsCommand
         return silos.Contender(name);
     }
 
-    /// <summary>Orleans' packages bring no scripts along; storage format 1 has its tables.</summary>
+    /// <summary>Orleans' packages include no SQL scripts, so this uses the script of storage format 1, which has the same tables.</summary>
     private static async Task CreateTablesAsync(string database, CancellationToken cancellationToken)
     {
         using var script = new StreamReader(typeof(TransactionsCommand).Assembly.GetManifestResourceStream("orleans.postgres.sql")!);

@@ -5,21 +5,21 @@ using Spectre.Console;
 namespace Cluster.Benchmarks.Transactions;
 
 /// <summary>
-/// Runs contenders in turns, after one run each that is long enough for just-in-time compilers to settle and is not measured, and prints
-/// medians. Ratios are how many times as fast the first one is. Refuses a contender whose accounts do not add up in the end.
+/// Runs the contenders in turn and prints medians. Each first gets an unmeasured run for JIT warm-up. A ratio is the first contender's
+/// throughput divided by another's. Throws if a contender's total balance has changed.
 /// </summary>
 /// <param name="runs">Measured runs of each contender.</param>
 /// <param name="duration">How long a run is.</param>
 /// <param name="warmUp">How long each contender runs before the first workload.</param>
 /// <param name="isApart">
-/// Whether each contender pays for all of its <see cref="TransferContender.LateWork"/>, and for nobody else's. That takes two minutes for
-/// each run of Orleans.Transactions.
+/// Whether to isolate runs, so that each includes all of its contender's <see cref="TransferContender.LateWork"/> and none of another's.
+/// This takes two minutes per run of Orleans.Transactions.
 /// </param>
 internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan warmUp, bool isApart)
 {
     private const int PipeWidth = 170;
 
-    /// <summary>What there is to write down, a line for each contender and workload.</summary>
+    /// <summary>The results for the JSON report, one per contender and workload.</summary>
     public List<object> Figures { get; } = [];
 
     public async Task RunAsync(TransferWorkload workload, IReadOnlyList<TransferContender> contenders)
@@ -52,7 +52,7 @@ internal sealed class TransferComparison(int runs, TimeSpan duration, TimeSpan w
         Print(workload, contenders, measured);
     }
 
-    /// <summary>A run begins with unmeasured transfers, so that their late work falls into it.</summary>
+    /// <summary>Unmeasured transfers precede a run, so that the measurement includes their deferred work.</summary>
     private TimeSpan LeadInOf(TransferContender contender) =>
         isApart ? contender.LateWork : warmUp < TransferContender.LeastLateWork ? warmUp : TransferContender.LeastLateWork;
 

@@ -1,13 +1,13 @@
 namespace Cluster.Benchmarks.Transactions;
 
-/// <summary>One way to move money between two of many accounts.</summary>
-/// <param name="Name">Whose, and on what.</param>
-/// <param name="Open">Opens all accounts, so that none has to be made later.</param>
-/// <param name="Transfer">Moves 1 from an account to another, again until it is committed; gives how many attempts it took.</param>
-/// <param name="Total">What the first so many accounts hold together, when nothing is under way.</param>
+/// <summary>One implementation of transfers between accounts.</summary>
+/// <param name="Name">The system and its storage.</param>
+/// <param name="Open">Creates all accounts before the measurement.</param>
+/// <param name="Transfer">Moves 1 between two accounts, retrying until it commits. Returns the number of attempts.</param>
+/// <param name="Total">Returns the total balance of the first n accounts. No transfer may be in progress.</param>
 internal sealed record TransferContender(string Name, Func<int, Task> Open, Func<int, int, Task<int>> Transfer, Func<int, Task<long>> Total)
 {
-    /// <summary>How long its servers go on working after a transfer has returned.</summary>
+    /// <summary>How long the servers keep doing deferred work after a transfer has returned.</summary>
     public TimeSpan LateWork { get; init; } = LeastLateWork;
 
     /// <summary>Cluster stores some changes up to 3 s after a transfer.</summary>

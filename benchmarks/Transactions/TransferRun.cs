@@ -3,15 +3,13 @@ using System.Diagnostics;
 namespace Cluster.Benchmarks.Transactions;
 
 /// <summary>One run of one contender.</summary>
-/// <param name="PerSecond">Transfers that committed in a second.</param>
-/// <param name="SortedTicks">How long each took from call to answer, attempts that came to nothing included.</param>
-/// <param name="ProcessorMicroseconds">
-/// Processor time of this process and all that it has started, for each transfer; null where that is not known.
-/// </param>
-/// <param name="Repeated">Attempts that came to nothing, for each transfer that committed.</param>
+/// <param name="PerSecond">Committed transfers per second.</param>
+/// <param name="SortedTicks">The latency of each transfer, including aborted attempts.</param>
+/// <param name="ProcessorMicroseconds">The processor time of this process and its descendants per transfer, or null if unknown.</param>
+/// <param name="Repeated">Aborted attempts per committed transfer.</param>
 internal sealed record TransferRun(double PerSecond, long[] SortedTicks, double? ProcessorMicroseconds, double Repeated)
 {
-    /// <summary>A quantile of the time from call to answer, in milliseconds; 1 for the longest.</summary>
+    /// <summary>A quantile of the transfer latency, in milliseconds. Pass 1 for the maximum.</summary>
     public double Milliseconds(double quantile) =>
         SortedTicks.Length == 0
             ? 0

@@ -3,13 +3,11 @@ using Cluster.Benchmarks.Measuring;
 
 namespace Cluster.Benchmarks.Transactions;
 
-/// <summary>
-/// Callers that move money between accounts drawn at random, each as soon as its last transfer has committed, for a time.
-/// </summary>
-/// <param name="Title">What it is.</param>
-/// <param name="Callers">How many at once.</param>
-/// <param name="Accounts">How many accounts.</param>
-/// <param name="Skew">The exponent of Zipf's law by which accounts are drawn; 0 for uniformly.</param>
+/// <summary>Callers that transfer money between random accounts in a closed loop for a fixed duration.</summary>
+/// <param name="Title">The title in the report.</param>
+/// <param name="Callers">The number of concurrent callers.</param>
+/// <param name="Accounts">The number of accounts.</param>
+/// <param name="Skew">The exponent of the Zipf distribution from which accounts are drawn, or 0 for a uniform one.</param>
 internal sealed record TransferWorkload(string Title, int Callers, int Accounts, double Skew)
 {
     private readonly double[] _shares = Shares(Accounts, Skew);

@@ -4,7 +4,7 @@ using Cluster.Data;
 
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>A job as a user starts it: from the call to the result, with its file.</summary>
+/// <summary>Runs a job through the public API, timed from the call to the result, including the output file.</summary>
 internal sealed class ClusterContender(ClusterClient cluster, string input, int silos, long splitBytes) : IContender
 {
     private JobStatus? _last;
@@ -23,7 +23,7 @@ internal sealed class ClusterContender(ClusterClient cluster, string input, int 
         return WordCountResult.Of(output, result.Total, result.Distinct);
     }
 
-    /// <summary>When the stages of the last run began and ended, in seconds after its acceptance.</summary>
+    /// <summary>The start and end times of the last run's stages, in seconds since the job was submitted.</summary>
     public string Course() =>
         string.Join(", ", _last!.Stages.Select(stage => $"{stage.Name} {After(stage.StartedAt)}-{After(stage.FinishedAt)}"))
             + $", end {After(_last.FinishedAt)}";

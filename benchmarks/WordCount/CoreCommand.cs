@@ -5,7 +5,7 @@ using Cluster.Silo.Data.Pairs;
 namespace Cluster.Benchmarks.WordCount;
 
 /// <summary>
-/// Scanning and folding alone: one thread, text in memory, no silo. In processor time, so that other work on the machine counts less.
+/// Measures the mapper and combiner on one thread, with text in memory and no silo. Uses processor time to reduce noise from other load.
 /// </summary>
 internal static class CoreCommand
 {

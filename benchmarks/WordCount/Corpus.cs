@@ -1,6 +1,6 @@
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>The bundled texts, again and again, up to a size.</summary>
+/// <summary>Generates input of a given size by repeating the bundled texts.</summary>
 internal static class Corpus
 {
     /// <summary>The texts, each ending in LF.</summary>
@@ -26,9 +26,7 @@ internal static class Corpus
             stream.Write(texts);
     }
 
-    /// <summary>
-    /// Words of nine letters and digits, made by chance: nearly all of them are different, as identities and addresses are.
-    /// </summary>
+    /// <summary>Writes random words of nine letters and digits. Nearly all are distinct, like IDs or addresses.</summary>
     public static void WriteDifferent(string file, long bytes)
     {
         const int WordBytes = 10;

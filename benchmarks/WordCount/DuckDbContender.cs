@@ -3,7 +3,7 @@ using DuckDB.NET.Data;
 
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>DuckDB in this process, with all cores: lines by its CSV reader, words by its string functions.</summary>
+/// <summary>DuckDB in this process, with all cores. Its CSV reader reads the lines, and its string functions split them.</summary>
 internal sealed class DuckDbContender(string input) : IContender
 {
     private readonly string _output = input + ".duckdb.tsv";
@@ -26,7 +26,7 @@ internal sealed class DuckDbContender(string input) : IContender
         return WordCountResult.Of(_output, totals.GetInt64(0), totals.GetInt64(1));
     }
 
-    /// <summary>The query of all words with their numbers, <c>word</c> and <c>n</c>.</summary>
+    /// <summary>Returns a query for each word and its count, in the columns <c>word</c> and <c>n</c>.</summary>
     public static string CountOf(string input) => $$"""
         SELECT word, count(*) AS n
         FROM (

@@ -3,7 +3,7 @@ using Cluster.Benchmarks.Measuring;
 
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>The loop that a C# programmer writes: one thread, strings, a dictionary.</summary>
+/// <summary>The baseline: a single-threaded C# loop with strings and a dictionary.</summary>
 internal sealed class LoopContender(string input) : IContender
 {
     private static readonly char[] Spaces = [' ', '\t', '\v', '\f', '\r', '\n'];
@@ -29,7 +29,7 @@ internal sealed class LoopContender(string input) : IContender
         var output = input + ".loop.tsv";
         using (var writer = new StreamWriter(output, append: false, new UTF8Encoding(false)))
         {
-            // By the bytes of UTF-8, as the others do: an ordinal comparison of strings differs from it beyond U+FFFF.
+            // Sort by UTF-8 bytes, like the other contenders. Ordinal string comparison differs above U+FFFF.
             foreach (var (word, count) in counts.OrderByDescending(pair => pair.Value).ThenBy(pair => pair.Key, Utf8Order.Instance))
                 writer.Write($"{word}\t{count}\n");
         }

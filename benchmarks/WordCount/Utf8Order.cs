@@ -1,8 +1,6 @@
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>
-/// Compares strings as their UTF-8 bytes compare: by code points, which differ from UTF-16 code units where surrogates are.
-/// </summary>
+/// <summary>Compares strings in UTF-8 byte order, which is code point order. It differs from UTF-16 order for surrogates.</summary>
 internal sealed class Utf8Order : IComparer<string>
 {
     public static Utf8Order Instance { get; } = new();

@@ -44,7 +44,7 @@ internal static class WordCountCommand
             else
                 Corpus.Write(input, bytes);
 
-            // As many workers as cores in all, since the silos share this machine.
+            // The silos share this machine, so divide its cores among them.
             var workers = Math.Max(1, Environment.ProcessorCount / siloCount);
             var settings = new Dictionary<string, string> { ["Cluster__Data__Workers"] = workers.ToString() };
             await using var silos = await SiloProcesses.StartAsync(NodeAssembly.Path, siloCount, cancellationToken, settings);

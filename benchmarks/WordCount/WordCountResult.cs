@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Cluster.Benchmarks.WordCount;
 
-/// <summary>What a word count came to, for comparison.</summary>
+/// <summary>Summarizes the result of a word count, so that contenders can be compared.</summary>
 internal static class WordCountResult
 {
     public static string Of(string output, long total, long distinct)

@@ -7,7 +7,7 @@ labels:
   - pairs: { app.kubernetes.io/part-of: cluster }
 resources: [silo.yaml, dashboard.yaml, network.yaml]
 # cert-manager issues the certificates; leave it out to create the secrets silo-tls and dashboard-tls yourself.
-# autoscaler follows the processor; keda, in its place, follows the cluster's own advice.
+# autoscaler scales on CPU usage. Replace it with keda to scale on the cluster's own recommendation.
 # one-at-a-time keeps an update from stopping a silo while another is down. It needs Kubernetes 1.30 and cluster-wide rights.
 components: [cert-manager, autoscaler, one-at-a-time]
 configMapGenerator:

@@ -1,4 +1,5 @@
-# Only silos reach the ports for silos, and only silos and pods with the label cluster-client reach gateways and links. Probes come from the node and are let through.
+# Only silos can reach the silo-to-silo ports. Only silos and pods labeled cluster-client can reach gateways and links. Probes are allowed
+# because they come from the node.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -5,7 +5,7 @@ metadata:
 spec:
   serviceName: silo
   replicas: 3
-  # All start at once: after a power cut no silo settles before a majority is back. one-at-a-time/ paces updates.
+  # Start all silos at once, because after a full outage none settles until a majority is back. one-at-a-time/ serializes updates.
   podManagementPolicy: Parallel
   updateStrategy: { type: RollingUpdate, rollingUpdate: { partition: 0 } } # a deleted pod comes back in the new version
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }
@@ -55,7 +55,7 @@ spec:
               valueFrom: { secretKeyRef: { name: cluster-stores, key: secret-key, optional: true } }
             - { name: Cluster__Files__CacheFolder, value: /cache }
             - { name: Cluster__Files__CacheBytes, value: "10737418240" }
-            # Local paths reach no other folders. To use them, mount a volume that all silos share at /files.
+            # Restrict local paths to these folders. To use them, mount a volume that all silos share at /files.
             - { name: Cluster__Files__Folders__0, value: /files }
             - { name: Cluster__Files__WritableFolders__0, value: /files/out }
             # Queries fit into /tmp: Queries * (4 * SpillBytes + CopyBytes) is 18 GiB. Kubernetes evicts a pod that exceeds sizeLimit.
@@ -69,7 +69,8 @@ spec:
             - { name: silo, containerPort: 11111 }
             - { name: gateway, containerPort: 30000 }
             - { name: links, containerPort: 30001 }
-          # An update takes the next silo when this one has started, which it has when registers have all their replicas again. Later it serves while they catch up.
+          # The startup probe blocks a rolling update until all registers are fully replicated again. After startup, a silo stays ready
+          # while replicas catch up.
           startupProbe: { httpGet: { path: /settled, port: http }, periodSeconds: 2, timeoutSeconds: 3, failureThreshold: 300 }
           readinessProbe: { httpGet: { path: /health, port: http }, periodSeconds: 5, timeoutSeconds: 4 }
           livenessProbe: { httpGet: { path: /alive, port: http }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 3 }

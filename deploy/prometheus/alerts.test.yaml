@@ -1,4 +1,4 @@
-# Each fault begins at minute 2. Its alert is silent until the fault has lasted, and fires then.
+# Each fault begins at minute 2. Its alert must fire only after the fault has lasted long enough.
 rule_files: [alerts.yaml]
 tests:
   - interval: 1m

@@ -6,7 +6,7 @@ await using var cluster = await ClusterClient.ConnectAsync();
 var penguins = await cluster.Learning.ReadAsync(Path.Combine(AppContext.BaseDirectory, "penguins.csv"));
 var (train, test) = penguins.DropMissing("sex").StratifiedSplit("sex", testSize: 0.25, randomState: 42);
 
-// Boosting takes categories and missing values as they are.
+// Boosting handles categories and missing values without preprocessing.
 var search = new GridSearch(new HistGradientBoostingClassifier { MaxIter = 50 }, folds: 3) { ["MaxDepth"] = [1, 3] };
 var found = await search.FitAsync(train, "sex");
 var score = await found.Model.ScoreAsync(test);

@@ -51,7 +51,7 @@ internal static class Shop
         var orders = streams.From(new JsonFiles<Order>(orderFile));
         var customers = streams.From(new JsonFiles<Customer>(customerFile)).AsTable(customer => customer.Name);
 
-        // Drop repeats, look up where the customer lives now, and keep the three best cities in registers.
+        // Drop duplicates, look up the customer's current city, and keep the top three cities in registers.
         var best = orders.DistinctBy(order => order.Id, within: TimeSpan.FromHours(1))
             .Join(customers, order => order.Customer, (order, customer) => new { customer.City, order.Amount })
             .GroupBy(sale => sale.City).Select(g => new { City = g.Key, Total = g.Sum(sale => sale.Amount) })

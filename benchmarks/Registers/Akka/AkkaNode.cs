@@ -6,7 +6,7 @@ using AkkaCluster = Akka.Cluster.Cluster;
 namespace Cluster.Benchmarks.Registers.Akka;
 
 /// <summary>
-/// A node of Akka.NET's distributed data, with its default settings but for addresses: last-writer-wins registers, in memory.
+/// An Akka.NET Distributed Data node with in-memory last-writer-wins registers. It uses the default settings, except for addresses.
 /// </summary>
 internal sealed class AkkaNode : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class AkkaNode : IAsyncDisposable
         }
         """).WithFallback(DistributedData.DefaultConfig())));
 
-    /// <summary>Waits until so many nodes are members.</summary>
+    /// <summary>Waits until the given number of nodes have joined.</summary>
     public async Task JoinedAsync(int nodes, CancellationToken cancellationToken)
     {
         var cluster = AkkaCluster.Get(_system);

@@ -2,7 +2,7 @@ using Cluster.Benchmarks.Servers;
 
 namespace Cluster.Benchmarks.Registers.Akka;
 
-/// <summary>Three nodes of Akka.NET: one in this process, as it is meant to be used, and two in processes of their own.</summary>
+/// <summary>Three Akka.NET nodes: one in this process, as Akka is meant to be used, and two in separate processes.</summary>
 internal sealed class AkkaNodes : IAsyncDisposable
 {
     private readonly List<ServerProcess> _others = [];

@@ -6,7 +6,7 @@ using Orleans.Transactions;
 
 namespace Cluster.Benchmarks.Transactions.Peers;
 
-/// <summary>Two silo processes with Orleans.Transactions over a storage, and a client of them.</summary>
+/// <summary>Two silo processes that run Orleans.Transactions on a given storage provider, and their client.</summary>
 internal sealed class OrleansSilos : IAsyncDisposable
 {
     public const string Id = "peer";
@@ -55,7 +55,7 @@ internal sealed class OrleansSilos : IAsyncDisposable
                     await UntilCommittedAsync(() => grains.GetGrain<IPeerAccount>(account).AddAsync(ClusterTransfers.Opening))),
             async (from, to) =>
             {
-                // In order: calls in any order stall for seconds in deadlocks.
+                // Lock the accounts in order. Otherwise, deadlocks stall calls for seconds.
                 var (first, second, amount) = from > to ? (to, from, 1) : (from, to, -1);
                 return await UntilCommittedAsync(() => transactions.RunTransaction(
                     TransactionOption.Create,
@@ -92,7 +92,7 @@ internal sealed class OrleansSilos : IAsyncDisposable
             }
             catch (OrleansTransactionException failure) when (failure is not OrleansTransactionInDoubtException)
             {
-                // Once more, as its documentation says.
+                // Retry, as the Orleans documentation recommends.
             }
         }
     }

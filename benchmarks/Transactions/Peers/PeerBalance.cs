@@ -1,6 +1,6 @@
 namespace Cluster.Benchmarks.Transactions.Peers;
 
-/// <summary>What an account of Orleans.Transactions holds.</summary>
+/// <summary>The transactional state of <see cref="PeerAccount"/>.</summary>
 [GenerateSerializer]
 public sealed class PeerBalance
 {

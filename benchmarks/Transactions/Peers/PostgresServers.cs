@@ -3,12 +3,12 @@ using Npgsql;
 
 namespace Cluster.Benchmarks.Transactions.Peers;
 
-/// <summary>PostgreSQL servers on loopback with their usual durability, each with its data in a folder of its own.</summary>
+/// <summary>PostgreSQL servers on loopback with default durability, each with its own data folder.</summary>
 internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyncDisposable
 {
     private readonly List<ServerProcess> _servers = [];
 
-    /// <summary>Whether PostgreSQL is installed; says so if not.</summary>
+    /// <summary>Returns whether PostgreSQL is installed, and prints a message if it is not.</summary>
     public static bool AreThere()
     {
         var there = ServerProcess.Find("initdb") is not null && ServerProcess.Find("postgres") is not null;
@@ -18,10 +18,10 @@ internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyn
         return there;
     }
 
-    /// <summary>Starts one more; gives its connection string.</summary>
+    /// <summary>Starts another server and returns its connection string.</summary>
     public async Task<string> StartAsync(CancellationToken cancellationToken)
     {
-        // The server refuses to be root; its package brings a user along.
+        // PostgreSQL refuses to run as root, so run it as the user that its package creates.
         var user = Environment.UserName == "root" ? "postgres" : null;
         var place = folder.CreateSubdirectory($"{name}-{_servers.Count}");
         if (user is not null)
@@ -48,7 +48,7 @@ internal sealed class PostgresServers(DirectoryInfo folder, string name) : IAsyn
         return connection;
     }
 
-    /// <summary>It listens before it lets anybody in.</summary>
+    /// <summary>Waits for a successful login, because PostgreSQL opens its port before it accepts connections.</summary>
     private static async Task TakesConnectionsAsync(string connection, CancellationToken cancellationToken)
     {
         while (true)

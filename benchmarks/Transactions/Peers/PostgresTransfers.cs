@@ -3,9 +3,8 @@ using Npgsql;
 namespace Cluster.Benchmarks.Transactions.Peers;
 
 /// <summary>
-/// Two-phase commit by hand over two PostgreSQL servers: money goes from an account on one to an account on the other, with PREPARE
-/// TRANSACTION on both at once and then COMMIT PREPARED on both at once. The first server's row is always locked first, so that there are
-/// no deadlocks. There is no coordinator that would survive this process.
+/// Transfers between two PostgreSQL servers with manual two-phase commit. PREPARE TRANSACTION runs on both in parallel, and then COMMIT
+/// PREPARED does. The first server's row is always locked first, to avoid deadlocks. The coordinator is not durable.
 /// </summary>
 internal sealed class PostgresTransfers : IAsyncDisposable
 {
@@ -48,9 +47,7 @@ internal sealed class PostgresTransfers : IAsyncDisposable
         return 1;
     }
 
-    /// <summary>
-    /// Both servers have as many accounts, of which the one's go down and the other's up: half of their sum stays what it was.
-    /// </summary>
+    /// <summary>Returns half of the combined balance, because each server has a full set of accounts.</summary>
     private async Task<long> TotalAsync(int accounts)
     {
         var total = 0L;

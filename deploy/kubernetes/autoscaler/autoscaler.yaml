@@ -13,7 +13,7 @@ spec:
     scaleUp:
       stabilizationWindowSeconds: 0
       policies: [{ type: Pods, value: 2, periodSeconds: 60 }]
-    # One silo at a time, and the next when the registers of the last one have found new homes.
+    # Remove one silo at a time, and allow time for its registers to move to other silos.
     scaleDown:
       stabilizationWindowSeconds: 600
       policies: [{ type: Pods, value: 1, periodSeconds: 120 }]

@@ -1,4 +1,4 @@
-# An issuer of the cluster's own, and from it the certificates of silos and of the dashboard. Programs take renewed ones without a restart.
+# A private issuer, and the silo and dashboard certificates that it signs. Programs reload renewed certificates without a restart.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata: { name: self }

@@ -1,4 +1,4 @@
-# KEDA asks the dashboard how many silos the load wants. The cluster itself waits ten minutes before it wants fewer, so nothing waits here.
+# KEDA polls the dashboard for the recommended silo count. The cluster waits ten minutes before lowering it, so no delay is needed here.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata: { name: silo }

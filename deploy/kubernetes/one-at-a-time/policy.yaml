@@ -1,5 +1,5 @@
-# Under podManagementPolicy Parallel, an update stops the last silo without a look at the others, and a disruption budget does not
-# apply to it. This policy refuses that deletion until all silos are ready; the controller tries again by itself.
+# Under podManagementPolicy Parallel, an update stops the last silo without checking the others, and ignores disruption budgets. This policy
+# denies that deletion until all silos are ready. The controller retries automatically.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
