@@ -24,7 +24,7 @@ internal sealed class LockMemory : ILockShardHost
             0, mine, null, new LockTimes(), LockRules.Standard, new LockShardSettings(), this, TimeSpan.Zero, TimeSpan.Zero);
         _shard.Receive(Request() with { Label = "a client" }, TimeSpan.Zero);
         _shard.Saved(TimeSpan.Zero, TimeSpan.Zero);
-        Say([new LockOp { Kind = LockOpKind.CheckedIn }]);
+        Submit([new LockOp { Kind = LockOpKind.CheckedIn }]);
     }
 
     public static void Print()
@@ -46,7 +46,7 @@ internal sealed class LockMemory : ILockShardHost
         var held = GC.GetTotalMemory(forceFullCollection: true) - empty - idle;
         GC.KeepAlive(memory);
         Console.WriteLine(
-            $"In a silo: {Idle:N0} names used and let go of take {idle:N0} B in all; "
+            $"In a silo: {Idle:N0} names acquired and released take {idle:N0} B in all; "
             + $"{Held:N0} held ones take {held / (double)Held:F0} B each, name included.");
     }
 
@@ -66,16 +66,16 @@ internal sealed class LockMemory : ILockShardHost
 
     void ILockShardHost.Retire() => throw new InvalidOperationException("The shard has run out of tokens.");
 
-    private void Acquire(string name, int count) => Say(
+    private void Acquire(string name, int count) => Submit(
         [
             .. Enumerable.Range(0, count).Select(
                 i => new LockOp { Kind = LockOpKind.Acquire, Claim = ++_claims, Terms = new LockTerms($"{name}/{i}", LockMode.Exclusive) }),
         ]);
 
     private void Release(int count) =>
-        Say([.. Enumerable.Range(0, count).Select(i => new LockOp { Kind = LockOpKind.Release, Claim = _claims - i })]);
+        Submit([.. Enumerable.Range(0, count).Select(i => new LockOp { Kind = LockOpKind.Release, Claim = _claims - i })]);
 
-    private void Say(LockOp[] ops)
+    private void Submit(LockOp[] ops)
     {
         _shard.Receive(
             Request() with

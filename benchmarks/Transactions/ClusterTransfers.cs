@@ -8,7 +8,7 @@ internal static class ClusterTransfers
 {
     public const long Opening = 1_000_000;
 
-    private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
+    private static readonly TransactionOptions LongTimeout = new() { Timeout = TimeSpan.FromMinutes(1) };
 
     /// <param name="name">The name in the report.</param>
     /// <param name="cluster">A client.</param>
@@ -28,7 +28,7 @@ internal static class ClusterTransfers
                     await Account(first).AddAsync(amount);
                     await Account(second).AddAsync(-amount);
                 },
-                Patient);
+                LongTimeout);
             return attempts;
         }
 
@@ -38,10 +38,10 @@ internal static class ClusterTransfers
                 Enumerable.Range(0, accounts),
                 new ParallelOptions { MaxDegreeOfParallelism = 64 },
                 async (account, _) =>
-                    await cluster.Transactions.RunAsync(_ => Account(account).AddAsync(Opening), Patient, CancellationToken.None)),
+                    await cluster.Transactions.RunAsync(_ => Account(account).AddAsync(Opening), LongTimeout, CancellationToken.None)),
             TransferAsync,
             async accounts => (await cluster.Transactions.ReadAsync(
-                _ => Task.WhenAll(Enumerable.Range(0, accounts).Select(account => Account(account).BalanceAsync())), Patient)).Sum());
+                _ => Task.WhenAll(Enumerable.Range(0, accounts).Select(account => Account(account).BalanceAsync())), LongTimeout)).Sum());
     }
 
     /// <summary>Runs the same transfers over the same accounts as declared transactions.</summary>
@@ -54,7 +54,7 @@ internal static class ClusterTransfers
 
         async Task<int> TransferAsync(int from, int to)
         {
-            await cluster.Transactions.RunDeclaredAsync(new BankTransfer(Account(from), Account(to), 1), Patient);
+            await cluster.Transactions.RunDeclaredAsync(new BankTransfer(Account(from), Account(to), 1), LongTimeout);
             return 1;
         }
 

@@ -198,7 +198,7 @@ static async Task BookTripsAsync(ClusterClient cluster, CancellationToken cancel
         var result = await saga.WaitAsync<Trip>(cancellationToken);
         Console.WriteLine(result.IsCompleted
             ? $"The saga {saga.Id} booked {string.Join(", ", result.Value.Booked)} for {traveller}."
-            : $"The saga {saga.Id} turned back ({result.Failure}) and gave back what it had booked.");
+            : $"The saga {saga.Id} was compensated ({result.Failure}), which canceled its bookings.");
     }
 }
 
