@@ -32,7 +32,7 @@ internal sealed class ClientProcess : ISimulatedProcess
 
     public Guid Session { get; }
 
-    /// <summary>All code that runs here, or goes on alone.</summary>
+    /// <summary>All strands running on this client, including those of abandoned attempts.</summary>
     public HashSet<Strand> Strands { get; } = [];
 
     public long NextNumber() => ++_numbers;
@@ -63,7 +63,7 @@ internal sealed class ClientProcess : ISimulatedProcess
         }
     }
 
-    /// <summary>Lets a link do something, sends what it then has to send, and comes back when it next has something to do.</summary>
+    /// <summary>Runs a step on a link, sends its pending requests, and sets a timer for its next deadline.</summary>
     public void Do(int shard, Action<LockLink, TimeSpan> step)
     {
         var link = _links[shard];
@@ -75,7 +75,7 @@ internal sealed class ClientProcess : ISimulatedProcess
             act();
     }
 
-    /// <summary>Does something when the link is done.</summary>
+    /// <summary>Defers an action until the link's current step has returned.</summary>
     public void Later(Action act) => _received.Enqueue(act);
 
     private void Arm(int shard)

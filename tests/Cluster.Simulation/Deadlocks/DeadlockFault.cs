@@ -1,31 +1,31 @@
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>A rule of the search for deadlocks that is broken on purpose.</summary>
+/// <summary>A fault planted in deadlock detection.</summary>
 internal enum DeadlockFault
 {
     None,
 
-    /// <summary>What one collection shows is taken for true.</summary>
+    /// <summary>The detector trusts a single scan.</summary>
     LooksOnce,
 
-    /// <summary>Clients are not asked whether their claims still stand.</summary>
+    /// <summary>The detector does not ask clients to confirm their claims.</summary>
     AsksNoClient,
 
-    /// <summary>Coordinators are not asked whether their transactions still run.</summary>
+    /// <summary>The detector does not ask coordinators whether their transactions are still running.</summary>
     AsksNoCoordinator,
 
-    /// <summary>Who ran a transaction is taken to wait for its code when it is over.</summary>
+    /// <summary>The detector assumes that a caller still waits for a transaction that has ended.</summary>
     WaitsForWhatIsOver,
 
-    /// <summary>The waits of transactions for items are not collected.</summary>
+    /// <summary>Scans omit transactions that wait for items.</summary>
     SeesNoItems,
 
-    /// <summary>Nobody tells that a transaction has begun to wait.</summary>
+    /// <summary>Participants do not notify the detector when a transaction starts to wait.</summary>
     HearsOfNoItems,
 
-    /// <summary>A transaction does not say which owner waits for it.</summary>
+    /// <summary>A transaction does not report which lock owner waits for it.</summary>
     KnowsNoCaller,
 
-    /// <summary>All who wait in a circle are refused.</summary>
+    /// <summary>Every lock waiter in a cycle becomes a victim.</summary>
     RefusesAll,
 }

@@ -2,19 +2,19 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>How a run of owners, locks and transactions goes.</summary>
+/// <summary>The settings of a deadlock simulation.</summary>
 internal sealed record DeadlockScenario
 {
     public NetworkFaults Network { get; init; } = new() { MaxDelay = TimeSpan.FromMilliseconds(8) };
 
-    /// <summary>How long a deadlock may stand.</summary>
+    /// <summary>The maximum time that a deadlock may last.</summary>
     public TimeSpan FoundWithin { get; init; } = TimeSpan.FromSeconds(1);
 
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(20);
 
     public DeadlockFault Fault { get; init; }
 
-    /// <summary>Messages that take as long as a pause of a process: what is collected is old, and answers come too late to count.</summary>
+    /// <summary>Delays messages for as long as a process pause, so that scans are stale and responses miss their deadline.</summary>
     public static DeadlockScenario Late { get; } = new()
     {
         Network =

@@ -2,9 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>
-/// The search for deadlocks over locks and transactions. <c>CLUSTER_SIMULATION_SEEDS=10000</c> takes ten thousand seeds of each scenario.
-/// </summary>
+/// <summary>Deadlock detection across locks and transactions. See <see cref="Seeds"/> for how to run more seeds.</summary>
 public sealed class DeadlockSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 100;

@@ -3,10 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>
-/// Owners that take locks, transactions that use items and take locks, and the search for deadlocks among them, with messages that take
-/// their time.
-/// </summary>
+/// <summary>Simulates lock owners, transactions that use items and locks, and the deadlock detector, with message delays.</summary>
 internal sealed class DeadlockWorld
 {
     public const int Locks = 4;
@@ -71,8 +68,7 @@ internal sealed class DeadlockWorld
     public TrueWaits LookAtAll() => new(this);
 
     /// <summary>
-    /// Runs the scenario and throws <see cref="SimulationFailedException"/> when somebody is refused who was in no circle, or a circle
-    /// stands for too long.
+    /// Runs the scenario. Throws <see cref="SimulationFailedException"/> if a victim was not in a cycle, or a cycle lasts too long.
     /// </summary>
     public static SeedSummary Run(World world, DeadlockScenario scenario)
     {

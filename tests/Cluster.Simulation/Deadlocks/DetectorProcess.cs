@@ -5,7 +5,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// The shell around the <see cref="DeadlockFinder"/>: asks, waits for answers for so long, and looks, as the detector's grain does.
+/// Hosts the <see cref="DeadlockFinder"/> as the detector grain does: collects waits until a timeout, then searches them for cycles.
 /// </summary>
 internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) : ISimulatedProcess
 {
@@ -139,7 +139,7 @@ internal sealed class DetectorProcess(DeadlockWorld world, SimulatedNode node) :
             world.Send(node, world.LockNode, new Refusal(deadlock.Victim, deadlock.Cycle));
         }
 
-        // The grain waits for the shards' answers, for a second at most.
+        // The real grain waits up to a second for the shards to respond.
         if (victims.Count == 0)
             End();
         else

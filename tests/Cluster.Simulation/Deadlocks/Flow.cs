@@ -5,8 +5,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// One flow of calls: thinks, takes a lock or two as an owner, runs a transaction under them, attempt after attempt, lets go, and begins
-/// anew. Sometimes it loses patience: then the attempt is over, and its code goes on alone.
+/// A caller that repeatedly sleeps, acquires up to two locks, runs a transaction with retries, and releases the locks. Some attempts time
+/// out, and their code keeps running after the caller has moved on.
 /// </summary>
 internal sealed class Flow(DeadlockWorld world, ClientProcess client, SimulatedNode node)
 {

@@ -3,7 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>A silo with one participant of transactions. What they write is of no matter here: who commits only lets go.</summary>
+/// <summary>A silo with one transaction participant. Written values are irrelevant here, so a commit only releases items.</summary>
 internal sealed class ItemSilo : ISimulatedProcess
 {
     private readonly DeadlockWorld _world;

@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Deadlocks;
 
-/// <summary>A silo with all shards of locks, over storage that never fails.</summary>
+/// <summary>A silo that hosts all lock shards. Its storage never fails.</summary>
 internal sealed class LockSilo : ISimulatedProcess
 {
     private readonly DeadlockWorld _world;

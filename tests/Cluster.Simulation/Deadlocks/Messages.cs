@@ -8,26 +8,26 @@ namespace Cluster.Simulation.Deadlocks;
 /// <summary>A call to a participant.</summary>
 internal sealed record ItemCall(string Participant, ParticipantRequest Request);
 
-/// <summary>An owner has begun to wait in a shard a while ago.</summary>
+/// <summary>Notifies the detector that a lock owner has been waiting in a shard for some time.</summary>
 internal sealed record SuspectShard(int Shard);
 
-/// <summary>A transaction has begun to wait for an item a while ago.</summary>
+/// <summary>Notifies the detector that a transaction has been waiting for an item for some time.</summary>
 internal sealed record SuspectItems;
 
-/// <summary>Who waits in a shard?</summary>
+/// <summary>Requests a shard's waiters.</summary>
 internal sealed record ShardQuestion(int Round, int Shard);
 
 internal sealed record ShardAnswer(int Round, ShardWaits Waits);
 
-/// <summary>Who waits for items on a silo?</summary>
+/// <summary>Requests a silo's item waiters.</summary>
 internal sealed record ItemsQuestion(int Round);
 
 internal sealed record ItemsAnswer(int Round, ParticipantWaits[] Waits);
 
-/// <summary>Do these claims stand, and do these attempts run?</summary>
+/// <summary>Asks a client which of these claims and attempts are still active.</summary>
 internal sealed record StandingQuestion(int Round, ClaimEntry[] Claims, TransactionId[] Attempts);
 
 internal sealed record StandingAnswer(int Round, ClaimEntry[] Standing, TransactionId[] Running);
 
-/// <summary>This claim is to be refused.</summary>
+/// <summary>Asks a shard to refuse the victim's claim.</summary>
 internal sealed record Refusal(ClaimEntry Victim, string Cycle);

@@ -7,8 +7,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// Code that runs step by step: an owner's, or that of one attempt at a transaction. It lets go of its locks when it ends, whether or not
-/// anybody waits for that.
+/// The sequential code of a lock owner or of one transaction attempt. A strand releases its locks when it ends, even if its caller has
+/// stopped waiting for it.
 /// </summary>
 internal sealed class Strand(DeadlockWorld world, ClientProcess client, SimulatedNode node, OwnerId? owner, TransactionOrigin? transaction)
     : IClaimListener
@@ -23,19 +23,17 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
 
     public TransactionOrigin? Transaction => transaction;
 
-    /// <summary>Whether its transaction may still commit.</summary>
+    /// <summary>Whether this strand's transaction may still commit.</summary>
     public bool IsRunning { get; private set; } = transaction is not null;
 
-    /// <summary>The attempt that it waits for.</summary>
+    /// <summary>The transaction attempt that this strand is waiting for.</summary>
     public Strand? RunsIn { get; set; }
 
-    /// <summary>The claim that it waits for.</summary>
     public Claim? WaitingClaim { get; private set; }
 
-    /// <summary>The item that it waits for.</summary>
     public int? WaitingItem { get; private set; }
 
-    /// <summary>The locks that it has and does not let go of.</summary>
+    /// <summary>The locks that this strand holds and has not started to release.</summary>
     public IReadOnlyList<Claim> Locks => _locks;
 
     public Guid Session => client.Session;
@@ -49,10 +47,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
         Next();
     }
 
-    /// <summary>
-    /// Nobody waits for its transaction any more. Code that waits for an item is let go by the participant; code that waits for a lock goes
-    /// on waiting.
-    /// </summary>
+    /// <summary>Abandons the transaction. A wait for an item is ended by the participant, but a wait for a lock continues.</summary>
     public void GiveUp()
     {
         IsRunning = false;
@@ -60,7 +55,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
             Unwind();
     }
 
-    /// <summary>Tells the participants that the attempt is over.</summary>
+    /// <summary>Notifies the participants that the attempt has ended.</summary>
     public void EndTransaction()
     {
         IsRunning = false;

@@ -6,8 +6,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Deadlocks;
 
 /// <summary>
-/// Who waits for whom at one instant, over all that silos and clients know, as nobody in the world can see it. Each waits for all of those
-/// that it waits for, so a circle is a deadlock.
+/// The true wait-for graph at one instant, built from the state of all silos and clients. A strand needs all of its blockers to finish, so
+/// every cycle is a deadlock.
 /// </summary>
 internal sealed class TrueWaits
 {
@@ -30,7 +30,7 @@ internal sealed class TrueWaits
                 _byClaim.Add((strand.Session, claim.Id), strand);
         }
 
-        // A lock whose holder has let go, or has not heard yet that it holds, is on its way.
+        // A lock adds no edge while its release or its grant is still in flight.
         foreach (var contended in world.LockSilo.Waits.SelectMany(waits => waits.Locks))
         {
             foreach (var holder in contended.Holders)
@@ -62,11 +62,11 @@ internal sealed class TrueWaits
         }
     }
 
-    /// <summary>Those that are in a circle, each with what it waits for.</summary>
+    /// <summary>The strands that are in a cycle, each with the claim, item or attempt that it waits for.</summary>
     public IEnumerable<(Strand Strand, object Wait)> Deadlocked => _waitsFor.Keys.Where(strand => IsInCircle(strand, []))
         .Select(strand => (strand, (object?)strand.WaitingClaim ?? (object?)strand.WaitingItem ?? strand.RunsIn!));
 
-    /// <summary>Each victim was in a circle, and still is when those before it have let go of everything.</summary>
+    /// <summary>Checks that each victim was in a cycle that the earlier victims did not already break.</summary>
     public void Check(IEnumerable<Deadlock> found)
     {
         var gone = new HashSet<Strand>();

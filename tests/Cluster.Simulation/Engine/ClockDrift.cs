@@ -1,7 +1,7 @@
 namespace Cluster.Simulation.Engine;
 
 /// <summary>How a node's clock differs from true time.</summary>
-/// <param name="Offset">What the clock reads when the world begins.</param>
+/// <param name="Offset">The clock's reading at the start of the simulation.</param>
 /// <param name="PartsPerMillion">How much faster (or slower, when negative) than true time it runs.</param>
 internal readonly record struct ClockDrift(TimeSpan Offset, int PartsPerMillion)
 {

@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Engine;
 
-/// <summary>What the network does to messages. The default is a network without faults.</summary>
+/// <summary>The delays and faults of the network. By default there are no faults.</summary>
 internal sealed record NetworkFaults
 {
     /// <summary>Every message takes at least this long.</summary>

@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Engine;
 
-/// <summary>What a run did, so that a test can see that the faults it is about happened at all.</summary>
+/// <summary>Counts the events of a run, so that a test can verify that its faults actually occurred.</summary>
 internal sealed record SeedSummary
 {
     private IReadOnlyDictionary<string, long> _counts = new Dictionary<string, long>();

@@ -21,7 +21,7 @@ internal sealed class SeededRandom
         _s3 = SplitMix(ref seed);
     }
 
-    /// <summary>A generator of its own, whose numbers do not depend on how many this one gives later.</summary>
+    /// <summary>Creates an independent generator, unaffected by later calls to this one.</summary>
     public SeededRandom Fork() => new(NextUInt64());
 
     public ulong NextUInt64()
@@ -49,7 +49,7 @@ internal sealed class SeededRandom
 
     public bool Chance(double probability) => probability > 0 && NextDouble() < probability;
 
-    /// <summary>A span of time, evenly distributed over [min, max].</summary>
+    /// <summary>A duration, uniformly distributed over [min, max].</summary>
     public TimeSpan Between(TimeSpan min, TimeSpan max) =>
         max <= min ? min : min + TimeSpan.FromTicks((long)(NextDouble() * (max - min).Ticks));
 

@@ -4,10 +4,9 @@ using System.Globalization;
 namespace Cluster.Simulation.Engine;
 
 /// <summary>
-/// Runs a scenario over many seeds, several at a time, and says which seed failed.
-/// <c>CLUSTER_SIMULATION_SEEDS</c> sets how many seeds are run instead of a test's own, small number, and
-/// <c>CLUSTER_SIMULATION_FIRST</c> the first of them, so that many can be run in pieces;
-/// <c>CLUSTER_SIMULATION_SEED</c> runs that one alone and, if it fails, prints every event.
+/// Runs a scenario over many seeds in parallel and reports the seed that failed. <c>CLUSTER_SIMULATION_SEEDS</c> overrides the test's seed
+/// count. <c>CLUSTER_SIMULATION_FIRST</c> sets the first seed, so that a long run can be split. <c>CLUSTER_SIMULATION_SEED</c> runs a
+/// single seed and prints every event if it fails.
 /// </summary>
 internal static class Seeds
 {
@@ -17,8 +16,8 @@ internal static class Seeds
     private const int TraceLinesShown = 120;
 
     /// <summary>
-    /// The seeds of this run: <paramref name="usual"/> of them in CI, and a fifth of that in a plain <c>dotnet test</c>. When the
-    /// environment names a count, a slow scenario with little to find takes one in <paramref name="oneIn"/> of those.
+    /// Returns the seeds to run: <paramref name="usual"/> in CI, and a fifth of that in a plain <c>dotnet test</c>. A count set in the
+    /// environment is divided by <paramref name="oneIn"/>, for slow scenarios that rarely find bugs.
     /// </summary>
     public static ulong[] Chosen(int usual, int oneIn = 1)
     {
@@ -34,8 +33,8 @@ internal static class Seeds
     }
 
     /// <summary>
-    /// Runs the scenario once per seed. On the first failure the seed is run again with a trace, and the exception tells
-    /// the seed, how to run it alone, what broke and the last events before it.
+    /// Runs the scenario once per seed. The first failing seed is rerun with tracing. The exception reports the seed, how to rerun it, the
+    /// violation and the last events before it.
     /// </summary>
     public static SeedSummary Run(int usual, Func<World, SeedSummary> scenario, int oneIn = 1)
     {
@@ -67,9 +66,8 @@ internal static class Seeds
     }
 
     /// <summary>
-    /// One of the seeds from 1 to <paramref name="limit"/> under which the scenario fails as wanted, with the failure, or null if there is
-    /// none. They are tried in order from <paramref name="near"/> on, where the failure was found before, and after the last from the
-    /// first: as long as the protocol stays as it was, nothing has to be searched.
+    /// Finds a seed from 1 to <paramref name="limit"/> that produces the wanted failure, or returns null. The search starts at
+    /// <paramref name="near"/>, a seed known to have failed, and wraps around. While the protocol is unchanged, the first seed tried fails.
     /// </summary>
     public static (ulong Seed, SimulationFailedException Failure)? FindFailure(
         int limit, Func<World, SeedSummary> scenario, Func<SimulationFailedException, bool> wanted, int near = 1)
@@ -87,7 +85,7 @@ internal static class Seeds
             }
             catch (SimulationFailedException)
             {
-                // found as well, but by another symptom
+                // The run failed with a different symptom. Keep searching.
             }
         }
 

@@ -1,8 +1,8 @@
 namespace Cluster.Simulation.Engine;
 
 /// <summary>
-/// Carries messages between nodes with delay, loss, duplication, reordering and partitions.
-/// A message is an object that nobody changes after it was sent; nodes share memory here and must not notice.
+/// Delivers messages between nodes with delay, loss, duplication, reordering and partitions. Messages are passed by reference, so they must
+/// not be modified after they are sent.
 /// </summary>
 internal sealed class SimulatedNetwork(World world)
 {
@@ -38,7 +38,7 @@ internal sealed class SimulatedNetwork(World world)
         }
     }
 
-    /// <summary>Stops messages from one node to another; those under way still arrive. One direction only.</summary>
+    /// <summary>Blocks messages in one direction. Messages already in flight still arrive.</summary>
     public void Cut(SimulatedNode from, SimulatedNode to) => _cut.Add((from.Index, to.Index));
 
     /// <summary>Stops messages between the two groups, in both directions.</summary>
@@ -54,7 +54,7 @@ internal sealed class SimulatedNetwork(World world)
         }
     }
 
-    /// <summary>Removes all cuts. Faults of the network as such stay as they are.</summary>
+    /// <summary>Removes all cuts. Does not change <see cref="Faults"/>.</summary>
     public void Heal() => _cut.Clear();
 
     private void Deliver(SimulatedNode from, SimulatedNode to, object message)

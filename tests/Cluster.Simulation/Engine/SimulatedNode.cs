@@ -1,8 +1,8 @@
 namespace Cluster.Simulation.Engine;
 
 /// <summary>
-/// A machine with a clock of its own and one process on it. It can crash (the process and all it knew are gone; messages to it are lost),
-/// restart (a fresh process), and pause as a process under SIGSTOP does: nothing is lost, messages and timers wait, the clock goes on.
+/// A machine with its own clock and one process. A crash discards the process, and incoming messages are lost until a restart. A pause
+/// works like SIGSTOP: messages and timers are delayed but not lost, and the clock keeps running.
 /// </summary>
 internal sealed class SimulatedNode
 {
@@ -31,7 +31,7 @@ internal sealed class SimulatedNode
     /// <summary>The running process, or null while the node is down.</summary>
     public ISimulatedProcess? Process { get; private set; }
 
-    /// <summary>How often the node was started: what was scheduled by an earlier life does not run in a later one.</summary>
+    /// <summary>Increases with each start and crash. Actions scheduled in an earlier life do not run in a later one.</summary>
     public int Life { get; private set; }
 
     public bool IsUp => Process is not null;
@@ -44,7 +44,7 @@ internal sealed class SimulatedNode
         Restart();
     }
 
-    /// <summary>Starts a fresh process. What the last one knew is lost, but for what it kept in a <see cref="SimulatedStore"/>.</summary>
+    /// <summary>Starts a new process. Only state saved in a <see cref="SimulatedStore"/> survives from the previous one.</summary>
     public void Restart()
     {
         if (IsUp)
@@ -79,7 +79,7 @@ internal sealed class SimulatedNode
             waited();
     }
 
-    /// <summary>Runs <paramref name="action"/> after a span of the node's own time, if the node then still lives the same life.</summary>
+    /// <summary>Runs <paramref name="action"/> after a delay on the node's clock, unless the node crashes first.</summary>
     public void After(TimeSpan localDelay, Action action)
     {
         var due = Drift.True(Drift.Local(_world.Now) + (localDelay < TimeSpan.Zero ? TimeSpan.Zero : localDelay));

@@ -1,8 +1,8 @@
 namespace Cluster.Simulation.Engine;
 
 /// <summary>
-/// Storage that outlives every node: records under keys, each with an ETag that a write must name.
-/// Answers come later, not in order, and may be failures; a failed write may have taken effect all the same, as with a real database.
+/// A key-value store that survives node crashes. Writes are conditional on an ETag. Responses are delayed and reordered, and requests may
+/// fail. As with a real database, a failed write may still have taken effect.
 /// </summary>
 internal sealed class SimulatedStore(World world)
 {
@@ -11,13 +11,13 @@ internal sealed class SimulatedStore(World world)
 
     public StoreFaults Faults { get; set; } = new();
 
-    /// <summary>What a record holds at this moment, for checks of a world that has come to rest.</summary>
+    /// <summary>Returns a record's current value without delay or faults, for use by checkers.</summary>
     public object? Peek(string key) => _records.GetValueOrDefault(key).Value;
 
-    /// <summary>The ETag that a record has at this moment; 0 when it is absent.</summary>
+    /// <summary>Returns a record's current ETag, or 0 if it is absent.</summary>
     public long ETag(string key) => _records.GetValueOrDefault(key).ETag;
 
-    /// <summary>Replaces a record behind everybody's back, as a restore does; null makes it absent.</summary>
+    /// <summary>Replaces a record unconditionally, as a database restore does. Null deletes it.</summary>
     public void Replace(string key, object? value) => _records[key] = (value, value is null ? 0 : ++_eTag);
 
     /// <summary>Reads as of some instant between the call and the answer. An absent record has ETag 0.</summary>
@@ -28,7 +28,7 @@ internal sealed class SimulatedStore(World world)
             return () => found(value, eTag);
         }, failed, mayLoseAnswer: false);
 
-    /// <summary>Writes if the record's ETag is still <paramref name="eTag"/>; otherwise answers <paramref name="conflict"/>.</summary>
+    /// <summary>Writes if the record's ETag is still <paramref name="eTag"/>. Otherwise calls <paramref name="conflict"/>.</summary>
     public void Write(SimulatedNode caller, string key, object? value, long eTag, Action<long> written, Action conflict, Action failed) =>
         Perform(caller, () =>
         {
@@ -44,7 +44,7 @@ internal sealed class SimulatedStore(World world)
         var life = caller.Life;
         world.Schedule(Delay(), () =>
         {
-            // The request left the caller's machine before it crashed, if it did: it takes effect either way.
+            // The request was already sent, so it takes effect even if the caller has since crashed.
             var answer = world.Random.Chance(Faults.Failures) ? failed : perform();
             if (mayLoseAnswer && world.Random.Chance(Faults.LostAnswers))
                 answer = failed;

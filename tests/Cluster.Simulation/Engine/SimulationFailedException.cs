@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Engine;
 
-/// <summary>A checker found that what happened breaks a guarantee.</summary>
+/// <summary>Thrown when a checker finds a violated guarantee.</summary>
 public sealed class SimulationFailedException : Exception
 {
     public SimulationFailedException(string message) : base(message)

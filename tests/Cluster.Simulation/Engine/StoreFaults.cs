@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Engine;
 
-/// <summary>What a store does to requests. The default is a store without faults.</summary>
+/// <summary>The delays and faults of a store. By default there are no faults.</summary>
 internal sealed record StoreFaults
 {
     public TimeSpan MinDelay { get; init; } = TimeSpan.FromMilliseconds(0.5);
@@ -10,6 +10,6 @@ internal sealed record StoreFaults
     /// <summary>The share of requests that fail before they have any effect.</summary>
     public double Failures { get; init; }
 
-    /// <summary>The share of writes that take effect although the caller is told that they failed.</summary>
+    /// <summary>The share of writes that take effect but are reported as failed.</summary>
     public double LostAnswers { get; init; }
 }

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Cluster.Simulation.Engine;
 
-/// <summary>An interpolated string that is built only when its world traces: most runs do not, and must not pay for it.</summary>
+/// <summary>An interpolated string that is formatted only when tracing is on, so that ordinary runs avoid the cost.</summary>
 [InterpolatedStringHandler]
 internal ref struct TraceText
 {

@@ -3,14 +3,13 @@ using System.Runtime.CompilerServices;
 namespace Cluster.Simulation.Engine;
 
 /// <summary>
-/// A world of nodes, clocks and a network that exists in memory only and is run by one thread: an event queue in virtual time.
-/// The same seed gives the same run, event by event. Time here is true time, which no node can read: nodes read their own
-/// <see cref="SimulatedNode.Clock"/>.
+/// A single-threaded simulation of nodes, clocks and a network, driven by an event queue in virtual time. The same seed always produces the
+/// same events. The queue uses true time, which nodes cannot read: each reads its own <see cref="SimulatedNode.Clock"/>.
 /// </summary>
 /// <remarks>
-/// The idea is that of FoundationDB's simulator (Zhou et al., "FoundationDB: A Distributed Unbundled Transactional Key Value Store",
-/// SIGMOD 2021, section 4): protocol code that takes messages and time in and gives messages and effects out is run over thousands of
-/// schedules, each with faults that a real network shows once a year.
+/// Modeled on FoundationDB's simulator (Zhou et al., "FoundationDB: A Distributed Unbundled Transactional Key Value Store", SIGMOD 2021,
+/// section 4). Protocol code takes messages and time as input, and returns messages and effects. It runs over thousands of schedules, with
+/// faults that are rare in a real network.
 /// </remarks>
 internal sealed class World
 {
@@ -36,13 +35,13 @@ internal sealed class World
 
     public IReadOnlyList<SimulatedNode> Nodes => _nodes;
 
-    /// <summary>True time since the world began.</summary>
+    /// <summary>The true time since the simulation started.</summary>
     public TimeSpan Now { get; private set; }
 
     /// <summary>How many events have run.</summary>
     public long Steps { get; private set; }
 
-    /// <summary>A hash over the times and numbers of all events run: equal for equal runs.</summary>
+    /// <summary>A hash of the times and sequence numbers of all events so far. Identical runs have the same hash.</summary>
     public ulong Fingerprint => _fingerprint;
 
     public bool Traces => _trace is not null;
@@ -83,7 +82,7 @@ internal sealed class World
             Now = end;
     }
 
-    /// <summary>Notes what happened, when the world traces; give an interpolated string, which costs nothing when it does not.</summary>
+    /// <summary>Adds a line to the trace. The interpolated string is not formatted when tracing is off.</summary>
     public void Trace([InterpolatedStringHandlerArgument("")] ref TraceText text)
     {
         if (_trace is not null)

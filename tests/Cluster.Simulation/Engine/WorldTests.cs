@@ -162,7 +162,7 @@ public sealed class WorldTests
     [Fact]
     public void SeededRandom_GivesTheSameNumbersForEver()
     {
-        // xoshiro256** seeded by splitmix64(42): a change here would make every recorded seed worthless.
+        // xoshiro256** seeded by splitmix64(42). A change here would invalidate every recorded seed.
         var random = new SeededRandom(42);
         Assert.Equal(
             [0x15780B2E0C2EC716UL, 0x6104D9866D113A7EUL, 0xAE17533239E499A1UL],

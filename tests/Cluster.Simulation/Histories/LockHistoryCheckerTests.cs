@@ -2,7 +2,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Histories;
 
-/// <summary>A checker must find what it is for: each history here has one thing wrong with it, but for the first.</summary>
+/// <summary>Tests the checker with valid histories, and with histories that contain one violation each.</summary>
 public sealed class LockHistoryCheckerTests
 {
     [Fact]

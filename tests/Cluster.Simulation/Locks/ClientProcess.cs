@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>A client process: one link to the shard, and workers that take locks, do something under them, and let go.</summary>
+/// <summary>A client process with one link to the shard, and workers that acquire, use and release locks.</summary>
 internal sealed class ClientProcess : ISimulatedProcess
 {
     private readonly SimulatedNode _node;
@@ -26,7 +26,7 @@ internal sealed class ClientProcess : ISimulatedProcess
 
     public LockLink Link { get; }
 
-    /// <summary>This life of the client, as histories number it.</summary>
+    /// <summary>The client's ID in the history. It changes with each restart.</summary>
     public int Number => _number;
 
     public IReadOnlyList<LockWorker> Workers => _workers;
@@ -41,7 +41,7 @@ internal sealed class ClientProcess : ISimulatedProcess
 
     public void Receive(SimulatedNode from, object message) => Do(now => Link.Receive((LockReply)message, now));
 
-    /// <summary>Lets the link do something, sends what it then has to send, and comes back when it next has something to do.</summary>
+    /// <summary>Runs an action on the link, sends its pending requests, and sets a timer for its next deadline.</summary>
     public void Do(Action<TimeSpan> action)
     {
         action(_node.Clock.Now);
@@ -52,7 +52,7 @@ internal sealed class ClientProcess : ISimulatedProcess
         Arm();
     }
 
-    /// <summary>Stops working, whatever it is at, and lets go of everything.</summary>
+    /// <summary>Stops all workers immediately and releases all claims.</summary>
     public void Finish() => Do(now =>
     {
         foreach (var worker in _workers)

@@ -3,14 +3,12 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>What the locks guard: a node that accepts an operation only when its token is not older than the newest it has seen.</summary>
+/// <summary>The resource that the locks guard. It rejects fencing tokens below the highest it has seen.</summary>
 internal sealed class FencedResource(LockWorld world) : ISimulatedProcess
 {
     private readonly Dictionary<string, (long Token, Guarded By)> _newest = [];
 
-    /// <summary>
-    /// An operation under a lock, on its way to what the lock guards. It may arrive long after its sender has lost the lock.
-    /// </summary>
+    /// <summary>An operation on the resource. It may arrive long after its sender has lost the lock.</summary>
     internal sealed record Guarded(string Name, long Token, int Client, long Claim, bool Exclusive, long SentNs);
 
     public long Accepted { get; private set; }

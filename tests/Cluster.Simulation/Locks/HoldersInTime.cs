@@ -5,8 +5,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Locks;
 
 /// <summary>
-/// Sees all clocks at once, as nobody in the world can, and so knows at every instant of true time which clients may take a lock as held.
-/// Checks that of two whose modes exclude each other there is at most one.
+/// Checks that two clients never believe that they hold a lock in conflicting modes at the same true time. To do so, it reads the clocks of
+/// all nodes.
 /// </summary>
 internal sealed class HoldersInTime
 {
@@ -21,7 +21,7 @@ internal sealed class HoldersInTime
         public required long Token { get; init; }
     }
 
-    /// <summary>Clocks drift by more than leases allow for: only tokens protect.</summary>
+    /// <summary>Whether clocks drift more than leases tolerate, so that only fencing tokens provide safety.</summary>
     public bool OnlyTokensCount { get; init; }
 
     public void Granted(Claim claim, SimulatedNode node, LockLink link)
@@ -58,7 +58,7 @@ internal sealed class HoldersInTime
 
     public void Ended(Claim claim) => _holders.RemoveAll(h => h.Claim == claim);
 
-    /// <summary>Who held it until now may not know yet that it was forced open.</summary>
+    /// <summary>Records a forced release, which the lock's current holders may not know about yet.</summary>
     public void Broken(string name, long through) => _brokenThrough[name] = Math.Max(through, _brokenThrough.GetValueOrDefault(name));
 
     private static bool Believes(Holder holder) =>

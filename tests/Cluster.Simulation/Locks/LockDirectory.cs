@@ -3,8 +3,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Locks;
 
 /// <summary>
-/// Where the shard is, as far as each node knows: an eventually consistent directory. After a silo's death it names another one; now and
-/// then it names a second while the first is alive, and nodes hear of it at different times.
+/// An eventually consistent directory of the shard's home. The home changes after a silo crashes, and sometimes while the old home is still
+/// running. Nodes see the change at different times.
 /// </summary>
 internal sealed class LockDirectory(LockWorld world)
 {
@@ -19,7 +19,7 @@ internal sealed class LockDirectory(LockWorld world)
         return _views.TryGetValue(client, out var seen) ? seen : Current;
     }
 
-    /// <summary>The shard is now at another silo; every client hears of it at once, or within <paramref name="spread"/>.</summary>
+    /// <summary>Moves the shard to another silo. Each client sees the move within <paramref name="spread"/>.</summary>
     public void Move(SimulatedNode to, TimeSpan spread)
     {
         var from = Current ?? world.Silos[0];

@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Locks;
 
-/// <summary>What may go wrong.</summary>
+/// <summary>The faults that a lock simulation can inject.</summary>
 [Flags]
 internal enum LockFaults
 {
@@ -11,16 +11,16 @@ internal enum LockFaults
     ClientPause = 8,
     Partition = 16,
 
-    /// <summary>A second activation of the shard while the first goes on.</summary>
+    /// <summary>A second activation of the shard starts while the first is still running.</summary>
     DoubleActivation = 32,
 
-    /// <summary>The shard moves in order, as at a scale-down.</summary>
+    /// <summary>The shard moves gracefully, as in a scale-down.</summary>
     HandOver = 64,
 
-    /// <summary>Somebody forces a lock open.</summary>
+    /// <summary>An operator forcibly releases a lock.</summary>
     Break = 128,
 
-    /// <summary>Storage fails now and then, and sometimes does what it says it did not.</summary>
+    /// <summary>Some storage requests fail, and some failed writes still take effect.</summary>
     Storage = 256,
 
     All = 511,

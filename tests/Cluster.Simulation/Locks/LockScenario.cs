@@ -3,21 +3,21 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>What a run of the lock protocol is like: how many take part, what goes wrong, and which rule is broken on purpose.</summary>
+/// <summary>The settings of a lock simulation: its size, its injected faults, and any planted protocol fault.</summary>
 internal sealed record LockScenario
 {
     public int Silos { get; init; } = 2;
 
-    /// <summary>How many of the silos know the register. The others are of an earlier release and know only the row.</summary>
+    /// <summary>How many silos can keep the shard record in a register. The others run an earlier release and use only the row.</summary>
     public int NewSilos { get; init; }
 
     /// <summary>The store that loses its data at some moment, if one does.</summary>
     public RecordHome? Loses { get; init; }
 
-    /// <summary>The database goes away once the record is in the register, and never comes back.</summary>
+    /// <summary>Whether the database fails permanently once the record is in the register.</summary>
     public bool DatabaseStaysAway { get; init; }
 
-    /// <summary>A store as a new silo sees it; a planted fault replaces it.</summary>
+    /// <summary>A hook for planted faults that wraps the stores of new silos.</summary>
     public Func<IRecordStore, IRecordStore> Storing { get; init; } = store => store;
 
     public int Clients { get; init; } = 3;
@@ -26,28 +26,27 @@ internal sealed record LockScenario
 
     public int Names { get; init; } = 2;
 
-    /// <summary>How long things go wrong.</summary>
+    /// <summary>How long faults are injected.</summary>
     public TimeSpan Trouble { get; init; } = TimeSpan.FromSeconds(12);
 
     /// <summary>Mean time between two faults; zero for none.</summary>
     public TimeSpan FaultEvery { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a fault lasts at most.</summary>
+    /// <summary>The maximum duration of a fault.</summary>
     public TimeSpan LongestFault { get; init; } = TimeSpan.FromSeconds(4);
 
-    /// <summary>The share of holders that do not let go for a while.</summary>
+    /// <summary>The share of holders that keep their lock for up to several seconds.</summary>
     public double LongHolds { get; init; } = 0.05;
 
-    /// <summary>The faults that may happen.</summary>
     public LockFaults Faults { get; init; } = LockFaults.All;
 
-    /// <summary>Clocks drift by up to the bound that leases allow for; otherwise by ten times as much.</summary>
+    /// <summary>Whether clock drift stays within the bound that leases tolerate. If not, it reaches ten times that bound.</summary>
     public bool DriftIsBounded { get; init; } = true;
 
-    /// <summary>Messages get lost, late, doubled and out of order.</summary>
+    /// <summary>Whether messages are lost, delayed, duplicated and reordered.</summary>
     public bool NetworkIsFaulty { get; init; } = true;
 
-    /// <summary>Leases a fifth as long as usual: more of what is interesting happens in the same number of events.</summary>
+    /// <summary>Leases are a fifth of the default length, so that the same number of events covers more expiries.</summary>
     public Func<LockTimes> Times { get; init; } = () => new LockTimes
     {
         Lease = TimeSpan.FromSeconds(2),
@@ -57,13 +56,13 @@ internal sealed record LockScenario
 
     public Func<LockRules> Rules { get; init; } = () => LockRules.Standard;
 
-    /// <summary>What an activation writes to take over; a planted fault replaces it.</summary>
+    /// <summary>A hook for planted faults that builds the record an activation writes to take over.</summary>
     public Func<LockShardRecord?, Guid, LockTimes, LockShardRecord> TakeOver { get; init; } = LockShard.TakeOver;
 
-    /// <summary>What a client's message looks like when it leaves; a planted fault replaces it.</summary>
+    /// <summary>A hook for planted faults that alters a client's outgoing requests.</summary>
     public Func<LockRequest, LockRequest> Leaving { get; init; } = request => request;
 
-    /// <summary>What a shard's message looks like when it leaves; a planted fault replaces it.</summary>
+    /// <summary>A hook for planted faults that alters a shard's outgoing replies.</summary>
     public Func<LockReply, LockReply> Answering { get; init; } = reply => reply;
 
     public LockLinkSettings LinkSettings { get; init; } = new()

@@ -4,13 +4,13 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>The lock protocol under faults. <see cref="Seeds"/> says how to run more seeds, or one.</summary>
+/// <summary>The lock protocol under faults. See <see cref="Seeds"/> for how to run more seeds, or a single one.</summary>
 public sealed class LockSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 600;
     private const int SeedsUntilFound = 3_000;
 
-    /// <summary>Where faults were found that show under few seeds.</summary>
+    /// <summary>Known failing seeds for the planted faults that few seeds expose.</summary>
     private static readonly Dictionary<string, int> Near = new()
     {
         ["a replaced activation goes on"] = 682,
@@ -28,7 +28,7 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
         if (summary["grants"] > 10_000)
         {
-            // What did not happen was not tested.
+            // Verify that the runs covered every kind of fault.
             foreach (var fault in Enum.GetValues<LockFaults>()
                 .Where(f => f is not (LockFaults.None or LockFaults.All or LockFaults.Storage)))
             {

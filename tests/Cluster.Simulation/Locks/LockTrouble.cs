@@ -5,7 +5,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>Makes things go wrong at random moments, and in the end puts everything right.</summary>
+/// <summary>Injects faults at random times until <see cref="End"/> is called.</summary>
 internal sealed class LockTrouble
 {
     private readonly LockWorld _world;
@@ -40,7 +40,7 @@ internal sealed class LockTrouble
             Next();
     }
 
-    /// <summary>Ends all faults: from here on the world is in order, but for what the faults have left behind.</summary>
+    /// <summary>Stops injecting faults, heals the network and the store, and resumes or restarts all nodes.</summary>
     public void End()
     {
         _over = true;

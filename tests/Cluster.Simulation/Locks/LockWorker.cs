@@ -5,9 +5,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>
-/// One flow in a client that takes a lock, works under it, lets go, thinks, and begins anew; sometimes it loses patience.
-/// </summary>
+/// <summary>A caller that repeatedly acquires a lock, uses the resource, releases the lock and sleeps. Some waits time out.</summary>
 internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockWorld world) : IClaimListener
 {
     private readonly Queue<Action> _received = new();
@@ -15,10 +13,10 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
     private long _askedNs;
     private bool _finished;
 
-    /// <summary>How many locks it was granted.</summary>
+    /// <summary>The number of locks granted to this worker.</summary>
     public int Grants { get; private set; }
 
-    /// <summary>From now on it waits for as long as it takes.</summary>
+    /// <summary>Whether the worker waits for locks without a timeout.</summary>
     public bool IsPatient { get; set; }
 
     public void Think() => node.After(Random.Between(TimeSpan.FromMilliseconds(5), TimeSpan.FromMilliseconds(400)), Ask);
@@ -29,7 +27,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
         _claim = null;
     }
 
-    /// <summary>Acts on what the link told, now that the link is done.</summary>
+    /// <summary>Handles the link's queued callbacks after the link has returned.</summary>
     public void Receive()
     {
         while (_received.TryDequeue(out var act))
@@ -118,7 +116,7 @@ internal sealed class LockWorker(ClientProcess client, SimulatedNode node, LockW
             client.Do(now => client.Link.Upgrade(claim, noWait: Random.Chance(0.3), now));
     }
 
-    /// <summary>A worker does not look at the clock before it uses what the lock guards: that is what the token is for.</summary>
+    /// <summary>Uses the resource without checking the lease. The fencing token must make that safe.</summary>
     private void UseResource(Claim claim) => world.World.Network.Send(
         node,
         world.ResourceNode,

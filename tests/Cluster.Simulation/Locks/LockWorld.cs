@@ -6,7 +6,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>Silos, clients, storage and a fenced resource; trouble for a while, then peace, then the checks.</summary>
+/// <summary>Simulates silos, clients, storage and a fenced resource. Injects faults, heals them, then checks the results.</summary>
 internal sealed class LockWorld
 {
     private readonly Dictionary<string, SimulatedNode> _byName = [];
@@ -70,16 +70,14 @@ internal sealed class LockWorld
 
     public IReadOnlyList<SimulatedNode> ClientNodes => _clients;
 
-    /// <summary>How often a client lost what it held.</summary>
+    /// <summary>How often a client lost a lock that it held.</summary>
     public int LostLocks { get; set; }
 
     public long NowNs => World.Now.Ticks * 100;
 
     public SimulatedNode NodeOf(string route) => _byName[route];
 
-    /// <summary>
-    /// Runs the scenario in the world and throws <see cref="SimulationFailedException"/> when anything that is promised does not hold.
-    /// </summary>
+    /// <summary>Runs the scenario. Throws <see cref="SimulationFailedException"/> if a guarantee is violated.</summary>
     public static SeedSummary Run(World world, LockScenario scenario) => new LockWorld(world, scenario).Run();
 
     private SeedSummary Run()
@@ -118,7 +116,7 @@ internal sealed class LockWorld
             .With("refused at resource", _resource.Refused);
     }
 
-    /// <summary>Once all is well again, everybody gets a lock: after the longest wait for leases of the dead, and a little more.</summary>
+    /// <summary>Checks that every worker gets a lock once the faults have ended and the leases of crashed clients have expired.</summary>
     private void CheckProgress()
     {
         var workers = _clients.SelectMany(c => ((ClientProcess)c.Process!).Workers).ToList();
@@ -130,7 +128,7 @@ internal sealed class LockWorld
             throw new SimulationFailedException($"{stuck} was granted nothing after all faults had ended; {DescribeShards()}");
     }
 
-    /// <summary>When everybody has let go, nothing holds and nothing waits; and that without any lease having to end.</summary>
+    /// <summary>Checks that no holder or waiter remains after all clients release their claims, before any lease can expire.</summary>
     private void CheckNothingLeft()
     {
         foreach (var client in _clients)

@@ -4,10 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>
-/// First come, first served, as clients can see it: who was told its place in the queue before another even asked is granted before that
-/// other.
-/// </summary>
+/// <summary>Checks FIFO order as clients observe it: once a waiter has its queue position, later requests cannot overtake it.</summary>
 internal sealed class OrderOfGrants
 {
     private readonly List<Wait> _waits = [];
@@ -19,8 +16,8 @@ internal sealed class OrderOfGrants
         public required TimeSpan AskedAt { get; init; }
 
         /// <summary>
-        /// When it was last told a place; never when it was told that it has none. One that lost its place, because its lease ended, counts
-        /// from its new one.
+        /// When the waiter last received a queue position, or the maximum value if it has none. A waiter whose lease expired counts from
+        /// its new position.
         /// </summary>
         public TimeSpan QueuedAt { get; set; } = TimeSpan.MaxValue;
 
@@ -45,7 +42,7 @@ internal sealed class OrderOfGrants
             return;
         wait.Token = claim.Token;
         if (claim.Ticket == 0)
-            wait.QueuedAt = TimeSpan.MaxValue; // lost its place with its lease, and was granted anew without having to wait
+            wait.QueuedAt = TimeSpan.MaxValue; // Its position expired with its lease, and it was then granted without queuing.
     }
 
     public void Check()

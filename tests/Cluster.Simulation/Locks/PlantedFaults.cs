@@ -4,9 +4,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>
-/// The protocol with one rule broken at a time. A checker that has never seen a fault proves nothing; each of these must be found.
-/// </summary>
+/// <summary>Variants of the protocol that each break one rule. The checkers must detect all of them.</summary>
 internal static class PlantedFaults
 {
     private const string Exclusion = "holds it";
@@ -17,7 +15,7 @@ internal static class PlantedFaults
 
     private static readonly LockTimes Usual = new LockScenario().Times();
 
-    /// <summary>The name of each fault, the scenario that has it, and what the checkers may say of it.</summary>
+    /// <summary>Maps each fault's name to its scenario and the expected failure messages.</summary>
     public static IReadOnlyDictionary<string, (LockScenario Scenario, string[] Symptoms)> All { get; } =
         new Dictionary<string, (LockScenario, string[])>
         {
@@ -76,7 +74,7 @@ internal static class PlantedFaults
 
     private static LockScenario With(LockTimes times) => new() { Times = () => times };
 
-    /// <summary>Two activations at once, for long, with a network that keeps some clients from hearing of the newer one.</summary>
+    /// <summary>Two activations overlap for a long time, while network partitions hide the newer one from some clients.</summary>
     public static LockScenario Split(LockTimes times) => new()
     {
         Times = () => times,

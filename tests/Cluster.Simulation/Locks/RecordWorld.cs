@@ -3,7 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>The shard's two stores, and what goes wrong with them. Does nothing while all silos are of an earlier release.</summary>
+/// <summary>The shard's two stores and their faults. Does nothing if all silos run an earlier release.</summary>
 internal sealed class RecordWorld(LockWorld world)
 {
     public const string Key = "locks/0";
@@ -25,7 +25,7 @@ internal sealed class RecordWorld(LockWorld world)
 
     public SiloRecords Of(SimulatedNode silo) => new(silo, world, isNew: world.Silos.Take(world.Scenario.NewSilos).Contains(silo));
 
-    /// <summary>Where a new silo believes that the record belongs. During trouble it may believe anything of other silos.</summary>
+    /// <summary>The store that a new silo chooses for the record. During faults, its view of other silos' releases is arbitrary.</summary>
     public RecordHome Wanted() => IsMixed && (_isOver || Random.Chance(0.5)) ? RecordHome.Row : RecordHome.Register;
 
     public void Count(string what) => _summary = _summary.With(what, 1);
@@ -47,7 +47,7 @@ internal sealed class RecordWorld(LockWorld world)
             world.Store.Faults = new StoreFaults { Failures = 1 };
     }
 
-    /// <summary>A silo that takes a move for a loss costs holders their locks, and epochs.</summary>
+    /// <summary>Checks that no silo mistook a moved record for a lost one, which would revoke locks and skip epochs.</summary>
     public SeedSummary Check()
     {
         var mayJump = _hasLost && world.Scenario.Loses == RecordHome.Register;
@@ -84,7 +84,7 @@ internal sealed class RecordWorld(LockWorld world)
         world.Store.Faults = new StoreFaults { Failures = 1 };
     }
 
-    /// <summary>The database is dropped or goes back to a dump, or the register is gone.</summary>
+    /// <summary>Drops the database, restores it from a dump, or deletes the register.</summary>
     private void Lose()
     {
         if (_hasLost || world.Scenario.Loses is not { } home || !IsInRegister)

@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Locks;
 
-/// <summary>A silo: activates the shard when a message for it arrives, as a grain's shell would, and runs its state machine.</summary>
+/// <summary>A silo that activates the shard on its first message, as Orleans would, and runs the shard's state machine.</summary>
 internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimulatedProcess
 {
     private readonly SimulatedNode _node = node;
@@ -42,7 +42,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
             new Activation(this).Begin();
     }
 
-    /// <summary>Ends the activation in order: what it knows is written for the next one.</summary>
+    /// <summary>Deactivates gracefully, saving the shard's state for the next activation.</summary>
     public void HandOver() => _activation?.HandOver();
 
     private sealed class Activation(SiloProcess silo) : ILockShardHost
@@ -98,7 +98,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
         public void Suspect()
         {
-            // nobody here says whose claim it is
+            // Claims have no owners in this simulation, so there are no deadlocks to detect.
         }
 
         public void Retire() => HandOver();
@@ -146,7 +146,7 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
         private void Retry() => silo._node.After(TimeSpan.FromMilliseconds(20), Begin);
 
         /// <summary>
-        /// Writes over the last record; after a failure that may have been none, finds out whether the record is still this activation's.
+        /// Overwrites the record. A failed write may have taken effect, so it then checks whether this activation still owns the record.
         /// </summary>
         private void Write(LockShardRecord record, Action written, Action conflict, Action failed) =>
             silo._records.Write(

@@ -4,8 +4,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Locks;
 
 /// <summary>
-/// The shard's record as one silo reaches it. A silo of an earlier release reads and writes the row as it is. A new one goes through
-/// <see cref="RecordStores"/>, and reconciles the two stores from time to time.
+/// One silo's access to the shard record. A silo of an earlier release uses the row directly. A new silo uses <see cref="RecordStores"/>,
+/// and periodically reconciles the two stores.
 /// </summary>
 internal sealed class SiloRecords
 {
@@ -52,7 +52,7 @@ internal sealed class SiloRecords
             failed);
     }
 
-    /// <summary>Without the test runner's context, whatever awaits a store goes on at once, within the event that answers it.</summary>
+    /// <summary>Suspends the test runner's synchronization context, so that continuations run inline in the current event.</summary>
     private static void Inline(Action action)
     {
         var context = SynchronizationContext.Current;

@@ -5,8 +5,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Messaging;
 
 /// <summary>
-/// A process that asks another one over links, again and again until it is answered, as proposers ask replicas. Links end in the middle of
-/// frames, the other end stops reading, and answers come late, in any order or never.
+/// A process that sends requests over links and retries until it gets responses, as a proposer does. Links close in mid-frame, the peer
+/// stops reading, and responses are delayed, reordered or lost.
 /// </summary>
 internal sealed class LinkWorld
 {
@@ -46,7 +46,7 @@ internal sealed class LinkWorld
 
     public static SeedSummary Run(World world)
     {
-        // What follows an answer goes on where it is read, as on a reading thread.
+        // Continuations must run inline when a response is read, as they do on a reader thread.
         var context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
         try
@@ -129,7 +129,7 @@ internal sealed class LinkWorld
             _world.Schedule(_world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(20)), () => from.Answer(number, question));
     }
 
-    /// <summary>Some items, at times a flood of them.</summary>
+    /// <summary>Periodically sends a few items, and occasionally a large burst.</summary>
     private void Speak() => _world.Schedule(_world.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(10)), () =>
     {
         if (!_isTroubled)

@@ -4,8 +4,7 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Messaging;
 
 /// <summary>
-/// One end of a byte stream in virtual time: pieces of any size arrive in their order, until it ends in the middle of whatever was under
-/// way.
+/// One end of a byte stream in virtual time. Bytes arrive in order, in chunks of random size. Closing drops the bytes in flight.
 /// </summary>
 internal sealed class SimulatedConnection(World world) : ILinkConnection
 {
@@ -17,12 +16,12 @@ internal sealed class SimulatedConnection(World world) : ILinkConnection
     private int _underWay;
     private bool _isPumping;
 
-    /// <summary>Whether this end reads nothing.</summary>
+    /// <summary>Whether this end has stopped reading.</summary>
     public bool IsStalled { get; set; }
 
     public bool IsClosed { get; private set; }
 
-    /// <summary>Two links that are connected with each other.</summary>
+    /// <summary>Creates a pair of connected links.</summary>
     public static (Link One, Link Other, SimulatedConnection ToOne, SimulatedConnection ToOther) Connect(
         World world, TimeProvider time, IReadOnlyDictionary<byte, LinkHandler> ofOne, IReadOnlyDictionary<byte, LinkHandler> ofOther)
     {

@@ -2,7 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Messaging;
 
-/// <summary>The true time of a world.</summary>
+/// <summary>Exposes the simulation's true time as a <see cref="TimeProvider"/>.</summary>
 internal sealed class WorldTime(World world) : TimeProvider
 {
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -5,21 +5,21 @@ using Cluster.Simulation.Registers;
 
 namespace Cluster.Simulation.Pushed;
 
-/// <summary>Rules of pushed events that a run breaks on purpose.</summary>
+/// <summary>A fault planted in the protocol for pushed events.</summary>
 public enum PushedFault
 {
     None,
 
-    /// <summary>A silo acknowledges what is on its own disk alone.</summary>
+    /// <summary>A silo acknowledges events before they are replicated.</summary>
     AcknowledgesAlone,
 
-    /// <summary>A silo that starts goes on with its last log, whose numbers it counts from the beginning.</summary>
+    /// <summary>A restarted silo reuses its previous log, but restarts the sequence numbers.</summary>
     KeepsItsLog,
 }
 
 /// <summary>
-/// Three silos that take events in, crash and come back; one of them loses its disk. A client pushes events, and a reader goes back to the
-/// last position that it saved, now and then. At the end, each event that was acknowledged has been read once, and no other more than once.
+/// Three silos accept pushed events, crash and restart, and one loses its disk. A reader occasionally rewinds to its saved positions. At
+/// the end, every acknowledged event must have been read exactly once, and every other event at most once.
 /// </summary>
 internal sealed class PushedWorld
 {
@@ -80,7 +80,7 @@ internal sealed class PushedWorld
             .With("crashes", _crashes).With("returns", _returns);
     }
 
-    /// <summary>One silo at a time is down.</summary>
+    /// <summary>Crashes a silo, unless one is already down.</summary>
     private void Crash()
     {
         var index = _world.Random.Next(_silos.Count);
@@ -110,7 +110,7 @@ internal sealed class PushedWorld
     }
 
     /// <summary>
-    /// Reads what follows, from whichever silo has the most of it, and then saves the positions, or goes back to those saved before.
+    /// Reads each log's next events from the silo that has the most. Then randomly saves the positions or rewinds to the saved ones.
     /// </summary>
     private int Read()
     {
@@ -226,7 +226,7 @@ internal sealed class PushedWorld
             }
         }
 
-        /// <summary>Asks one silo at a time, and another one when that does not answer.</summary>
+        /// <summary>Replicates unconfirmed events to one random peer, and retries after a timeout.</summary>
         private void Send()
         {
             if (_sent.Count > 0)

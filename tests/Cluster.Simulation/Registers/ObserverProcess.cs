@@ -2,7 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Takes no part; through its node the world itself reads the store.</summary>
+/// <summary>An idle process. The simulation uses its node to access the store.</summary>
 internal sealed class ObserverProcess : ISimulatedProcess
 {
     public void Receive(SimulatedNode from, object message)

@@ -4,8 +4,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Registers;
 
 /// <summary>
-/// Changes the configuration by compare-and-swap, and completes or gives up what it or another operator left half done. Two of them run
-/// at once. Where the record is gone, it asks all silos what they have kept of it.
+/// Changes the configuration by compare-and-swap, and completes or abandons unfinished changes. Two operators run concurrently. If the
+/// configuration record is lost, an operator recovers it from the silos' copies.
 /// </summary>
 internal sealed class OperatorProcess : ISimulatedProcess
 {
@@ -62,7 +62,7 @@ internal sealed class OperatorProcess : ISimulatedProcess
             _since = World.Now;
         }
 
-        // What silos said before the record was lost may be out of date.
+        // Responses from before the record was lost may be stale.
         if (configuration is null && eTag != _eTag)
             _question++;
         if (configuration is not null || eTag != _eTag)
@@ -70,9 +70,7 @@ internal sealed class OperatorProcess : ISimulatedProcess
         (_configuration, _eTag) = (configuration, eTag);
     }
 
-    /// <summary>
-    /// Goes on from the newest configuration that a silo has kept; begins anew only when all silos say that they have none.
-    /// </summary>
+    /// <summary>Continues from the newest configuration that any silo has saved. Starts over only if all silos report none.</summary>
     private void Restore()
     {
         var kept = _standings.Values.Select(standing => standing.Kept).OfType<ReplicaConfiguration>()
@@ -111,7 +109,7 @@ internal sealed class OperatorProcess : ISimulatedProcess
             return;
         }
 
-        // Members that have not caught up are told again, also when a quorum has: until they have, they do not vote.
+        // Keep notifying members even after a quorum has caught up, because the others cannot vote until they catch up too.
         foreach (var member in _configuration.Members)
             World.Network.Send(_node, _registers.Silo(member.Name), new JoinMessage(_configuration));
 

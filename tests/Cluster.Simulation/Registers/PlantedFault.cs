@@ -1,11 +1,11 @@
 namespace Cluster.Simulation.Registers;
 
-/// <summary>A mistake that is put into the host around the protocol, to see that the checkers find it.</summary>
+/// <summary>A fault planted in the protocol's host, to verify that the checkers detect it.</summary>
 internal enum PlantedFault
 {
     None,
 
-    /// <summary>A silo that lost its disk takes part as if it had everything.</summary>
+    /// <summary>A silo that lost its disk votes as if it still had its data.</summary>
     VotesWhileEmpty,
 
     /// <summary>A reader returns what it found without making sure that a quorum holds it.</summary>
@@ -14,24 +14,24 @@ internal enum PlantedFault
     /// <summary>Replicas serve proposers of earlier configurations.</summary>
     AcceptsOldEpochs,
 
-    /// <summary>Replicas answer before what they say is durable.</summary>
+    /// <summary>Replicas respond before their state is durable.</summary>
     AnswersBeforeSync,
 
     /// <summary>A joining replica votes before it has caught up.</summary>
     VotesBeforeCaughtUp,
 
-    /// <summary>A read that may miss a few versions misses as many as there are.</summary>
+    /// <summary>A bounded read ignores its version bound.</summary>
     IgnoresVersionBound,
 
-    /// <summary>Whoever finds no record of configurations begins anew when those silos that have answered hold nothing.</summary>
+    /// <summary>An operator that finds no configuration record starts over if the silos that have responded so far are empty.</summary>
     FoundsWithWhoAnswers,
 
-    /// <summary>A replica that is restarted votes at once with whatever its disk holds.</summary>
+    /// <summary>A restarted replica votes immediately with whatever is on its disk.</summary>
     TrustsItsDisk,
 
-    /// <summary>A replica that is restarted does not compare its log with the position in the store.</summary>
+    /// <summary>A restarted replica does not compare its log with the position in the store.</summary>
     IgnoresMark,
 
-    /// <summary>A replica that is restarted takes a cut tail for no sign of a loss.</summary>
+    /// <summary>A restarted replica does not treat a truncated log tail as possible data loss.</summary>
     IgnoresCutTail,
 }

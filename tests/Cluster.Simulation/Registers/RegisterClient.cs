@@ -4,9 +4,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>
-/// Calls one operation after the other, mostly at each register's own silo and at times at any other, and notes what it saw.
-/// </summary>
+/// <summary>Runs operations sequentially and records them. Most go to the register's home, and the rest to a random silo.</summary>
 internal sealed class RegisterClient
 {
     public static readonly string[] Registers = ["a", "b"];
@@ -85,7 +83,7 @@ internal sealed class RegisterClient
                 }
                 else
                 {
-                    // It had no effect: the history is to hold without it.
+                    // The change had no effect, so the history must be linearizable without it.
                     isOver = true;
                     if (!_stopped)
                         Next();

@@ -2,9 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>
-/// Strong registers over thousands of schedules. CLUSTER_SIMULATION_SEEDS=20000 runs as many; the suite itself runs fewer.
-/// </summary>
+/// <summary>Strong registers under faults. See <see cref="Seeds"/> for how to run more seeds.</summary>
 public sealed class RegisterSimulationTests(ITestOutputHelper output)
 {
     [Fact]

@@ -3,7 +3,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Disks that forget what they had synced: older copies that are put back, and flipped bits.</summary>
+/// <summary>Disk faults that lose synced data: rollbacks to older copies, and flipped bits.</summary>
 internal sealed partial class RegisterWorld
 {
     private readonly List<(string Silo, ReplicaDisk.Copy Copy, ReplicaConfiguration? Kept)> _copies = [];
@@ -11,17 +11,17 @@ internal sealed partial class RegisterWorld
     private int _recentCopies;
     private int _flippedBits;
 
-    /// <summary>The epoch in which a disk forgot last. It is repaired once a later one is active.</summary>
+    /// <summary>The last epoch in which a disk lost data. The loss is repaired once a later epoch is active.</summary>
     private long _forgotIn;
 
     private long _recentCopyIn;
 
-    /// <summary>Whether restarted replicas are in doubt. Other planted faults run without that: it makes up for some.</summary>
+    /// <summary>Whether restarted replicas check for data loss. Off for other planted faults, because the check masks some.</summary>
     public bool Doubts => Fault is PlantedFault.None or PlantedFault.IgnoresMark or PlantedFault.IgnoresCutTail;
 
     /// <summary>
-    /// Whether a transfer may go on without a silent source. Not after a copy that is newer than the mark was put back: that a replica
-    /// which is down may then be the only one to know is the limit that docs/reference/guarantees.md states.
+    /// Whether a transfer may skip an unresponsive source. False after a rollback to a copy newer than the mark, because a replica that is
+    /// down may then hold the only copy of a write. docs/reference/guarantees.md states this limit.
     /// </summary>
     public bool MayStopWaiting(ReplicaConfiguration joined) => joined.SourceEpoch > _recentCopyIn;
 
@@ -57,7 +57,7 @@ internal sealed partial class RegisterWorld
             PutBack(name, copy, kept);
         }
 
-        // The only other replica that knows may be down, too.
+        // The only other replica with the lost writes may be down too.
         if (World.Random.Chance(0.6))
             Crash(_silos[World.Random.Pick(configuration.Members).Name]);
     }
@@ -83,7 +83,7 @@ internal sealed partial class RegisterWorld
         return mark.Position > (disk.Start?.Last ?? disk.Journal.DurableCount);
     }
 
-    /// <summary>Of what a quorum holds, only one copy may be lost at a time: the next only after the first was replaced.</summary>
+    /// <summary>Only one replica may lose data at a time. The next loss must wait until the previous one is repaired.</summary>
     private bool MayLoseOne(ReplicaConfiguration configuration) =>
         configuration.IsActive
         && configuration.Epoch > _forgotIn

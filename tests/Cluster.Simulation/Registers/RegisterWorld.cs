@@ -4,9 +4,7 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>
-/// Five silos, two operators, clients, and everything that goes wrong; at the end all is mended and the history is checked.
-/// </summary>
+/// <summary>Simulates five silos, two operators and clients under faults. Then heals the faults and checks the history.</summary>
 internal sealed partial class RegisterWorld
 {
     public const string ConfigurationKey = "configuration";
@@ -43,7 +41,7 @@ internal sealed partial class RegisterWorld
 
     public PlantedFault Fault { get; }
 
-    /// <summary>Whether the store loses the record of configurations, once.</summary>
+    /// <summary>Whether the store loses the configuration record once during the run.</summary>
     public bool LosesMap { get; }
 
     public SimulatedStore Store { get; }
@@ -57,7 +55,8 @@ internal sealed partial class RegisterWorld
     public IReadOnlyCollection<SimulatedNode> Silos => _silos.Values;
 
     /// <summary>
-    /// Runs the world of a seed and checks its history. Silos that keep registers in memory lose all with each crash, no majority at once.
+    /// Runs the simulation for one seed and checks its history. In-memory replicas lose all data in a crash, so a majority of them never
+    /// crashes at once.
     /// </summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
     public static SeedSummary Run(
@@ -70,7 +69,7 @@ internal sealed partial class RegisterWorld
 
     public long NextValue() => ++_values;
 
-    /// <summary>The newest configuration that a silo has kept beside its journal.</summary>
+    /// <summary>The newest configuration that a silo has saved with its journal.</summary>
     public ReplicaConfiguration? Kept(string silo) => _kept.GetValueOrDefault(silo);
 
     public void Keep(string silo, ReplicaConfiguration configuration)
@@ -87,7 +86,7 @@ internal sealed partial class RegisterWorld
         return [.. names.Select(name => new ReplicaMember(name, _journals[name].Incarnation))];
     }
 
-    /// <summary>What the replicas that are up remember of a change that was overtaken.</summary>
+    /// <summary>Asks the running replicas whether a preempted change was chosen. Returns null if none knows.</summary>
     public bool? Trace(string register, ProposedChange change)
     {
         var known = _silos.Values.Where(silo => silo is { IsUp: true, IsPaused: false })

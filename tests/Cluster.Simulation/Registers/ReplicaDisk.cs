@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>A silo's folder: its journal, and the record of starts that the log keeps beside it.</summary>
+/// <summary>A silo's data directory: the journal and its restart record.</summary>
 internal sealed class ReplicaDisk(World world)
 {
     private bool _isUsed;
@@ -12,10 +12,10 @@ internal sealed class ReplicaDisk(World world)
 
     public SimulatedJournal<JournalEntry> Journal { get; } = new(world);
 
-    /// <summary>The starts that were not forgotten; null for a new log.</summary>
+    /// <summary>The restarts not yet cleared by the check for data loss. Null for a new log.</summary>
     public LogStart? Start { get; set; }
 
-    /// <summary>The store may get this position yet.</summary>
+    /// <summary>The last position sent to the store. That write may still take effect.</summary>
     public long LastMarkSent { get; set; }
 
     public void Open()
@@ -25,7 +25,7 @@ internal sealed class ReplicaDisk(World world)
         (_isUsed, _isCut) = (true, false);
     }
 
-    /// <summary>Every other crash that loses entries leaves a part of their batch.</summary>
+    /// <summary>About half of the crashes that lose entries leave a torn batch.</summary>
     public void Crash()
     {
         var appended = Journal.Count;
@@ -39,7 +39,7 @@ internal sealed class ReplicaDisk(World world)
         (_isUsed, _isCut, Start) = (false, false, null);
     }
 
-    /// <summary>Damages the last batch that was synced, which the next start takes for a torn write. The silo must be down.</summary>
+    /// <summary>Corrupts the last synced batch, which looks like a torn write at the next start. The silo must be down.</summary>
     public void FlipBit()
     {
         Journal.Restore([.. Journal.Durable.Take(Journal.BeforeLastBatch)]);

@@ -3,9 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>
-/// A silo with one replica and with proposers for the operations of its clients: the shell that a real silo is, in virtual time.
-/// </summary>
+/// <summary>A simulated silo that hosts one replica, and the proposers for its clients' operations.</summary>
 internal sealed class SiloProcess : ISimulatedProcess
 {
     private static readonly TimeSpan WaitsForSilent = TimeSpan.FromMilliseconds(40);
@@ -38,7 +36,7 @@ internal sealed class SiloProcess : ISimulatedProcess
 
     private World World => _registers.World;
 
-    /// <summary>What this silo's replica remembers of a change.</summary>
+    /// <summary>Whether a change was chosen, or null if this silo's replica does not know.</summary>
     public bool? Trace(string register, ProposedChange change) => _replica.Trace(register, change);
 
     public override string ToString() => $"{_node.Name}: epoch {_replica.Epoch}, complete {_replica.CompleteEpoch} {_replica.Doubt}";
@@ -79,7 +77,7 @@ internal sealed class SiloProcess : ISimulatedProcess
     {
         if (_configuration is null)
             return false;
-        // Readers have a proposer of their own, so that a planted fault can tell their write-backs from writes.
+        // Reads use a separate proposer, so that a planted fault can distinguish their write-backs from writes.
         var key = reads ? register + " (reads)" : register;
         if (!_proposers.TryGetValue(key, out var proposer))
         {
@@ -95,7 +93,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         return true;
     }
 
-    /// <summary>Every other proposer spares replicas when it reads, each starting with another one.</summary>
+    /// <summary>Half of the proposers read from only some of the replicas, with varying preference orders.</summary>
     private static RegisterProposer NewProposer(string register, long id, ReplicaConfiguration configuration) =>
         id % 2 == 0
             ? new RegisterProposer(register, id, configuration)
@@ -162,7 +160,7 @@ internal sealed class SiloProcess : ISimulatedProcess
             () => World.Network.Send(_node, requester, new JoinedMessage(_node.Name, epoch)));
     }
 
-    /// <summary>Appends the entries and sends the answer when what it speaks of is durable.</summary>
+    /// <summary>Appends the entries, and sends the response once the state that it reports is durable.</summary>
     private void Hold<TResponse>(ReplicaResult<TResponse> result, Action send)
     {
         _journal.Append(result.Entries);

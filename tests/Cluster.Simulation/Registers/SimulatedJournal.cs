@@ -3,8 +3,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Registers;
 
 /// <summary>
-/// The write-ahead log of one silo as its replica sees it: entries become durable in their order some time after they were appended,
-/// many at once. A crash keeps what is durable and any prefix of the rest; the disk itself can be lost, too.
+/// A silo's write-ahead log. Entries become durable in order, in batches, after a delay. A crash keeps the durable entries and a random
+/// prefix of the rest. The whole disk can also be lost.
 /// </summary>
 internal sealed class SimulatedJournal<TEntry>(World world)
 {
@@ -37,7 +37,7 @@ internal sealed class SimulatedJournal<TEntry>(World world)
     public void Crash()
     {
         var survivors = DurableCount + world.Random.Next(_entries.Count - DurableCount + 1);
-        // Entries that reached the disk just before the crash count as durable for the next life only.
+        // Entries that reached the disk just before the crash count as durable only after the restart.
         _entries.RemoveRange(survivors, _entries.Count - survivors);
         if (survivors > DurableCount)
             BeforeLastBatch = DurableCount;
@@ -55,7 +55,7 @@ internal sealed class SimulatedJournal<TEntry>(World world)
         Incarnation = world.Random.NextUInt64();
     }
 
-    /// <summary>After a crash: the disk holds these entries in place of its own.</summary>
+    /// <summary>Replaces the disk's contents. Call it after a crash.</summary>
     public void Restore(IReadOnlyList<TEntry> entries)
     {
         _entries.Clear();

@@ -5,7 +5,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers;
 
-/// <summary>Compares a silo's journal with its mark in the store after a start, and then moves the mark along.</summary>
+/// <summary>Compares a silo's journal with its mark in the store at startup, then advances the mark periodically.</summary>
 internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode node, ReplicaDisk disk, RegisterReplica replica)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(30);
@@ -51,7 +51,7 @@ internal sealed class SimulatedMarkKeeper(RegisterWorld registers, SimulatedNode
             if (replica.Doubt == Doubt.Unchecked)
                 replica.Doubt = Doubt.After(mark.CheckForLoss(start), replica.CompleteEpoch, configuration);
 
-            // The real shard answers only when the end of its doubt is durable.
+            // The real shard responds only once its recovery is durable.
             var hasCaughtUp = replica.Doubt is null && disk.Journal.DurableCount == disk.Journal.Count;
             if (mark.CheckForLoss(start) == Recall.Restarted || hasCaughtUp || !Doubt.Matters(node.Name, configuration))
                 disk.Start = null;

@@ -4,10 +4,10 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>Programs that send signals and terminate sagas at any silo. What they were told is checked against how the sagas end.</summary>
+/// <summary>Sends signals and terminations through random silos, and checks the responses against each saga's final record.</summary>
 internal sealed class Callers(SagaWorld world)
 {
-    /// <summary>What a wait notes in the state at its time-out. Payloads are 1 and 2.</summary>
+    /// <summary>The value that a wait records in the state when it times out. Signal payloads are 1 and 2.</summary>
     public const byte TimedOut = 0;
 
     private readonly List<(int Saga, int Step, byte Payload, bool IsAccepted, bool WasEarly)> _answers = [];

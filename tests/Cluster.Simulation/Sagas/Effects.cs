@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>What truly happened, over all participants, checked as it happens.</summary>
+/// <summary>Tracks the actual effects at all participants, and checks each one as it occurs.</summary>
 internal sealed class Effects(SagaWorld world)
 {
     private readonly Dictionary<(int Saga, int Step), int> _inEffect = [];
@@ -16,7 +16,7 @@ internal sealed class Effects(SagaWorld world)
     public int Received(int saga, int step) =>
         _received.Where(message => message.Key == SagaWorld.MessageKey(saga, step)).Sum(message => message.Value);
 
-    /// <summary>A driver cannot tell whether the steps that run in the record it has read were attempted.</summary>
+    /// <summary>Counts running steps as attempted, because a driver that takes over cannot know whether they were.</summary>
     public void TakingOver(int saga, SagaRecord? record) => _asked.UnionWith(
         (record?.Steps ?? []).Index().Where(step => step.Item.State == SagaStepState.Running).Select(step => (saga, step.Index)));
 

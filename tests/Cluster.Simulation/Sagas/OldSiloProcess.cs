@@ -5,8 +5,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>
-/// A silo of an earlier version whose saga classes have the same step names. It claims a saga that it takes for unfinished, which drops
-/// the fields that it does not know, and then dies.
+/// A silo of an earlier release whose sagas have the same step names. It claims a saga that it considers unfinished, which drops the fields
+/// that it does not know, and then crashes.
 /// </summary>
 internal sealed class OldSiloProcess(SagaWorld world, SimulatedNode node) : ISimulatedProcess
 {

@@ -4,14 +4,14 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>
-/// A participant whose every request is one atomic, durable write: it never crashes, but is paused, and its messages are lost, late and
-/// doubled. It refuses and fails at random, before the effect and after it.
+/// A participant that handles each request as one atomic, durable write. It never crashes, but its messages are lost, delayed and
+/// duplicated. It randomly refuses requests, and randomly fails before or after the effect.
 /// </summary>
 internal sealed class ParticipantProcess(SagaWorld world, SimulatedNode node) : ISimulatedProcess
 {
     private readonly StepLedger _ledger = new();
 
-    // A refusal is for good: a second copy of the same request does nothing either.
+    // Refusals are permanent: a duplicate of a refused request is refused too.
     private readonly HashSet<long> _refused = [];
 
     public void Receive(SimulatedNode from, object message)

@@ -10,7 +10,7 @@ internal sealed partial class SagaActivation
     private bool _hasAlarm;
     private bool _wasSettled;
 
-    /// <summary>Takes a signal. The answer is why it is refused, or null; none comes when this activation ends first.</summary>
+    /// <summary>Submits a signal. The callback gets the refusal reason or null, and is not called if the activation ends first.</summary>
     public void Signal(int step, SagaSignal signal, Action<string?> answer) =>
         Decide(driver => driver.Signal(step, signal with { At = Now, By = driver.IsPaused ? "paused" : signal.By }), answer);
 
@@ -23,7 +23,7 @@ internal sealed partial class SagaActivation
         StopSoon();
     }
 
-    /// <summary>Now and then, the silo runs a build that has lost the saga's compensations.</summary>
+    /// <summary>Occasionally simulates a build that lacks the saga's compensations.</summary>
     private SagaPlan PlanFor(SagaRecord? record)
     {
         if (record is null || !world.IsTroubled || !world.World.Random.Chance(0.1))
@@ -71,7 +71,7 @@ internal sealed partial class SagaActivation
         _callers.RemoveAll(caller => caller.Write <= _driver!.LastWrite);
     }
 
-    /// <summary>The user's function: it notes in the state what ended the wait.</summary>
+    /// <summary>Simulates the user's handler, which records the signal or the timeout in the state.</summary>
     private void ApplySignal(int step)
     {
         var payload = _driver!.Desired.Steps[step].Signal is { } signal ? (byte)(signal.Payload[0] - '0') : Callers.TimedOut;
@@ -89,7 +89,7 @@ internal sealed partial class SagaActivation
         _hasAlarm = true;
         node.After(TimeSpan.FromMilliseconds(Math.Clamp((due - Now).TotalMilliseconds, 1, 100)), () =>
         {
-            // An idle activation is dropped, and a later one goes on.
+            // An idle activation may be deactivated. A later activation resumes the saga.
             (_hasAlarm, HasStopped) = (false, HasStopped || (_driver.IsIdle && world.World.Random.Chance(0.3)));
             Step();
         });

@@ -4,7 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>One activation of a saga: carries out what its driver wants.</summary>
+/// <summary>One activation of a saga. It executes the effects that its driver requests.</summary>
 internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node, SimulatedSaga saga)
 {
     private const int MaxAttempts = 3;
@@ -56,7 +56,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
         Step();
     }
 
-    /// <summary>An operator looks: retries what waits, now and then cancels, skips what cannot be undone.</summary>
+    /// <summary>Simulates an operator who randomly retries steps, cancels the saga, or skips stuck compensations and children.</summary>
     public void Operate()
     {
         if (_driver is null || _driver.IsFenced || _driver.IsPaused || _driver.Durable is null)
@@ -140,7 +140,7 @@ internal sealed partial class SagaActivation(SagaWorld world, SimulatedNode node
             Saved();
         }, () => Conflicted(record), () => node.After(TimeSpan.FromMilliseconds(5), () => Save(record, wasUnknown: true)));
 
-    /// <summary>Somebody's write is there: this driver's own, when an answer was lost, or another's.</summary>
+    /// <summary>Checks whether the conflicting write is another driver's, or this driver's own write whose response was lost.</summary>
     private void Conflicted(SagaRecord record) => world.Store.Read(node, Key, (value, eTag) =>
     {
         if (value is SagaRecord found && found.Stamp == record.Stamp)

@@ -1,35 +1,35 @@
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>What may be wrong with the protocol. Each must be noticed.</summary>
+/// <summary>A fault planted in the saga protocol. The checkers must detect each one.</summary>
 public enum SagaFault
 {
     None,
 
-    /// <summary>A step is attempted before it is durable that it may have happened.</summary>
+    /// <summary>A step is attempted before its start is durably recorded.</summary>
     RunsBeforeDurable,
 
-    /// <summary>A driver that takes over does not write first, and writes go through whoever wrote last.</summary>
+    /// <summary>A driver takes over without first writing a claim, and writes ignore the ETag.</summary>
     NoFencing,
 
-    /// <summary>A refusal is believed though an earlier attempt may yet arrive.</summary>
+    /// <summary>A refusal is treated as final although an earlier attempt may still arrive.</summary>
     BelievesRefusals,
 
-    /// <summary>Stages are undone in the order in which they were done.</summary>
+    /// <summary>Stages are compensated in forward order.</summary>
     CompensatesInOrder,
 
-    /// <summary>A step that was given up is taken as not having happened.</summary>
+    /// <summary>A step with an unknown outcome is assumed to have had no effect.</summary>
     TakesUnknownAsUndone,
 
-    /// <summary>The participant undoes what it never did.</summary>
+    /// <summary>The participant compensates a step that it never ran.</summary>
     BarrierUndoesWhatNeverWas,
 
-    /// <summary>The participant carries out what was cancelled before it arrived.</summary>
+    /// <summary>The participant runs a step that arrives after its compensation.</summary>
     BarrierLetsHangingTriesIn,
 
-    /// <summary>The participant carries out duplicates.</summary>
+    /// <summary>The participant executes duplicate requests.</summary>
     BarrierForgetsDuplicates,
 
-    /// <summary>Messages leave before the end of the step that sends them is durable, under a key of the attempt.</summary>
+    /// <summary>Each delivery of a message has a different key, so duplicates take effect.</summary>
     MessagesWithoutKey,
 
     /// <summary>A wait begins again when another driver takes over.</summary>
@@ -50,7 +50,7 @@ public enum SagaFault
     /// <summary>A termination reports the steps that it interrupts as not having happened.</summary>
     TerminationHidesAttempts,
 
-    /// <summary>Records are stored so that a silo of an earlier version drives them.</summary>
+    /// <summary>Records are not sealed, so a silo of an earlier release can drive them.</summary>
     NoSeal,
 
     /// <summary>A build without the saga's compensations runs it.</summary>

@@ -2,10 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>
-/// The driver of sagas and the participants' barrier under crashes at every step, lost, late and doubled messages, and two activations at
-/// once.
-/// </summary>
+/// <summary>The saga driver and the step barrier under crashes, duplicate activations, and lost, delayed and duplicated messages.</summary>
 public sealed class SagaSimulationTests
 {
     [Fact]
@@ -14,7 +11,7 @@ public sealed class SagaSimulationTests
         var summary = Seeds.Run(3000, world => SagaWorld.Run(world));
         TestContext.Current.TestOutputHelper?.WriteLine(summary.ToString());
 
-        // What the test is about happened.
+        // Verify that the runs covered every case.
         string[] expected =
         [
             "crashes", "lost", "doubled", "Completed", "Compensated", "Terminated", "refused", "compensations", "skips",

@@ -5,9 +5,9 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Sagas;
 
 /// <summary>
-/// Three silos, three participants and a few sagas. Silos crash, pause and come back; sagas are activated where it pleases chance, twice at
-/// once as well; messages are lost, late and doubled; writes fail and take effect all the same. After a while the world heals, and every
-/// saga must end.
+/// Simulates three silos, three participants and a few sagas. Silos crash, pause and restart. Sagas are activated on random silos,
+/// sometimes on two at once. Messages are lost, delayed and duplicated, and failed writes may take effect. Every saga must end after the
+/// faults stop.
 /// </summary>
 internal sealed class SagaWorld
 {
@@ -57,7 +57,7 @@ internal sealed class SagaWorld
 
     public bool IsTroubled => World.Now < Trouble;
 
-    /// <summary>A number that no other attempt has.</summary>
+    /// <summary>Returns a unique attempt number.</summary>
     public long NextAttempt() => ++_attempts;
 
     public static string MessageKey(int saga, int step) => $"{saga}/{step}/message";
@@ -71,10 +71,10 @@ internal sealed class SagaWorld
 
     public bool Exists(int saga) => ParentOf(saga) is null || Sagas[saga].WasStarted;
 
-    /// <summary>The ETag that is there: what a driver without fencing writes over.</summary>
+    /// <summary>The current ETag, which lets a driver without fencing overwrite any record.</summary>
     public long ETagOf(string key) => Store.ETag(key);
 
-    /// <summary>What is durable of a saga at this moment.</summary>
+    /// <summary>The saga's current durable record.</summary>
     public SagaRecord? Stored(SimulatedSaga saga) => ((SagaRecord?)Store.Peek($"saga/{saga.Number}"))?.Unsealed();
 
     public static SeedSummary Run(World world, SagaFault fault = SagaFault.None) => new SagaWorld(world, fault).Run();
@@ -115,7 +115,7 @@ internal sealed class SagaWorld
             }
         });
 
-        // Activations that nobody asked for: a second one beside the first, now and then.
+        // Spurious activations, some of which duplicate a running one.
         Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () =>
             Activate(World.Random.Pick(_silos), World.Random.Next(Sagas.Count)));
         Repeat(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400), () =>
@@ -129,7 +129,7 @@ internal sealed class SagaWorld
         return Check(summary);
     }
 
-    /// <summary>What the watch of the silos does: a saga that nobody drives is taken up. Operators look on to the end.</summary>
+    /// <summary>Activates sagas that have no driver, as real silos do. Also keeps operators acting after the faults end.</summary>
     private void Look()
     {
         for (var saga = 0; saga < Sagas.Count; saga++)

@@ -3,7 +3,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Sagas;
 
-/// <summary>A silo: the activations of sagas on it.</summary>
+/// <summary>A silo that hosts saga activations.</summary>
 internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimulatedProcess
 {
     private readonly Dictionary<int, SagaActivation> _sagas = [];
@@ -24,7 +24,7 @@ internal sealed class SiloProcess(SagaWorld world, SimulatedNode node) : ISimula
 
     public void Operate(int saga) => _sagas.GetValueOrDefault(saga)?.Operate();
 
-    /// <summary>The activation that takes calls for a saga. The call makes one if there is none.</summary>
+    /// <summary>Returns the saga's activation on this silo, creating it if necessary.</summary>
     public SagaActivation Call(int saga)
     {
         Activate(saga);

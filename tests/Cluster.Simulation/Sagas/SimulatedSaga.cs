@@ -63,7 +63,7 @@ internal sealed class SimulatedSaga
     /// <summary>Whether a start from the saga's parent has reached a silo.</summary>
     public bool WasStarted { get; set; }
 
-    /// <summary>What operators have skipped, forward or backward.</summary>
+    /// <summary>The steps that an operator has skipped, while running or compensating.</summary>
     public HashSet<int> Skipped { get; } = [];
 
     public bool CannotUndo(int step) => _cannotUndo.Contains(step);

@@ -4,12 +4,12 @@ internal enum StepAnswer
 {
     Done,
 
-    /// <summary>Nothing was done, and this request never will do anything.</summary>
+    /// <summary>The request had no effect and never will.</summary>
     Refused,
 
-    /// <summary>Nothing of the step was done, and no request of it will do anything: the barrier is closed.</summary>
+    /// <summary>The step had no effect, and the step barrier now rejects all of its requests.</summary>
     Closed,
 
-    /// <summary>Something went wrong, before or after the effect.</summary>
+    /// <summary>The request failed, before or after taking effect.</summary>
     Error,
 }

@@ -6,7 +6,7 @@ using Cluster.Streams.Testing;
 
 namespace Cluster.Simulation.Streams;
 
-/// <summary>Random chains of operators, with and without event time, give what LINQ gives while silos die and join.</summary>
+/// <summary>Random chains of operators, with and without event time, must match LINQ while silos crash and join.</summary>
 public sealed class ChainSimulationTests(ITestOutputHelper output)
 {
     private const long Second = TimeSpan.TicksPerSecond;
@@ -69,7 +69,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
 
     private sealed record Dated(Cell Cell, long Time);
 
-    /// <summary>A stream with the rows that it must give. The window is the step of those that they are results of, or 0.</summary>
+    /// <summary>A stream and its expected rows. Window is the slide of the windows that produced the rows, or 0 if none did.</summary>
     private sealed record Chain(string Name, EventStream<Cell> Stream, Dated[] Rows, bool HasTime, long Window)
     {
         private WindowedStream<Cell> Windows => Stream.TumblingWindow(new TimeSpan(Size));
@@ -164,7 +164,7 @@ public sealed class ChainSimulationTests(ITestOutputHelper output)
         private IEnumerable<Dated> Sums(long delay) =>
             Runs(cell => cell.Key, ^1).Select(run => new Dated(new(run[0].Cell.Key, Total(run)), run[^1].Time + delay));
 
-        /// <summary>Splits each key's rows where one is too long after the first or the last row of its run.</summary>
+        /// <summary>Splits each key's rows into runs. A row too long after its run's first or last row starts a new run.</summary>
         private List<List<Dated>> Runs(Func<Cell, object> key, Index since)
         {
             List<List<Dated>> runs = [];

@@ -9,8 +9,8 @@ using Cluster.Streams.Testing;
 namespace Cluster.Simulation.Streams;
 
 /// <summary>
-/// Tops and expiring groups over sales and refunds that are out of order. The views at each committed epoch, and the sinks at the end, are
-/// compared with what LINQ gives for the committed events and watermark.
+/// Runs top-N queries and expiring groups over out-of-order sales and refunds. Compares the views at committed epochs, and the sinks at the
+/// end, with LINQ results for the committed events and watermark.
 /// </summary>
 internal static class GroupScenario
 {
@@ -58,7 +58,7 @@ internal static class GroupScenario
             (sales, watermark) => Top(Totals(Unexpired(sales, watermark)), 5)),
     ];
 
-    /// <exception cref="SimulationFailedException">A result is wrong, or the stream does not get on.</exception>
+    /// <exception cref="SimulationFailedException">A result is wrong, or the stream makes no progress.</exception>
     public static SeedSummary Run(World world, StreamRules rules)
     {
         var inputs = Enumerable.Range(0, 1 + world.Random.Next(3)).Select(_ => Input(world.Random)).ToArray();
@@ -145,7 +145,7 @@ internal static class GroupScenario
         where start + Window > sale.Clock && start + Window <= watermark
         group sale by start;
 
-    /// <summary>Each shop's sales after its last silence that was long enough, and that the watermark has passed.</summary>
+    /// <summary>Each shop's sales since its last expiry: a long enough gap that the watermark has passed.</summary>
     private static IEnumerable<Trade> Unexpired(IEnumerable<Trade> sales, long watermark) =>
         from sale in sales
         group sale by sale.Shop into shop
@@ -156,7 +156,7 @@ internal static class GroupScenario
         where Math.Max(sale.Time, sale.Clock) >= expired
         select sale;
 
-    /// <summary>A sale or a refund, with the clock that its input has after it.</summary>
+    /// <summary>A sale or a refund. Clock is its input's watermark after this event.</summary>
     private sealed record Trade(int Shop, long Money, long Time, long Clock);
 
     private sealed record Total(int Shop, long Sales, long Money, long Highest);

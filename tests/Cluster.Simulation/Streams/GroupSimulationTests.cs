@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Simulation.Streams;
 
-/// <summary>Tops and expiring groups follow from the committed events and the watermark, whatever dies.</summary>
+/// <summary>Top-N results and expiring groups depend only on the committed events and the watermark, despite crashes.</summary>
 public sealed class GroupSimulationTests(ITestOutputHelper output)
 {
     [Fact]

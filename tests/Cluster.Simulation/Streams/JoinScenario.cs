@@ -18,7 +18,7 @@ internal sealed class JoinScenario(World world, StreamRules rules)
     private readonly SimulatedEvents _events = new();
     private readonly List<Action> _producers = [];
 
-    /// <exception cref="SimulationFailedException">A result is wrong, or the stream does not get on.</exception>
+    /// <exception cref="SimulationFailedException">A result is wrong, or the stream makes no progress.</exception>
     public SeedSummary Run(string kind)
     {
         Item[][] orders = [Input(_random), Input(_random)];

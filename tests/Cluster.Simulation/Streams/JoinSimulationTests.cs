@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Simulation.Streams;
 
-/// <summary>Joins emit each pair once, whatever dies.</summary>
+/// <summary>Joins emit each pair exactly once, despite crashes.</summary>
 public sealed class JoinSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 5;

@@ -7,8 +7,8 @@ using Cluster.Streams.Testing;
 namespace Cluster.Simulation.Streams;
 
 /// <summary>
-/// Sends the updates of a table through a random chain of operators. Each operator has another key, which changes with each update. The
-/// chain runs on one silo without faults, and on three that die and join.
+/// Sends a table's updates through a random chain of operators. Each operator uses a different key, which changes with each update. The
+/// chain runs on one silo without faults, and on three silos that crash and join.
 /// </summary>
 internal sealed class OrderScenario
 {
@@ -29,7 +29,7 @@ internal sealed class OrderScenario
 
     public OrderScenario(World world, string last)
     {
-        // Each operator gets other chains from the same seeds.
+        // Mix the operator into the seed, so that each operator gets different chains.
         _random = new SeededRandom(world.Random.NextUInt64() ^ (ulong)Array.IndexOf(Operators, last));
         _hasTime = TimedSteps.Contains(last) || TimedEnds.Contains(last) || _random.Chance(0.5);
         string[] choices = _hasTime ? [.. UntimedSteps, .. TimedSteps] : UntimedSteps;
@@ -72,7 +72,7 @@ internal sealed class OrderScenario
         return new SeedSummary().With("deaths", deaths).With("results", log.Count);
     }
 
-    /// <summary>Lets silos that write no stamps leave and join, so that each kind of run loads the state of the other.</summary>
+    /// <summary>Silos that write no stamps leave and join, so that runs with and without stamps load each other's state.</summary>
     public SeedSummary RunWithOlderSilos()
     {
         var older = $"silo {1 + _random.Next(3)}";

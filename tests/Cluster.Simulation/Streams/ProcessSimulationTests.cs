@@ -7,7 +7,7 @@ using Cluster.Streams.Testing;
 
 namespace Cluster.Simulation.Streams;
 
-/// <summary>State, timers and expiry give what plain loops over the sorted events give, whatever dies.</summary>
+/// <summary>State, timers and expiry must match plain loops over the sorted events, despite crashes.</summary>
 public sealed class ProcessSimulationTests
 {
     private static readonly TimeSpan Lateness = TimeSpan.FromSeconds(5);

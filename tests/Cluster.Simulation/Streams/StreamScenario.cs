@@ -12,12 +12,12 @@ namespace Cluster.Simulation.Streams;
 /// <summary>An event of a simulated stream.</summary>
 internal sealed record Sale(string Shop, int Money, DateTime Time);
 
-/// <summary>What a shop sold in some time.</summary>
+/// <summary>A shop's total sales in a period.</summary>
 internal sealed record Turnover(string Shop, DateTime Start, long Sales, long Money);
 
 /// <summary>
-/// A stream with all kinds of operators over several inputs whose events are out of order and now and then too late. Its results are
-/// compared with what plain loops over the events give.
+/// Runs all kinds of operators over several inputs with out-of-order and late events. Compares the results with those of plain loops over
+/// the events.
 /// </summary>
 internal static class StreamScenario
 {
@@ -26,7 +26,7 @@ internal static class StreamScenario
     private static readonly TimeSpan Size = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Gap = TimeSpan.FromSeconds(4);
 
-    /// <exception cref="SimulationFailedException">A result is wrong, or the stream does not get on.</exception>
+    /// <exception cref="SimulationFailedException">A result is wrong, or the stream makes no progress.</exception>
     public static SeedSummary Run(World world, StreamRules rules, bool isFenced = true)
     {
         var inputs = Enumerable.Range(0, 1 + world.Random.Next(4)).Select(_ => Input(world.Random)).ToArray();
@@ -34,7 +34,7 @@ internal static class StreamScenario
         var plan = StreamCode.Write(Pipeline(simulated.Add(inputs)), out var assemblies);
         var simulation = new StreamSimulation(StreamCode.Read(plan, assemblies), simulated, world.Random.Next, rules, isFenced)
         {
-            // Close troubles hit a recovery, and distant ones hit committed state.
+            // Closely spaced faults interrupt recovery, and widely spaced faults hit committed state.
             StepsPerFault = world.Random.Pick([60, 1_000, 2_000]),
             InjectsFaultAtEnd = world.Random.Next(4) == 0,
         };
@@ -86,7 +86,7 @@ internal static class StreamScenario
             .With("recoveries", simulation.Recoveries).With("late", sales.Count(sale => !sale.IsOnTime));
     }
 
-    /// <summary>A view has the events up to the committed positions, and no others. False when it cannot be read now.</summary>
+    /// <summary>Checks that the view reflects exactly the committed events. Returns false if it cannot be read now.</summary>
     private static bool CheckView(StreamSimulation simulation, Sale[][] inputs)
     {
         if (simulation.ReadView(0) is not var (record, rows))
@@ -112,7 +112,7 @@ internal static class StreamScenario
         var byNumber = forever.Where(shop => shop.Sales % 3 > 0).GroupBy(shop => shop.Sales % 4)
             .Select(g => new Turnover($"{g.Key}", default, g.Count(), g.Max(shop => shop.Money)));
 
-        // A time of its own, a day later. No event is late for it.
+        // This branch has its own event time, one day later, with enough allowed lateness for every event.
         var distinct = sales.WithTime(sale => sale.Time.AddDays(1), TimeSpan.FromMinutes(1), Idleness.Never).Select(sale => sale.Shop)
             .TumblingWindow(3 * Size).Distinct().TumblingWindow(Size).GroupBy(shop => shop)
             .Select(g => new Turnover(g.Key, g.Start, g.Count(), 0));
@@ -147,7 +147,7 @@ internal static class StreamScenario
         return sales;
     }
 
-    /// <summary>An event is on time if its window has not ended by the time of its own input.</summary>
+    /// <summary>An event is on time if its input's watermark has not reached the end of its window.</summary>
     private static IEnumerable<(Sale Sale, bool IsOnTime)> OnTime(IEnumerable<Sale> input)
     {
         var clock = DateTime.MinValue;
@@ -173,9 +173,7 @@ internal static class StreamScenario
         .GroupBy(sale => (sale.Shop, StartOf(sale.Time, 3 * Size)))
         .Select(same => new Sale(same.Key.Shop, 0, same.Min(sale => sale.Time).AddDays(1)));
 
-    /// <summary>
-    /// An event from before the clock of its input counts if it lies in a session that is open then, or is open by itself.
-    /// </summary>
+    /// <summary>An event older than its input's watermark counts if it falls in an open session, or its own would still be open.</summary>
     private static (List<Turnover> Sessions, List<Sale> Late) Sessions(Sale[][] inputs)
     {
         var (sessions, late) = (new List<List<Sale>>(), new List<Sale>());

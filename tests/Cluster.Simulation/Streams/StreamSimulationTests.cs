@@ -3,7 +3,7 @@ using Cluster.Streams.Protocol;
 
 namespace Cluster.Simulation.Streams;
 
-/// <summary>Streams count each event once, whatever dies. <c>CLUSTER_SIMULATION_SEEDS=10000</c> takes ten thousand courses.</summary>
+/// <summary>Streams count each event exactly once, despite crashes. See <see cref="Seeds"/> for how to run more seeds.</summary>
 public sealed class StreamSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 40;

@@ -4,7 +4,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>A client with coordinators of its own.</summary>
+/// <summary>A client that coordinates its own transactions.</summary>
 internal sealed class ClientProcess : ISimulatedProcess
 {
     private readonly TransactionWorld _world;
@@ -24,7 +24,7 @@ internal sealed class ClientProcess : ISimulatedProcess
 
     public int Active => _coordinators.Count;
 
-    /// <summary>An identity for the first attempt at a new transaction.</summary>
+    /// <summary>Returns the ID of a new transaction's first attempt.</summary>
     public TransactionId NextTransaction() => new(_node.Clock.Now.Ticks, _id, ++_transactions, 1);
 
     public TransactionCoordinator Begin(TransactionId id, DecisionRule rule, CoordinatorSettings settings, Action<CoordinatorEffect> notice)
@@ -34,10 +34,10 @@ internal sealed class ClientProcess : ISimulatedProcess
         return coordinator;
     }
 
-    /// <summary>The way to homes of registers.</summary>
+    /// <summary>Sends calls to the registers' homes.</summary>
     public RegisterCalls Registers { get; }
 
-    /// <summary>Who waits for results of declared transactions, by caller.</summary>
+    /// <summary>The callers of declared transactions, by caller ID.</summary>
     public Dictionary<long, DeclaredCaller> Callers { get; } = [];
 
     public void Receive(SimulatedNode from, object message)

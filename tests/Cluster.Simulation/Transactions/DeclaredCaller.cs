@@ -7,8 +7,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions;
 
 /// <summary>
-/// Has declared transactions carried out, up to two at a time in one session, and asks again, at any sequencer, until each is answered; of
-/// some it does not wait for the answer.
+/// Submits declared transactions in one session, up to two at a time. Resends each to a random sequencer until it gets a result, but
+/// abandons a few.
 /// </summary>
 internal sealed class DeclaredCaller
 {
@@ -43,7 +43,7 @@ internal sealed class DeclaredCaller
             return;
         if (result.Kind == DeclaredResultKind.UnknownSession)
         {
-            // Silent for too long: what became of its open transactions is not known.
+            // The session expired, so the outcomes of its open transactions are unknown.
             _world.Count("sessions dropped");
             var ended = _open.Count;
             _open.Clear();
@@ -120,9 +120,7 @@ internal sealed class DeclaredCaller
 
     private sealed record Call(ListAppendTransaction Entry, ListTransaction Transaction);
 
-    /// <summary>
-    /// Reads lists, appends to some of them, and moves one between two accounts. Some throw when they have done all that.
-    /// </summary>
+    /// <summary>Reads lists, appends to some, and transfers one unit between two accounts. Some instances then throw.</summary>
     private sealed class ListTransaction(IReadOnlyList<DeclaredItem> items, Dictionary<DeclaredItem, int> appends, bool throws)
         : DeclaredTransaction
     {
@@ -154,7 +152,7 @@ internal sealed class DeclaredCaller
         public override byte[]? Describe(Exception failure) =>
             failure.Message == "It was to throw." ? null : throw new SimulationFailedException(failure.Message);
 
-        /// <summary>Enters what it has read into the history.</summary>
+        /// <summary>Records the transaction's reads in the history.</summary>
         public void Complete(byte[]? result, ListAppendTransaction entry)
         {
             var values = new Queue<int>(MemoryMarshal.Cast<byte, int>(result).ToArray());

@@ -80,9 +80,7 @@ public sealed class ListAppendCheckerTests
         Rejected("G-single", unknown, Committed(2, 10, 20, reads: [("x", [1]), ("y", [])]));
     }
 
-    /// <summary>
-    /// Small random histories, against the definition: is there an order that respects real time and explains every read?
-    /// </summary>
+    /// <summary>Compares the checker with a brute-force search for an order that respects real time and explains every read.</summary>
     [Fact]
     public void Checker_OnSmallHistories_AgreesWithTryingEveryOrder()
     {
@@ -99,7 +97,8 @@ public sealed class ListAppendCheckerTests
     }
 
     /// <summary>
-    /// Reads see some prefix of what was appended to the key in one arbitrary order, which is known since the last transaction reads all.
+    /// Builds a history with a random order of appends per key, in which each read sees a prefix. A final transaction reads all keys, which
+    /// reveals the order.
     /// </summary>
     private static List<ListAppendTransaction> Make(((int Key, bool Appends, int Prefix)[] Operations, long Start, long Length)[] raw)
     {

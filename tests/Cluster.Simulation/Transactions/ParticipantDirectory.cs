@@ -3,8 +3,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Transactions;
 
 /// <summary>
-/// Says on which silo a participant is active. As the real one it is eventually consistent: for a while after a move some still go to the
-/// old place.
+/// Maps participants to silos. Like the real directory, it is eventually consistent: for a while after a move, some lookups return the old
+/// silo.
 /// </summary>
 internal sealed class ParticipantDirectory(World world)
 {
@@ -14,7 +14,7 @@ internal sealed class ParticipantDirectory(World world)
 
     public SimulatedNode Current(string participant) => _places[participant].Now;
 
-    /// <summary>Where somebody who sends now believes it to be.</summary>
+    /// <summary>Looks up a participant's silo. The result may be stale.</summary>
     public SimulatedNode Locate(string participant)
     {
         var (now, before, until) = _places[participant];

@@ -49,7 +49,7 @@ internal sealed class SequencerProcess : ISimulatedProcess
                 _sequencer.Recall(recall.StartedAt, Now);
                 break;
             case ReplyMessage reply:
-                // Some come together.
+                // Deliver some replies in batches.
                 _received.Add(reply.Reply);
                 if (_world.World.Random.Chance(0.3))
                     return;

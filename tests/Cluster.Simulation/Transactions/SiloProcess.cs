@@ -4,7 +4,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>A silo with activations of participants: the shell that grains are, in virtual time.</summary>
+/// <summary>A simulated silo that hosts participants as their grains would.</summary>
 internal sealed class SiloProcess : ISimulatedProcess
 {
     private readonly TransactionWorld _world;
@@ -32,7 +32,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                 Perform(request.Participant, participant);
                 break;
             case RequestMessage request when _world.Directory.Current(request.Participant) == _node:
-                // The request itself is lost; it comes again.
+                // The request is dropped, and its sender will retry.
                 Activate(request.Participant);
                 break;
             case ReplyMessage { Asker: { } asker } reply when Find(asker) is { } participant:
@@ -42,7 +42,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         }
     }
 
-    /// <summary>Takes a participant over, whether or not another silo still has it active. One that is active here is woken.</summary>
+    /// <summary>Activates a participant even if it is still active on another silo. Refreshes it if it is already active here.</summary>
     public void Activate(string name)
     {
         if (Find(name) is { } awake)
@@ -62,7 +62,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         }, () => Retry(name));
     }
 
-    /// <summary>Forgets an activation without a word, as when a grain is deactivated.</summary>
+    /// <summary>Drops an activation without notice, as when a grain is deactivated.</summary>
     public void Deactivate(string name) => _participants.Remove(name);
 
     private TransactionParticipant? Find(string name) =>
@@ -109,7 +109,7 @@ internal sealed class SiloProcess : ISimulatedProcess
         Tick();
     });
 
-    /// <summary>Carries effects out; false when the silo crashed over it.</summary>
+    /// <summary>Executes the participant's effects. Returns false if the silo crashed while doing so.</summary>
     private bool Perform(string name, TransactionParticipant participant)
     {
         foreach (var effect in participant.TakeEffects())
@@ -184,7 +184,7 @@ internal sealed class SiloProcess : ISimulatedProcess
             Tell(_world.Fault.ChecksStamps ? held : sync.Record.Stamp);
         }, () => Tell(null));
 
-        // An answer may come after that to a later attempt.
+        // A response may arrive after the response to a later attempt.
         void Advance(long eTag) => _eTags[participant] = Math.Max(eTag, _eTags[participant]);
 
         void Tell(RecordStamp? held) => Continue(name, participant, () => participant.Synced(sync.Attempt, held, Now));

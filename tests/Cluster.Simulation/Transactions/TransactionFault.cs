@@ -3,7 +3,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>The protocol with one rule broken, to see that the checkers find it.</summary>
+/// <summary>A fault planted in the transaction protocol, to verify that the checkers detect it.</summary>
 internal sealed record TransactionFault
 {
     public static TransactionFault None { get; } = new();
@@ -14,28 +14,28 @@ internal sealed record TransactionFault
 
     public DeclaredRules Declared { get; init; } = DeclaredRules.Standard;
 
-    /// <summary>What an activation finds in the register when it starts.</summary>
+    /// <summary>Transforms the record that an activation loads at startup.</summary>
     public Func<ParticipantRecord, ParticipantRecord> Load { get; init; } = record => record;
 
     /// <summary>Whether writes of the record fail when another activation has taken over.</summary>
     public bool ChecksStamps { get; init; } = true;
 
-    /// <summary>Whether a decision register that is set stays as it is.</summary>
+    /// <summary>Whether a recorded decision is immutable.</summary>
     public bool DecisionsStay { get; init; } = true;
 
     /// <summary>Whether the grains are asked to prepare only when all registers have promised.</summary>
     public bool WaitsForRegisters { get; init; } = true;
 
-    /// <summary>Whether nothing is committed of a transaction in which a call threw after it had written.</summary>
+    /// <summary>Whether all of a transaction's writes are discarded if one of its calls threw after writing.</summary>
     public bool DropsWhatFailed { get; init; } = true;
 
-    /// <summary>A world in which nothing goes wrong and no time-out is short enough to end anything.</summary>
+    /// <summary>Whether the run has no injected faults, and timeouts too long to end a transaction.</summary>
     public bool IsCalm { get; init; }
 
-    /// <summary>A world in which there are sequencers, and they borrow items at the first occasion.</summary>
+    /// <summary>Whether the run always has sequencers, which borrow items as early as possible.</summary>
     public bool Borrows { get; init; }
 
-    /// <summary>Each fault by its name, and what the checkers may say of it.</summary>
+    /// <summary>The faults by name, each with its expected failure messages.</summary>
     public static IReadOnlyDictionary<string, (TransactionFault Fault, string[] Symptoms)> All { get; } =
         new Dictionary<string, (TransactionFault, string[])>
         {

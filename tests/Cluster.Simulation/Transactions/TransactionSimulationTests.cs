@@ -5,14 +5,14 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions;
 
 /// <summary>
-/// Two-phase commit under faults: strict serializability, atomicity, conserved totals, and that everything is decided once all is mended.
-/// <c>CLUSTER_SIMULATION_SEEDS=20000</c> runs as many seeds; the suite itself runs fewer.
+/// Two-phase commit under faults. Checks strict serializability, atomicity, conserved totals, and that every transaction is decided after
+/// the faults end. See <see cref="Seeds"/> for how to run more seeds.
 /// </summary>
 public sealed class TransactionSimulationTests(ITestOutputHelper output)
 {
     private const int UsualSeeds = 250;
 
-    /// <summary>What a node may be about to do when it crashes.</summary>
+    /// <summary>The steps before which a node may crash.</summary>
     private static readonly string[] Steps =
     [
         nameof(OperationRequest), nameof(ValidateRequest), nameof(PrepareRequest), nameof(CommitRequest), nameof(AbortRequest),
@@ -31,7 +31,7 @@ public sealed class TransactionSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
         if (summary["Committed"] > 10_000)
         {
-            // What did not happen was not tested.
+            // Verify that the runs covered every case.
             string[] happenings =
             [
                 "Unknown", "Aborted Wounded", "Aborted SessionLost", "activations", "double activations", "inquiries", "decisions in doubt",

@@ -7,9 +7,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions;
 
-/// <summary>
-/// Runs one transaction after the other at a client: reads and appends to lists, transfers between accounts, and audits of all accounts.
-/// </summary>
+/// <summary>Runs a client's transactions sequentially: list reads and appends, transfers, and audits of all accounts.</summary>
 internal sealed class TransactionWorker
 {
     private readonly TransactionWorld _world;
@@ -24,7 +22,7 @@ internal sealed class TransactionWorker
 
     private SeededRandom Random => _world.World.Random;
 
-    /// <summary>Reads everything once, again and again until it has.</summary>
+    /// <summary>Reads all state in one transaction, retrying until it commits.</summary>
     public static void ReadAll(TransactionWorld world, ClientProcess client, Action done)
     {
         var operations = world.Items.Select(item => new Step(item.Participant, item.Item, StepKind.Read))
@@ -76,13 +74,13 @@ internal sealed class TransactionWorker
 
     private sealed record Step(string Participant, string Item, StepKind Kind, int Amount = 0)
     {
-        /// <summary>Stands in place of a participant for registers.</summary>
+        /// <summary>The placeholder participant name for steps on registers.</summary>
         public const string OfRegisters = "registers";
 
         public bool IsOfRegister => Participant == OfRegisters;
     }
 
-    /// <summary>One transaction, attempt after attempt, each of which is an entry of the history.</summary>
+    /// <summary>Runs a transaction with retries. Each attempt is an entry in the history.</summary>
     private sealed class Run(
         TransactionWorld world, ClientProcess client, TransactionId id, Step[] steps, CoordinatorSettings settings, int attempts,
         Action done)
@@ -109,7 +107,7 @@ internal sealed class TransactionWorker
             _coordinator = client.Begin(id, rule, settings, Notice);
             _isSnapshot = steps.Length > 0 && !steps.Any(step => step.IsOfRegister)
                 && steps.All(step => step.Kind is StepKind.Read or StepKind.Audit) && id.Attempt < 3 && world.World.Random.Chance(0.5);
-            // Some do one step after the other, some all at once.
+            // Some transactions run their steps sequentially, and others concurrently.
             var atOnce = world.World.Random.Chance(0.4)
                 && steps.Select(step => (step.Participant, step.Item)).Distinct().Count() == steps.Length
                 ? steps.Length
@@ -130,7 +128,7 @@ internal sealed class TransactionWorker
                 return;
             }
 
-            // Some lock for reading first and ask for more later.
+            // Some writers take a read lock first and upgrade it later.
             var first = _isSnapshot ? Access.Snapshot
                 : step.Kind is StepKind.Read or StepKind.Audit || world.World.Random.Chance(0.3) ? Access.Read
                 : Access.ReadForUpdate;
@@ -162,7 +160,7 @@ internal sealed class TransactionWorker
             });
         }
 
-        /// <summary>A transaction's own appends are not what others did; the checker is about the others.</summary>
+        /// <summary>Omits reads that follow the transaction's own append, because the checker considers only external reads.</summary>
         private void Record(string key, int[] list)
         {
             if (!_entry.Appends.Exists(append => append.Key == key))
@@ -189,7 +187,7 @@ internal sealed class TransactionWorker
             }
             else if (world.World.Random.Chance(0.05))
             {
-                // A call threw after it had written, and its caller went on.
+                // Simulate a call that threw after writing, and a caller that ignored the exception.
                 world.Count("failed calls");
                 _isRefused = true;
                 if (_work.IsEmpty)
@@ -247,7 +245,7 @@ internal sealed class TransactionWorker
             }
         }
 
-        /// <summary>Registers are asked to prepare first; when all of them have promised, the grains are.</summary>
+        /// <summary>Prepares the registers first, and the grains once all registers have promised.</summary>
         private void Commit()
         {
             if (_work.IsEmpty)
@@ -258,7 +256,7 @@ internal sealed class TransactionWorker
 
             world.Count("with registers");
 
-            // Of a call that nobody has waited for it may become known only when the registers have promised.
+            // The failure of an unawaited call may surface only after the registers have promised.
             _isRefused = world.World.Random.Chance(0.05);
             _work.Prepare();
             if (world.Fault.WaitsForRegisters)
@@ -288,7 +286,7 @@ internal sealed class TransactionWorker
             client.Perform(_coordinator);
         }
 
-        /// <summary>Nothing is to take effect; asks only whether what the failure rests on was the state at one moment.</summary>
+        /// <summary>Discards the writes, and validates only that the reads behind the failure were consistent.</summary>
         private void CommitReads()
         {
             if (world.Fault.DropsWhatFailed)
@@ -303,7 +301,7 @@ internal sealed class TransactionWorker
                 return;
             if (outcome == TransactionOutcome.Unknown)
             {
-                // As a participant in doubt.
+                // Resolve the outcome as an in-doubt participant would.
                 world.Decide(client.Node, id, Decision.Aborted, held =>
                 {
                     if (held is { } decided)
@@ -317,7 +315,8 @@ internal sealed class TransactionWorker
         }
 
         /// <summary>
-        /// Of a refused transaction the reads count and the writes must never be seen: as if one had read and another had been aborted.
+        /// Splits a refused transaction into a committed reader and an aborted writer. Its reads must be valid, and its writes never
+        /// visible.
         /// </summary>
         private void SetApartWhatFailed()
         {

@@ -9,7 +9,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions;
 
 /// <summary>
-/// Silos with participants, clients with coordinators, and everything that goes wrong; at the end all is mended and everything is checked.
+/// Simulates silos with participants and clients with coordinators under faults. Then heals the faults and checks the results.
 /// </summary>
 internal sealed class TransactionWorld : IPromiseWorld
 {
@@ -79,7 +79,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public TransactionFault Fault { get; }
 
-    /// <summary>Strong registers as such, without their replicas: one of them per participant and per decision.</summary>
+    /// <summary>Models strong registers, without replication, for participant records and decisions.</summary>
     public SimulatedStore Store { get; }
 
     public ParticipantDirectory Directory { get; }
@@ -92,10 +92,10 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public double ShareOfRegisters { get; }
 
-    /// <summary>How long a batch of declared transactions waits before those that need not wait go past.</summary>
+    /// <summary>How long a batch of declared transactions waits before its unblocked transactions proceed separately.</summary>
     public TimeSpan SplitAfter { get; }
 
-    /// <summary>Registers that take part beside grains; none in some worlds.</summary>
+    /// <summary>The registers that transactions use in addition to grains. Empty for some seeds.</summary>
     public IReadOnlyList<string> Registers { get; private set; } = [];
 
     public PromiseRules PromiseRules => PromiseRules.Standard;
@@ -104,7 +104,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public TimeSpan CallTimeout => TimeSpan.FromMilliseconds(60);
 
-    /// <summary>Nodes that carry out declared transactions; none in some worlds.</summary>
+    /// <summary>The nodes that run declared transactions. Empty for some seeds.</summary>
     public IReadOnlyList<SimulatedNode> Sequencers => _sequencers;
 
     public bool IsStopping { get; private set; }
@@ -115,7 +115,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public IReadOnlyList<(string Participant, string Item)> Items { get; private set; } = [];
 
-    /// <summary>Runs the world of a seed and checks what happened.</summary>
+    /// <summary>Runs the simulation for one seed and checks the results.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
     public static SeedSummary Run(World world, TransactionFault? fault = null) =>
         new TransactionWorld(world, fault ?? TransactionFault.None).Run();
@@ -143,7 +143,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         }
     }
 
-    /// <summary>Crashes the node now and then, between any two things it does, and says whether it did.</summary>
+    /// <summary>Randomly crashes the node before the given step. Returns true if it crashed.</summary>
     public bool CrashesAt(SimulatedNode node, string step)
     {
         if (!_isTroubled || !World.Random.Chance(_stepCrashes))
@@ -157,7 +157,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     public SimulatedNode HomeOf(string register) => World.Random.Pick(_homes);
 
-    /// <summary>Decides unless it is decided, and tells what holds.</summary>
+    /// <summary>Records a decision unless one exists. The callback gets the decision in effect, or null if it is unknown.</summary>
     public void Decide(SimulatedNode node, TransactionId transaction, Decision decision, Action<Decision?> tell) => Decide(
         node, transaction.ToPromise(), decision == Decision.Committed, held =>
             tell(held is { } kept ? kept ? Decision.Committed : Decision.Aborted : null));
@@ -203,7 +203,7 @@ internal sealed class TransactionWorld : IPromiseWorld
             .With("doubled", World.Network.Duplicated);
     }
 
-    /// <summary>Nothing undecided, no session, and nothing that is remembered for nobody.</summary>
+    /// <summary>Checks that no participant still has a prepared transaction, a commit record, a session or lent state.</summary>
     private void CheckNothingLeft()
     {
         foreach (var name in Directory.Participants)
@@ -278,7 +278,7 @@ internal sealed class TransactionWorld : IPromiseWorld
 
     private void Work(SimulatedNode client)
     {
-        // Ordinary transactions recall what is borrowed, so they are fewer where loans are to last.
+        // Ordinary transactions recall borrowed state, so run fewer of them when testing borrowing.
         for (var worker = Fault.Borrows ? _clients.IndexOf(client) : 0; worker < 2; worker++)
             _ = new TransactionWorker(this, (ClientProcess)client.Process!);
         for (var caller = 0; caller < _sequencers.Count; caller++)
@@ -315,7 +315,7 @@ internal sealed class TransactionWorld : IPromiseWorld
                 World.Schedule(random.Between(TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(150)), World.Network.Heal);
                 break;
             case 4:
-                // The old activation stays alive and does not know.
+                // The old activation keeps running, unaware of the new one.
                 Count("double activations");
                 MoveTo(random.Pick([.. Directory.Participants]), random.Pick([.. _silos.Where(silo => silo.IsUp)]), random.Between(
                     TimeSpan.Zero, TimeSpan.FromMilliseconds(150)));

@@ -1,19 +1,19 @@
 namespace Cluster.Simulation.Registers.Eventual;
 
-/// <summary>A mistake that is put into the host around the protocol, to see that the checkers find it.</summary>
+/// <summary>A fault planted in the protocol's host, to verify that the checkers detect it.</summary>
 internal enum EventualFault
 {
     None,
 
-    /// <summary>Replicas neither hand over what others missed nor compare trees.</summary>
+    /// <summary>Replicas skip both hinted handoff and Merkle tree comparison.</summary>
     NeverRepairs,
 
-    /// <summary>Any replica answers a session, whatever the session has seen.</summary>
+    /// <summary>A replica serves a read even if it lags behind the session token.</summary>
     IgnoresTokensOnRead,
 
-    /// <summary>A write is stamped by a clock that has not witnessed the session's token.</summary>
+    /// <summary>A write gets its timestamp from a clock that was not advanced to the session token.</summary>
     IgnoresTokensOnWrite,
 
-    /// <summary>Changes leave before they are durable.</summary>
+    /// <summary>Changes are sent before they are durable.</summary>
     SendsBeforeSync,
 }

@@ -36,7 +36,7 @@ internal sealed class EventualSilo : ISimulatedProcess
 
     public ConvergentReplica<Counter> Counters { get; }
 
-    /// <summary>A session's read: null when this replica has not reached what the session saw.</summary>
+    /// <summary>Reads for a session. The result is null if this replica lags behind the session token.</summary>
     public void Read(string register, SessionToken token, Action<LastWriterWins?> answered)
     {
         var state = Registers.Store[register];
@@ -92,7 +92,7 @@ internal sealed class EventualSilo : ISimulatedProcess
     });
 
     /// <summary>
-    /// Writes what is merged to the journal, and sends what is said when that is durable; what was changed here may wait for the next tick.
+    /// Journals the merged states, and sends pending messages once those are durable. Local changes may wait for the next tick.
     /// </summary>
     private void Flush(bool withNews)
     {

@@ -2,7 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers.Eventual;
 
-/// <summary>Weaker levels over thousands of schedules. CLUSTER_SIMULATION_SEEDS=20000 runs as many; the suite itself runs fewer.</summary>
+/// <summary>The weaker consistency levels under faults. See <see cref="Seeds"/> for how to run more seeds.</summary>
 public sealed class EventualSimulationTests(ITestOutputHelper output)
 {
     [Fact]

@@ -4,9 +4,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers.Eventual;
 
-/// <summary>
-/// Silos with drifting clocks, sessions, and everything that goes wrong; when it is mended all replicas must come to agree.
-/// </summary>
+/// <summary>Simulates sessions and silos with drifting clocks under faults. All replicas must converge after the faults end.</summary>
 internal sealed class EventualWorld
 {
     private static readonly TimeSpan Trouble = TimeSpan.FromSeconds(1);
@@ -26,10 +24,10 @@ internal sealed class EventualWorld
 
     public bool IsTroubled { get; private set; } = true;
 
-    /// <summary>What sessions added to counters and was acknowledged.</summary>
+    /// <summary>The sum of all acknowledged counter increments.</summary>
     public long Counted { get; set; }
 
-    /// <summary>What sessions tried to add.</summary>
+    /// <summary>The sum of all attempted counter increments.</summary>
     public long Attempted { get; set; }
 
     public int Reads { get; set; }
@@ -37,7 +35,7 @@ internal sealed class EventualWorld
     /// <summary>Reads that a replica refused because it lagged behind the session.</summary>
     public int Refused { get; set; }
 
-    /// <summary>Runs the world of a seed and checks it.</summary>
+    /// <summary>Runs the simulation for one seed and checks the results.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
     public static SeedSummary Run(World world, EventualFault fault = EventualFault.None) => new EventualWorld(world, fault).Run();
 

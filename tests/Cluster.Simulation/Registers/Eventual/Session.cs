@@ -6,8 +6,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Registers.Eventual;
 
 /// <summary>
-/// A client that reads and writes wherever it happens to be connected, with its token alone to hold its view together, and that checks what
-/// it is told against what it remembers itself.
+/// A client that reads and writes at random silos, relying only on its session token for consistency. It checks each response against its
+/// own earlier reads and writes.
 /// </summary>
 internal sealed class Session
 {
@@ -50,7 +50,7 @@ internal sealed class Session
                 return;
             isOver = true;
             then();
-            // The token travels as text, as it does between processes.
+            // Round-trip the token through a string, as happens between processes.
             _token = SessionToken.Parse(_token.ToString());
             Next();
         }
@@ -68,8 +68,7 @@ internal sealed class Session
             default:
                 var amount = World.Random.Next(5) + 1;
                 _world.Attempted += amount;
-                // The increment counts even if its acknowledgement comes after the client gave up: only the sum of all is known to be a
-                // bound.
+                // Count the increment even if it is acknowledged after the client's timeout. Only the total is checked, as a bound.
                 silo.Add(register, amount, () =>
                 {
                     _world.Counted += amount;

@@ -121,7 +121,7 @@ internal sealed class PrefixWorld
             replica.Feed.Touch(name);
     }
 
-    /// <summary>One replica at a time is down, and the last may never return.</summary>
+    /// <summary>At most one replica is down at a time. It may never restart.</summary>
     private void Crash(Replica replica)
     {
         if (Up.Count < _replicas.Length)

@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Registers.Scale;
 
-/// <summary>What a strong operation costs must not grow with the cluster. The counts are the same in every run.</summary>
+/// <summary>The cost of a strong operation must not grow with the cluster. The counts are deterministic.</summary>
 public sealed class RegisterScaleTests(ITestOutputHelper output)
 {
     private const double MaxGrowth = 1.25;

@@ -75,7 +75,7 @@ internal sealed class ScaleWorld
     private static Outbox<T> NewOutbox<T>(Func<T[], Task> carry, Predicate<T>? canWait = null) =>
         new(ReplicaRouter.Limits, Departure.AtOnce, carry, (_, failure) => Assert.Fail($"{failure}")) { CanWait = canWait };
 
-    /// <summary>On a plain thread, all continuations run at once, so the world stays on that thread.</summary>
+    /// <summary>On a plain thread, all continuations run inline, so the simulation stays single-threaded.</summary>
     private void Run(IEnumerable<Task> callers)
     {
         Assert.True(Pass.IsThreadPlain);
@@ -98,7 +98,7 @@ internal sealed class ScaleWorld
         return arrived.Task;
     }
 
-    /// <summary>All for one operation. The busiest silo's bytes are those that it sends and receives.</summary>
+    /// <summary>Costs per operation. The busiest silo's bytes include both sent and received bytes.</summary>
     public sealed record Costs(double Messages, double Bytes, double Syncs, double BusiestBytes);
 
     private sealed record Key(int Shard, Host Home, RegisterProposer Proposer);

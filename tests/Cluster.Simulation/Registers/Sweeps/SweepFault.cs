@@ -1,6 +1,6 @@
 namespace Cluster.Simulation.Registers.Sweeps;
 
-/// <summary>A mistake that is put into the host around a sweep, to see that the checks find it.</summary>
+/// <summary>A fault planted in the sweep's host, to verify that the checkers detect it.</summary>
 internal enum SweepFault
 {
     None,
@@ -20,7 +20,7 @@ internal enum SweepFault
     /// <summary>Replicas serve proposers of earlier epochs, with their old leads.</summary>
     ServesOldEpochs,
 
-    /// <summary>A proposer that finds the floor takes it for proof that its change was not chosen.</summary>
+    /// <summary>A proposer treats any floor as proof that its change was not chosen.</summary>
     TrustsAnyFloor,
 
     /// <summary>Weaker values are left out of transfers.</summary>
@@ -29,6 +29,6 @@ internal enum SweepFault
     /// <summary>Late messages, hints and comparisons are merged even below the floor.</summary>
     MergesBelowFloor,
 
-    /// <summary>Weaker writes are made over what the replica holds, even below the origin.</summary>
+    /// <summary>Weaker writes are based on the replica's version even if that is below the origin.</summary>
     WritesBelowOrigin,
 }

@@ -5,7 +5,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Registers.Sweeps;
 
-/// <summary>What clients did and saw in a world with sweeps, and the checks of it. Values are numbers; 0 is absent or expired.</summary>
+/// <summary>Records and checks the client operations of a sweep simulation. Values are integers, and 0 means absent or expired.</summary>
 internal sealed class SweepHistory
 {
     public List<StrongCall> Strong { get; } = [];
@@ -15,7 +15,7 @@ internal sealed class SweepHistory
     public static long NumberOf(byte[]? stored) =>
         StoredValue.Unwrap(stored, SweepWorld.Start) is { } value ? BitConverter.ToInt64(value) : 0;
 
-    /// <summary>Versions order the strong operations of a register as real time does, and no version or value comes twice.</summary>
+    /// <summary>Checks that versions of strong operations follow real-time order, and that no version or value is written twice.</summary>
     public void CheckStrong()
     {
         foreach (var calls in Strong.GroupBy(call => call.Register))
@@ -36,7 +36,7 @@ internal sealed class SweepHistory
                 if (isWrite && done.Find(other => other.Version > call.Over && other.Version < call.Version) is { } between)
                     throw new SimulationFailedException($"A write passed over a version: {call} over {between}.");
 
-                // A value gives way to the floor only through a deletion, which somebody may have missed.
+                // Only a deletion can replace a value with the floor. That deletion may not have been acknowledged.
                 var isFloor = call.Version.Step == 0 && index > 0 && done[index - 1].Seen != 0;
                 if (isFloor && !calls.Any(other => other is { Writes: 0, End: null } && other.Start < call.End))
                     throw new SimulationFailedException($"A value was lost: {call} after {done[index - 1]}.");
@@ -44,10 +44,10 @@ internal sealed class SweepHistory
         }
     }
 
-    /// <summary>What weaker readers find in the end is no older than any write that had to last.</summary>
+    /// <summary>Checks that the final value at the weaker levels is no older than any write that must survive.</summary>
     /// <param name="register">The register.</param>
-    /// <param name="found">What all members hold; null for nothing.</param>
-    /// <param name="lasts">Whether the silo of a weaker write has been a member with its disk ever since.</param>
+    /// <param name="found">The value that all members hold, or null if it is absent.</param>
+    /// <param name="lasts">Whether the silo that accepted a weaker write has kept its membership and its disk since then.</param>
     public void CheckWeak(string register, LastWriterWins? found, Func<WeakWrite, bool> lasts)
     {
         var strong = Strong.Where(call => call.Register == register).ToList();
@@ -88,7 +88,7 @@ internal sealed record StrongCall(string Register, long? Writes, TimeSpan Start)
     public long Seen { get; set; }
 }
 
-/// <summary>A weaker write at a silo that took itself for a member in an epoch.</summary>
+/// <summary>A weaker write, accepted by a silo that believed it was a member in the given epoch.</summary>
 internal sealed record WeakWrite(string Register, WeakVersion Version, long Value, ReplicaMember Member, long Epoch)
 {
     public bool IsDurable { get; set; }

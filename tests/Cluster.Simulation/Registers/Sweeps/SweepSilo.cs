@@ -25,7 +25,7 @@ internal sealed class SweepSilo : ISimulatedProcess
     {
         (_sweeps, _node, _journal) = (sweeps, node, journal);
 
-        // As from a snapshot that was taken while the last entries were made.
+        // Recover as if from a snapshot taken while the last entries were being appended.
         var snapshot = new RegisterReplica(journal.Incarnation, journal.Durable).Capture();
         Replica = new RegisterReplica(journal.Incarnation, snapshot.Concat(journal.Durable.TakeLast(World.Random.Next(60))).Select(Stored));
         _weak = new ConvergentReplica<ConvergentState>(node.Name, Replica.Weak, hintLimit: 8);
@@ -82,7 +82,7 @@ internal sealed class SweepSilo : ISimulatedProcess
             return;
         if (!_proposers.TryGetValue(call.Register, out var proposer))
         {
-            // Each proposer's clock is wrong in its own way.
+            // Each proposer has a different clock offset.
             var offset = World.Random.Next(40_000) - 20_000;
             proposer = new RegisterProposer(call.Register, _sweeps.NextNumber(), _active) { Clock = () => _sweeps.Now + offset };
             _proposers.Add(call.Register, proposer);
@@ -106,7 +106,7 @@ internal sealed class SweepSilo : ISimulatedProcess
         }
     }
 
-    /// <summary>Makes a weaker write, if this silo takes itself for a member.</summary>
+    /// <summary>Performs a weaker write if this silo believes it is a member.</summary>
     public void Write(string register, byte[]? stored)
     {
         if (_latest?.Members.Contains(Member) != true)
@@ -120,7 +120,7 @@ internal sealed class SweepSilo : ISimulatedProcess
         World.Trace($"{write}");
         _weak.Write(key, ConvergentState.Of(new LastWriterWins(version, stored)));
 
-        // A sweep may come before the write has gone to the log.
+        // A sweep may start before the write reaches the log.
         _node.After(World.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(20)), () =>
         {
             Flush();
@@ -141,7 +141,7 @@ internal sealed class SweepSilo : ISimulatedProcess
 
     private void Configure(SimulatedNode master, ReplicaConfiguration configuration)
     {
-        // A silo keeps the map before its replica acts on it, so it takes no older one after a restart.
+        // A real silo saves the map before its replica acts on it, so it never accepts an older map after a restart.
         if (configuration.Epoch < Replica.Epoch)
             return;
         if (_latest is { } known && (known.Epoch, known.IsActive).CompareTo((configuration.Epoch, configuration.IsActive)) > 0)
@@ -203,7 +203,7 @@ internal sealed class SweepSilo : ISimulatedProcess
         Flush();
     }
 
-    /// <summary>A member never shows a value that is older than one, or than a deletion, that it has shown before.</summary>
+    /// <summary>Checks that a member never exposes a value older than a value or deletion that it exposed before.</summary>
     private void CheckShown()
     {
         if (!Replica.IsServing)

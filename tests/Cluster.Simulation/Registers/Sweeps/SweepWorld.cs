@@ -6,12 +6,12 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Simulation.Registers.Sweeps;
 
 /// <summary>
-/// Four silos, of which three hold a shard. Clients create, delete and let expire a few registers, strongly and weakly, while the master
-/// sweeps, gives sweeps up and changes members, and everything goes wrong. This class is the master and the clients.
+/// Simulates four silos under faults, three of which replicate a shard. Clients write, delete and expire registers at strong and weaker
+/// levels. The master starts and abandons sweeps, and changes members. This class acts as both the master and the clients.
 /// </summary>
 internal sealed class SweepWorld : ISimulatedProcess
 {
-    /// <summary>Written strongly, weakly, or both, as their letters say.</summary>
+    /// <summary>Names with an "s" get strong writes, and names with a "w" get weaker writes.</summary>
     public static readonly string[] Registers = ["s1", "s2", "s3", "w1", "w2", "sw"];
 
     public static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -104,7 +104,7 @@ internal sealed class SweepWorld : ISimulatedProcess
         return _summary.With("done", History.Strong.Count(call => call.End is not null)).With("weaker", History.Weak.Count);
     }
 
-    /// <summary>Proposers that get into each other's way over slow disks can take seconds.</summary>
+    /// <summary>Competing proposers on slow disks can take seconds to finish.</summary>
     private void RunUntilCalm()
     {
         for (var rounds = 0; rounds < 60; rounds++)
@@ -231,7 +231,7 @@ internal sealed class SweepWorld : ISimulatedProcess
             node.Crash();
             journal.Crash();
 
-            // Of what a quorum holds, only one copy may be lost at a time.
+            // Only one replica may lose data at a time.
             if (kind == 3 && _configuration.IsActive && HaveAllJoined && _configuration.Members.All(member => IsMember(member.Name)))
                 journal.LoseDisk();
             World.Schedule(lasts / 4, node.Restart);

@@ -7,8 +7,8 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// A silo that carries out operations on any register: the shell around the rules of promises, in virtual time. Registers as such are
-/// linearizable and never lost; several homes act on the same ones at once.
+/// A simulated silo that applies the promise rules to operations on any register. The underlying registers are linearizable and never lose
+/// data. Several homes may access the same register concurrently.
 /// </summary>
 internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISimulatedProcess
 {
@@ -24,7 +24,7 @@ internal sealed class HomeProcess(IPromiseWorld world, SimulatedNode node) : ISi
             new Operation(this, call, from).Begin();
     }
 
-    /// <summary>One operation, begun again after each promise that stood in its way.</summary>
+    /// <summary>One operation. It is retried after each promise that blocks it is settled.</summary>
     private sealed class Operation(HomeProcess home, RegisterCallMessage call, SimulatedNode from)
     {
         private IPromiseWorld World => home.World;

@@ -4,17 +4,17 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>What homes and clients of registers need of the world around them.</summary>
+/// <summary>The simulation services that register homes and clients depend on.</summary>
 internal interface IPromiseWorld
 {
     World World { get; }
 
-    /// <summary>Registers as such: linearizable, and never lost.</summary>
+    /// <summary>The underlying registers, which are linearizable and never lose data.</summary>
     SimulatedStore Store { get; }
 
     PromiseRules PromiseRules { get; }
 
-    /// <summary>How long a promise may stand undecided before whoever meets it breaks it.</summary>
+    /// <summary>How long a promise may stay undecided before a blocked operation aborts it.</summary>
     TimeSpan MaxWait { get; }
 
     /// <summary>How long a client waits for an answer.</summary>
@@ -24,12 +24,12 @@ internal interface IPromiseWorld
 
     void Count(string what);
 
-    /// <summary>Crashes the node now and then, and says whether it did.</summary>
+    /// <summary>Randomly crashes the node before the given step. Returns true if it crashed.</summary>
     bool CrashesAt(SimulatedNode node, string step);
 
-    /// <summary>Where somebody who sends now believes a register's home to be; any will do.</summary>
+    /// <summary>Looks up a register's home. The result may vary, because any silo can serve the call.</summary>
     SimulatedNode HomeOf(string register);
 
-    /// <summary>Decides unless it is decided, and tells what holds.</summary>
+    /// <summary>Records a decision unless one exists. The callback gets the decision in effect, or null if it is unknown.</summary>
     void Decide(SimulatedNode node, RegisterPromise promise, bool isCommitted, Action<bool?> tell);
 }

@@ -1,13 +1,11 @@
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>What a client asks of a register's home.</summary>
+/// <summary>The operations that a client sends to a register's home.</summary>
 internal enum RegisterCallKind
 {
     Read,
 
-    /// <summary>
-    /// A plain write: it expects nothing. What it writes is computed at the home from what is there, so that the history can be checked.
-    /// </summary>
+    /// <summary>An unconditional write. The home appends to the current value, so that the history can be checked.</summary>
     Append,
 
     CompareAndSet,

@@ -5,7 +5,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>A client's calls of homes; silence is an unknown outcome.</summary>
+/// <summary>Sends a client's calls to register homes. A write that times out has an unknown outcome.</summary>
 internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
 {
     private readonly Dictionary<long, Action<RegisterAnswerMessage>> _pending = [];
@@ -16,7 +16,7 @@ internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
             then(answer);
     }
 
-    /// <summary>Asks a home; answered once.</summary>
+    /// <summary>Calls a register's home. The callback runs at most once.</summary>
     public void Call(RegisterCallMessage call, Action<RegisterAnswerMessage> then)
     {
         if (world.CrashesAt(node, call.Kind.ToString()))
@@ -34,7 +34,7 @@ internal sealed class RegisterCalls(IPromiseWorld world, SimulatedNode node)
         });
     }
 
-    /// <summary>Asks what a transaction's work on registers asks, and brings it the answers.</summary>
+    /// <summary>Sends a transaction's pending register requests, and passes the responses back to it.</summary>
     public void Ask(RegisterWork work, TransactionId transaction, Action answered)
     {
         foreach (var request in work.TakeRequests())

@@ -2,7 +2,7 @@ using Cluster.Simulation.Engine;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>A client that asks homes.</summary>
+/// <summary>A client that calls register homes.</summary>
 internal sealed class RegisterClientProcess(RegisterTransactionWorld world, SimulatedNode node) : ISimulatedProcess
 {
     private readonly RegisterCalls _calls = new(world, node);

@@ -4,12 +4,12 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>An operation on its way to a home.</summary>
+/// <summary>A request to a register's home.</summary>
 internal sealed record RegisterCallMessage(long Id, string Register, RegisterCallKind Kind)
 {
     public byte[]? Value { get; init; }
 
-    /// <summary>Null for whatever is there.</summary>
+    /// <summary>The expected version, or null to accept any.</summary>
     public Carstamp? Expected { get; init; }
 
     public RegisterPromise? Promise { get; init; }
@@ -17,10 +17,10 @@ internal sealed record RegisterCallMessage(long Id, string Register, RegisterCal
     public bool IsKept { get; init; }
 }
 
-/// <summary>Its answer.</summary>
-/// <param name="Id">Of the operation.</param>
-/// <param name="Answer">What became of it.</param>
-/// <param name="Version">What the register holds: its version.</param>
-/// <param name="Value">And its value.</param>
-/// <param name="Decision">Of a decision register: what is decided now.</param>
+/// <summary>A home's response.</summary>
+/// <param name="Id">The request's ID.</param>
+/// <param name="Answer">The outcome.</param>
+/// <param name="Version">The register's version.</param>
+/// <param name="Value">The register's value.</param>
+/// <param name="Decision">The decision in effect, for a decision register.</param>
 internal sealed record RegisterAnswerMessage(long Id, RegisterAnswer Answer, Carstamp Version, byte[]? Value, bool? Decision = null);

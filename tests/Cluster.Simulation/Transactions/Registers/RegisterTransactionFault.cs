@@ -3,7 +3,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>Transactions over registers with one rule broken, to see that the checker finds it.</summary>
+/// <summary>A fault planted in register transactions, to verify that the checker detects it.</summary>
 internal sealed record RegisterTransactionFault
 {
     public static RegisterTransactionFault None { get; } = new();
@@ -12,10 +12,10 @@ internal sealed record RegisterTransactionFault
 
     public RegisterWorkRules Work { get; init; } = RegisterWorkRules.Standard;
 
-    /// <summary>Whether a decision that is made stays as it is.</summary>
+    /// <summary>Whether a recorded decision is immutable.</summary>
     public bool DecisionsStay { get; init; } = true;
 
-    /// <summary>Whether a decision is kept until no promise stands any more.</summary>
+    /// <summary>Whether a decision is kept until all of its promises are settled.</summary>
     public bool RemembersUntilSettled { get; init; } = true;
 
     public static IReadOnlyDictionary<string, RegisterTransactionFault> All { get; } = new Dictionary<string, RegisterTransactionFault>

@@ -6,7 +6,7 @@ using Cluster.Transactions.Protocol;
 
 namespace Cluster.Simulation.Transactions.Registers;
 
-/// <summary>One attempt at a transaction over registers, and all attempts that follow it. Each is an entry of the history.</summary>
+/// <summary>Runs one attempt of a register transaction and starts any retry. Each attempt is an entry in the history.</summary>
 internal sealed class RegisterTransactionRun
 {
     private readonly RegisterTransactionWorld _world;
@@ -68,7 +68,7 @@ internal sealed class RegisterTransactionRun
         });
     }
 
-    /// <summary>A transaction's own appends are not what others did; the checker is about the others.</summary>
+    /// <summary>Omits reads that follow the transaction's own append, because the checker considers only external reads.</summary>
     private void Use(string register, bool appends)
     {
         if (!_entry.Appends.Exists(append => append.Key == register))

@@ -3,8 +3,8 @@ using Cluster.Simulation.Engine;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// Transactions over registers beside plain reads, writes and compare-and-sets of the same: all together are strictly serializable, so the
-/// plain ones are linearizable and see no half of a transaction; and no promise stands for ever.
+/// Runs transactions alongside plain reads, writes and compare-and-sets of the same registers. The history must be strictly serializable,
+/// so plain operations are linearizable and never see a partial transaction. Every promise must eventually be settled.
 /// </summary>
 public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
 {
@@ -28,7 +28,7 @@ public sealed class RegisterTransactionSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
         if (summary["committed"] > 10_000)
         {
-            // What did not happen was not tested.
+            // Verify that the runs covered every case.
             string[] happenings =
                 ["aborted", "promises met", "promises broken by others", "plain Done", "plain Mismatch", "plain Unknown", "lost"];
             Assert.All(

@@ -4,8 +4,7 @@ using Cluster.Transactions.Protocol;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// Does one thing after the other at a client: transactions, and plain reads, writes and compare-and-sets of the same registers, each of
-/// which is an entry of the history.
+/// Sequentially runs transactions, plain reads, writes and compare-and-sets on the same registers, and records each in the history.
 /// </summary>
 internal sealed class RegisterTransactionWorker
 {

@@ -8,8 +8,8 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Simulation.Transactions.Registers;
 
 /// <summary>
-/// Homes of registers and clients with transactions and plain operations on the same registers, and everything that goes wrong; at the end
-/// all is mended and the history of both kinds together is checked.
+/// Simulates register homes, and clients that mix transactions with plain operations, under faults. Then heals the faults and checks the
+/// combined history.
 /// </summary>
 internal sealed class RegisterTransactionWorld : IPromiseWorld
 {
@@ -38,14 +38,14 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         Registers = [.. Enumerable.Range(1, 2 + random.Next(4)).Select(number => $"r{number}")];
     }
 
-    /// <summary>A list without elements, as it is stored: a byte in front keeps it from looking like a promise.</summary>
+    /// <summary>The stored form of an empty list. The leading byte distinguishes a list from a promise.</summary>
     public static byte[] EmptyList { get; } = [0];
 
     public World World { get; }
 
     public RegisterTransactionFault Fault { get; }
 
-    /// <summary>Registers as such: linearizable, and never lost.</summary>
+    /// <summary>The underlying registers, which are linearizable and never lose data.</summary>
     public SimulatedStore Store { get; }
 
     public PromiseRules PromiseRules => Fault.Promises;
@@ -60,7 +60,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
 
     public List<ListAppendTransaction> History { get; } = [];
 
-    /// <summary>Runs the world of a seed and checks what happened.</summary>
+    /// <summary>Runs the simulation for one seed and checks the results.</summary>
     /// <exception cref="SimulationFailedException">A guarantee does not hold.</exception>
     public static SeedSummary Run(World world, RegisterTransactionFault? fault = null) =>
         new RegisterTransactionWorld(world, fault ?? RegisterTransactionFault.None).Run();
@@ -84,11 +84,11 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         return transaction;
     }
 
-    /// <summary>Where somebody who sends now believes a register's home to be; any silo will do.</summary>
+    /// <summary>Looks up a register's home. The result may vary, because any silo can serve the call.</summary>
     public SimulatedNode HomeOf(string register) =>
         World.Random.Chance(_strays) ? World.Random.Pick(_homes) : _homes[(int)((uint)register[^1] % _homes.Count)];
 
-    /// <summary>Crashes the node now and then, between any two things it does, and says whether it did.</summary>
+    /// <summary>Randomly crashes the node before the given step. Returns true if it crashed.</summary>
     public bool CrashesAt(SimulatedNode node, string step)
     {
         if (!_isTroubled || !World.Random.Chance(_stepCrashes))
@@ -98,7 +98,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         return true;
     }
 
-    /// <summary>Decides unless it is decided, and tells what holds.</summary>
+    /// <summary>Records a decision unless one exists. The callback gets the decision in effect, or null if it is unknown.</summary>
     public void Decide(SimulatedNode node, RegisterPromise promise, bool isCommitted, Action<bool?> tell) =>
         Store.Read(node, promise.DecisionRegister, (held, eTag) =>
         {
