@@ -21,7 +21,7 @@ internal enum DeadlockFault
     SeesNoItems,
 
     /// <summary>Participants do not notify the detector when a transaction starts to wait.</summary>
-    HearsOfNoItems,
+    DropsItemNotifications,
 
     /// <summary>A transaction does not report which lock owner waits for it.</summary>
     KnowsNoCaller,

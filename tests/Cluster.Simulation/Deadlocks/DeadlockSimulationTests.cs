@@ -9,7 +9,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     private const int SeedsUntilFound = 2_000;
 
     [LongFact]
-    public void Deadlocks_AreFoundWithinASecond_AndNobodyElseIsRefused()
+    public void Deadlocks_AreFoundWithinASecond_AndOnlyDeadlockedWaitersAreRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, new DeadlockScenario()));
 
@@ -20,7 +20,7 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     }
 
     [LongFact]
-    public void Deadlocks_WithMessagesThatAreLate_NobodyElseIsRefused()
+    public void Deadlocks_WithMessagesThatAreLate_OnlyDeadlockedWaitersAreRefused()
     {
         var summary = Seeds.Run(UsualSeeds, world => DeadlockWorld.Run(world, DeadlockScenario.Late));
 
@@ -34,9 +34,9 @@ public sealed class DeadlockSimulationTests(ITestOutputHelper output)
     [InlineData("AsksNoCoordinator", true, "in no circle")]
     [InlineData("WaitsForWhatIsOver", false, "in no circle")]
     [InlineData("RefusesAll", false, "in no circle")]
-    [InlineData("SeesNoItems", false, "nobody was refused")]
-    [InlineData("HearsOfNoItems", false, "nobody was refused", 139)]
-    [InlineData("KnowsNoCaller", false, "nobody was refused")]
+    [InlineData("SeesNoItems", false, "no victim was chosen")]
+    [InlineData("DropsItemNotifications", false, "no victim was chosen", 139)]
+    [InlineData("KnowsNoCaller", false, "no victim was chosen")]
     public void PlantedFault_IsFound(string fault, bool isLate, string symptom, int near = 1)
     {
         var scenario = (isLate ? DeadlockScenario.Late : new DeadlockScenario()) with { Fault = Enum.Parse<DeadlockFault>(fault) };

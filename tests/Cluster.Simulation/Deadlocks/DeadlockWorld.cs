@@ -81,7 +81,7 @@ internal sealed class DeadlockWorld
 
         return new SeedSummary().With("rounds", run.Rounds).With("victims", run.Victims).With("victims over items", run.VictimsOverItems)
             .With("refused", run.Refused)
-            .With("told", run.Notifications).With("abandoned", run.Abandoned).With("circles", run.Circles)
+            .With("notifications", run.Notifications).With("abandoned", run.Abandoned).With("circles", run.Circles)
             .With("messages", world.Network.Sent);
     }
 
@@ -93,7 +93,7 @@ internal sealed class DeadlockWorld
         foreach (var stands in deadlocked)
         {
             if (!_since.TryAdd(stands, World.Now) && World.Now - _since[stands] > Scenario.FoundWithin)
-                throw new SimulationFailedException($"{stands.Strand} has been deadlocked since {_since[stands]}, and nobody was refused.");
+                throw new SimulationFailedException($"{stands.Strand} has been deadlocked since {_since[stands]}; no victim was chosen.");
         }
     }
 

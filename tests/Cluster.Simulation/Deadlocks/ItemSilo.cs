@@ -48,7 +48,7 @@ internal sealed class ItemSilo : ISimulatedProcess
         {
             if (effect is ReplyEffect { To: SimulatedNode to, Reply: var reply })
                 _world.Send(_node, to, reply);
-            else if (effect is SuspectEffect && _world.Scenario.Fault != DeadlockFault.HearsOfNoItems)
+            else if (effect is SuspectEffect && _world.Scenario.Fault != DeadlockFault.DropsItemNotifications)
                 _world.Send(_node, _world.Detector, new SuspectItems());
         }
     }

@@ -124,7 +124,7 @@ internal sealed class Strand(DeadlockWorld world, ClientProcess client, Simulate
     {
     }
 
-    public override string ToString() => transaction?.ToString() ?? owner?.Name ?? $"somebody at {node}";
+    public override string ToString() => transaction?.ToString() ?? owner?.Name ?? $"caller at {node}";
 
     private void Work() => node.After(world.World.Random.Between(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), Next);
 

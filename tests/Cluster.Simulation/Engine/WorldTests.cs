@@ -58,7 +58,7 @@ public sealed class WorldTests
     }
 
     [Fact]
-    public void Crash_LosesMessagesAndTimers_RestartBeginsAnew()
+    public void Crash_LosesMessagesAndTimers_RestartCreatesANewProcess()
     {
         var world = new World(1);
         var (a, b) = (world.AddNode("a"), world.AddNode("b"));
@@ -170,7 +170,7 @@ public sealed class WorldTests
     }
 
     [Fact]
-    public void Seeds_WhenOneFails_TellsItAndHowToRunItAlone()
+    public void Seeds_WhenOneFails_ReportsItAndHowToRunItAlone()
     {
         var failure = Assert.Throws<SimulationFailedException>(() => Seeds.Run(100, world =>
         {

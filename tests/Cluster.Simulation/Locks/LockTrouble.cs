@@ -160,7 +160,7 @@ internal sealed class LockTrouble
         if (!silo.IsUp || silo.IsPaused || ((SiloProcess)silo.Process!).Shard is not { IsStopped: false } shard)
             return;
         var key = _random.Pick(_world.Terms).Key;
-        var broken = shard.Break(key, "somebody", "to see what happens", silo.Clock.GetUtcNow(), _ => { }, silo.Clock.Now);
+        var broken = shard.Break(key, "operator", "to see what happens", silo.Clock.GetUtcNow(), _ => { }, silo.Clock.Now);
         if (broken is null)
             return;
         _world.Holders.Broken(key.Name, broken.Through);

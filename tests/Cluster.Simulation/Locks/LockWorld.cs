@@ -137,7 +137,7 @@ internal sealed class LockWorld
         foreach (var shard in _silos.Select(s => ((SiloProcess)s.Process!).Shard).Where(s => s is { IsStopped: false }))
         {
             if (shard!.Locks().FirstOrDefault() is { } left)
-                throw new SimulationFailedException($"Everybody has let go, but {left} is left.");
+                throw new SimulationFailedException($"All claims were released, but {left} is left.");
         }
     }
 

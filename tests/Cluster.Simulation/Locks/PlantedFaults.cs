@@ -29,7 +29,7 @@ internal static class PlantedFaults
             ["readers are let in beside a writer"] = (With(new ReadersBesideWriter()), [Exclusion, Tokens]),
             ["the last comes first"] = (With(new LastFirst()), [Order, Progress]),
             ["a new activation grants at once"] = (With(new NoRecovery()), [Exclusion, Tokens]),
-            ["places are told beside a rival"] =
+            ["queue positions are confirmed despite a rival activation"] =
                 (Split(new LockScenario().Times()) with { Rules = () => new PlacesBesideRival(), Names = 1, LongHolds = 0.1 }, [Order]),
             ["doubled operations are applied twice"] = (With(new AppliedTwice()), [Left, Exclusion, Progress]),
             ["a lease is taken away early"] = (With(new ExpireEarly()), [Exclusion, Tokens]),
@@ -56,7 +56,7 @@ internal static class PlantedFaults
                 AfterLoss(_ => new LockShardRecord()), [Exclusion, Tokens]),
             ["the note is taken for the last epoch"] = (
                 AfterLoss(record => record with { Epoch = record.Epoch - LockShardRecord.LossMargin }), [Tokens]),
-            ["nobody waits for the holders that a lost record named"] = (AfterLoss(record => record with { Sessions = [] }), [Exclusion]),
+            ["recovery ignores the holders in a lost record"] = (AfterLoss(record => record with { Sessions = [] }), [Exclusion]),
         };
 
     /// <summary>Silos of both releases activate the shard, while the new ones disagree on where its record belongs.</summary>

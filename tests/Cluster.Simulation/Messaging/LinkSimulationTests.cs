@@ -18,7 +18,7 @@ public sealed class LinkSimulationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task AskAsync_WhenTheOtherEndNeverReads_IsRefusedOnceTooMuchWaits_AndHoldsNobodyUp()
+    public async Task AskAsync_WhenTheOtherEndNeverReads_IsRefusedOnceTooMuchWaits_AndDoesNotBlock()
     {
         var world = new World(1);
         var (one, _, _, toOther) = SimulatedConnection.Connect(

@@ -15,7 +15,7 @@ public sealed class LinearizabilityCheckerTests
         Event(Write, 1, null, 0, 10), Event(Write, 2, null, 20, 90), Event(Read, 0, 2, 30, 40), Event(Read, 0, 1, 50, 60));
 
     [Fact]
-    public void Read_OfAValueNobodyWrote_IsRejected() => Rejected(Event(Write, 1, null, 0, 10), Event(Read, 0, 7, 20, 30));
+    public void Read_OfAValueNeverWritten_IsRejected() => Rejected(Event(Write, 1, null, 0, 10), Event(Read, 0, 7, 20, 30));
 
     [Fact]
     public void Read_BeforeTheWriteBegan_IsRejected() => Rejected(Event(Read, 0, 1, 0, 5), Event(Write, 1, null, 10, 20));

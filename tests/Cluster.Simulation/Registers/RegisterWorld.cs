@@ -259,7 +259,7 @@ internal sealed partial class RegisterWorld
         if (last.Length < RegisterClient.Registers.Length || last.Any(e => e.End is null))
         {
             var replicas = string.Join("; ", _silos.Values.Select(silo => silo.Process));
-            throw new SimulationFailedException($"After everything was mended, a read got no answer. {replicas}");
+            throw new SimulationFailedException($"After all faults ended, a read got no answer. {replicas}");
         }
 
         if (LinearizabilityChecker.Check(History) is { } violation)

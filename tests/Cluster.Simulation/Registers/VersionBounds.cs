@@ -31,7 +31,7 @@ internal sealed class VersionBounds
             if (missed > Math.Min(read.Bound, read.Claimed))
             {
                 return $"A read of {read.Register} at {read.Start} gave version {read.Version} and missed {missed} versions, though it "
-                    + $"might miss {read.Bound} and told of {read.Claimed}.";
+                    + $"might miss {read.Bound} and reported {read.Claimed}.";
             }
         }
 

@@ -22,7 +22,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
     [InlineData("reads on before alignment")]
     [InlineData("publishes before the commit", 68)]
     [InlineData("takes what belongs to an earlier run", 13)]
-    [InlineData("does not publish anew after a takeover", 163)]
+    [InlineData("does not republish after a takeover", 163)]
     [InlineData("shows what is not committed")]
     [InlineData("does not fence old drivers")]
     public void PlantedFault_IsFound(string fault, int near = 1)
@@ -32,7 +32,7 @@ public sealed class StreamSimulationTests(ITestOutputHelper output)
             "reads on before alignment" => new Unaligned(),
             "publishes before the commit" => new Hasty(),
             "takes what belongs to an earlier run" => new Gullible(),
-            "does not publish anew after a takeover" => new Forgetful(),
+            "does not republish after a takeover" => new Forgetful(),
             "shows what is not committed" => new Indiscreet(),
             _ => StreamRules.Standard,
         };

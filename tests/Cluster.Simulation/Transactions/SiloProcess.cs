@@ -127,7 +127,7 @@ internal sealed class SiloProcess : ISimulatedProcess
                         _node, _world.Directory.Locate(ask.Participant), new RequestMessage(ask.Participant, ask.Request, name));
                     break;
                 case NotifyEffect tell:
-                    _world.Count("told");
+                    _world.Count("notifications");
                     _world.World.Network.Send(
                         _node, _world.Directory.Locate(tell.Participant), new RequestMessage(tell.Participant, tell.Request, null));
                     break;
@@ -159,21 +159,21 @@ internal sealed class SiloProcess : ISimulatedProcess
 
         if (_world.Fault.ChecksStamps)
         {
-            _world.Store.Write(_node, name, sync.Record, _eTags[participant], Written, Look, () => Tell(null));
+            _world.Store.Write(_node, name, sync.Record, _eTags[participant], Written, Look, () => Report(null));
         }
         else
         {
             _world.Store.Read(
                 _node,
                 name,
-                (_, eTag) => _world.Store.Write(_node, name, sync.Record, eTag, Written, () => Tell(null), () => Tell(null)),
-                () => Tell(null));
+                (_, eTag) => _world.Store.Write(_node, name, sync.Record, eTag, Written, () => Report(null), () => Report(null)),
+                () => Report(null));
         }
 
         void Written(long eTag)
         {
             Advance(eTag);
-            Tell(sync.Record.Stamp);
+            Report(sync.Record.Stamp);
         }
 
         void Look() => _world.Store.Read(_node, name, (value, eTag) =>
@@ -181,13 +181,13 @@ internal sealed class SiloProcess : ISimulatedProcess
             var held = ((ParticipantRecord)value!).Stamp;
             if (held == sync.Record.Stamp)
                 Advance(eTag);
-            Tell(_world.Fault.ChecksStamps ? held : sync.Record.Stamp);
-        }, () => Tell(null));
+            Report(_world.Fault.ChecksStamps ? held : sync.Record.Stamp);
+        }, () => Report(null));
 
         // A response may arrive after the response to a later attempt.
         void Advance(long eTag) => _eTags[participant] = Math.Max(eTag, _eTags[participant]);
 
-        void Tell(RecordStamp? held) => Continue(name, participant, () => participant.Synced(sync.Attempt, held, Now));
+        void Report(RecordStamp? held) => Continue(name, participant, () => participant.Synced(sync.Attempt, held, Now));
     }
 
     private void Continue(string name, TransactionParticipant participant, Action step)

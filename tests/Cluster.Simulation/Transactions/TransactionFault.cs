@@ -42,7 +42,7 @@ internal sealed record TransactionFault
             ["a vote leaves before the promise is durable"] = (With(new Hasty(request => request is not PrepareRequest)), Inconsistent),
             ["reads are confirmed without a look at the register"] =
                 (With(new Hasty(request => request is not ValidateRequest)), Inconsistent),
-            ["a commit is told before it is durable"] =
+            ["a commit is reported before it is durable"] =
                 (With(new Hasty(request => request is not (InquiryRequest or CommitRequest))), Inconsistent),
             ["a writer says that it has applied what is not durable"] = (With(new NotifiesEarly()), Inconsistent),
             ["a commit is forgotten before it is durable"] = (With(new ForgetsEarly()), Inconsistent),
@@ -57,7 +57,7 @@ internal sealed record TransactionFault
             ["readers without locks don't look at promises"] = (With(new BlindToPromises()), Inconsistent),
             ["snapshots are confirmed without a look at the register"] =
                 (With(new Hasty(request => request is not CheckRequest)), Inconsistent),
-            ["nobody is wounded"] = (With(new NoWounds()) with { IsCalm = true }, ["no progress"]),
+            ["no transaction is wounded"] = (With(new NoWounds()) with { IsCalm = true }, ["no progress"]),
             ["promises are lost in a restart"] =
                 (new TransactionFault { Load = record => record with { Prepared = default } }, Inconsistent),
             ["remembered commits are lost in a restart"] =

@@ -191,7 +191,7 @@ internal sealed class TransactionWorld : IPromiseWorld
         while (!isRead && World.Now < Trouble + Calm + Limit)
             World.RunUntil(World.Now + TimeSpan.FromMilliseconds(20));
         if (!isRead)
-            throw new SimulationFailedException($"There is no progress after everything was mended: {Describe()}");
+            throw new SimulationFailedException($"There is no progress after all faults ended: {Describe()}");
         if (ListAppendChecker.Check(History) is { } violation)
             throw new SimulationFailedException(violation);
         World.RunUntil(World.Now + ParticipantSettings.RememberFor + TimeSpan.FromMilliseconds(800));
@@ -212,7 +212,7 @@ internal sealed class TransactionWorld : IPromiseWorld
             if (participant.Record.Prepared.Count + participant.Record.Committed.Count + participant.ActiveSessions > 0
                 || participant.Record.HasLoans)
             {
-                throw new SimulationFailedException($"After everything was mended there is still something left: {participant}");
+                throw new SimulationFailedException($"After all faults ended there is still something left: {participant}");
             }
         }
     }

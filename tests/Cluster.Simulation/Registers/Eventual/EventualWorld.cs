@@ -68,15 +68,15 @@ internal sealed class EventualWorld
         World.RunUntil(Trouble);
 
         HealFaults();
-        var mended = World.Now;
+        var healedAt = World.Now;
         while (!HasConverged())
         {
-            if (World.Now - mended > Limit)
-                throw new SimulationFailedException($"{Limit.TotalMilliseconds} ms after everything was mended the replicas still differ.");
+            if (World.Now - healedAt > Limit)
+                throw new SimulationFailedException($"{Limit.TotalMilliseconds} ms after all faults ended the replicas still differ.");
             World.RunUntil(World.Now + Look);
         }
 
-        return Check(World.Now - mended);
+        return Check(World.Now - healedAt);
     }
 
     private void MakeTrouble() => World.Schedule(World.Random.Between(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(100)), () =>

@@ -16,7 +16,7 @@ public sealed class PrefixSimulationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(PrefixFault.TrustsOneReplica, "listing lacks")]
     [InlineData(PrefixFault.ForgetsOpenChanges, "is lost", 357)]
-    [InlineData(PrefixFault.HearsOnlyCommits, "is lost")]
+    [InlineData(PrefixFault.FeedsOnlyCommits, "is lost")]
     [InlineData(PrefixFault.ReliesOnTombstones, "is lost")]
     [InlineData(PrefixFault.IgnoresEpochs, "is lost")]
     [InlineData(PrefixFault.IgnoresExpiry, "is lost")]

@@ -13,7 +13,7 @@ internal enum PrefixFault
     None,
     TrustsOneReplica,
     ForgetsOpenChanges,
-    HearsOnlyCommits,
+    FeedsOnlyCommits,
     ReliesOnTombstones,
     IgnoresEpochs,
     IgnoresExpiry,
@@ -117,7 +117,7 @@ internal sealed class PrefixWorld
     private void Put(Replica replica, string name, RegisterState state)
     {
         replica.States[name] = state;
-        if (state.Open is null || _fault != PrefixFault.HearsOnlyCommits)
+        if (state.Open is null || _fault != PrefixFault.FeedsOnlyCommits)
             replica.Feed.Touch(name);
     }
 

@@ -114,7 +114,7 @@ internal sealed class SweepWorld : ISimulatedProcess
                 return;
         }
 
-        throw new SimulationFailedException("After everything was mended, a member did not catch up or an operation did not end.");
+        throw new SimulationFailedException("After all faults ended, a member did not catch up or an operation did not end.");
     }
 
     private void Check()

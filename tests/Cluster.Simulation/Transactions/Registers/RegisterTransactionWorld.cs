@@ -128,7 +128,7 @@ internal sealed class RegisterTransactionWorld : IPromiseWorld
         while (!isRead && World.Now < Trouble + Calm + Limit)
             World.RunUntil(World.Now + TimeSpan.FromMilliseconds(20));
         if (!isRead)
-            throw new SimulationFailedException("There is no progress after everything was mended.");
+            throw new SimulationFailedException("There is no progress after all faults ended.");
         if (ListAppendChecker.Check(History) is { } violation)
             throw new SimulationFailedException(violation);
         foreach (var register in Registers)
