@@ -58,7 +58,7 @@ public sealed class WorldTests
     }
 
     [Fact]
-    public void Crash_LosesMessagesAndTimers_RestartCreatesANewProcess()
+    public void Crash_LosesMessagesAndTimers_RestartCreatesAFreshProcess()
     {
         var world = new World(1);
         var (a, b) = (world.AddNode("a"), world.AddNode("b"));

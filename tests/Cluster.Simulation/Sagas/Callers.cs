@@ -59,8 +59,8 @@ internal sealed class Callers(SagaWorld world)
             Require(applied.Count == (wait is { Kind: SagaStepKind.Signal, State: SagaStepState.Done } ? 1 : 0), "was not applied once");
             foreach (var (_, _, payload, isAccepted, _) in answers)
             {
-                Require(isAccepted == (wait.Signal?.Payload == $"{payload}"), $"answered {isAccepted} to signal {payload}, and has another");
-                Require(applied.All(one => isAccepted == (one == payload)), $"answered {isAccepted} to signal {payload}, and applied another");
+                Require(isAccepted == (wait.Signal?.Payload == $"{payload}"), $"said {isAccepted} to signal {payload}, but has another");
+                Require(applied.All(one => isAccepted == (one == payload)), $"said {isAccepted} to signal {payload}, but applied another");
                 Require(!(isAccepted && wait.HasTimedOut), "took a signal and timed out");
             }
 
