@@ -2,7 +2,9 @@ using System.Xml.Linq;
 
 namespace Cluster.Tests.Architecture;
 
-/// <summary>Which project may see which: <c>Dashboard, Cli, samples -> Cluster &lt;- Cluster.Silo &lt;- Cluster.Node</c>.</summary>
+/// <summary>
+/// Checks the allowed project references: <c>Dashboard, Cli, samples -> Cluster &lt;- Cluster.Silo &lt;- Cluster.Node</c>.
+/// </summary>
 public sealed class ProjectReferenceTests
 {
     private static readonly Dictionary<string, string[]> Allowed = new()

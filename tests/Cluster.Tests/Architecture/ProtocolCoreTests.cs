@@ -34,7 +34,7 @@ public sealed class ProtocolCoreTests
 
         Assert.NotEmpty(types.GetTypes());
 
-        // A message carries the serializer's attributes and is still plain.
+        // Messages are exempt, because they need Orleans' serializer attributes.
         Assert.Empty(types.And().DoNotHaveCustomAttribute(typeof(GenerateSerializerAttribute))
             .And().HaveDependencyOn("Orleans").GetTypes().Select(type => type.FullName));
     }

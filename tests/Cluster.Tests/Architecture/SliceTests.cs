@@ -4,7 +4,7 @@ using NetArchTest.Rules;
 
 namespace Cluster.Tests.Architecture;
 
-/// <summary>Slices and the foundation see other slices along declared edges only.</summary>
+/// <summary>Slices and the foundation depend on other slices only along declared edges.</summary>
 public sealed class SliceTests
 {
     private static readonly string[] Slices =
@@ -13,20 +13,20 @@ public sealed class SliceTests
     private static readonly string[] Foundation =
         ["Client", "Health", "Membership", "Messaging", "Scaling", "Security", "Shapes", "Storage"];
 
-    // What batch jobs, SQL, streams and training share.
+    // The namespaces shared by batch jobs, SQL, streams and training.
     private static readonly string[] DataHelpers = ["Compute", "Files", "Stores", "Tables"];
 
-    // Locks see transactions because there is one wait-for graph over both (decision 19).
+    // Locks depend on transactions because they share one wait-for graph (decision 19).
     private static readonly (string From, string To)[] DeclaredEdges =
     [
         ("Transactions", "Registers"), ("Transactions", "Locks"), ("Locks", "Transactions"), ("Locks", "Registers"), ("Sagas", "Registers"),
         ("Transactions", "Sagas"),
-        ("Streams", "Data"), // A stream's operators are those of pipelines over files.
-        ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Its sources and sinks.
-        ("Streams", "Learning"), ("Data", "Learning"), // Predict asks published models.
+        ("Streams", "Data"), // Streams reuse the operators of file pipelines.
+        ("Streams", "Registers"), ("Streams", "Transactions"), ("Streams", "Sql"), // Stream sources and sinks.
+        ("Streams", "Learning"), ("Data", "Learning"), // Predict calls published models.
         ("Learning", "Data"), // Files of predictions escape formulas with the public SpreadsheetText.
         ("Data", "Sql"), ("Learning", "Sql"), // The client runs the queries that a pipeline or a training reads.
-        ("Graphs", "Learning"), ("Learning", "Graphs"), // The driver and the workers of trainings run the rounds of graphs.
+        ("Graphs", "Learning"), ("Learning", "Graphs"), // Graph rounds run on the training driver and workers.
         ("Graphs", "Data"), ("Graphs", "Sql"), // Pregel ships functions as pipelines do, and edges may come from a query.
         ("Files", "Data"), // The options and exceptions of file readers are public types of Cluster.Data.
         ("Files", "Registers"), ("Files", "Sql"), // ProtectedPaths keeps users' work out of their folders.
@@ -50,7 +50,7 @@ public sealed class SliceTests
     [Theory]
     [MemberData(nameof(Rooms))]
     public void RoomOfTheSilo_SeesNoUndeclaredSlice(string room) =>
-        // The silo's learning is in Cluster.Learning, beside the descriptions of what it trains.
+        // The silo's training code is in the Cluster.Learning namespace, with the estimators.
         AssertSeesNoUndeclaredSlice(
             typeof(Orleans.Hosting.ClusterSiloBuilderExtensions).Assembly, room == "Learning" ? "Cluster" : "Cluster.Silo", room);
 

@@ -10,7 +10,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Tests.Backup;
 
-/// <summary>The file, and the rules for what goes into it and comes out.</summary>
+/// <summary>Tests the backup file format, and the rules for what is backed up and restored.</summary>
 public sealed class BackupContentTests
 {
     private static readonly ReplicaMember[] Members = [new("a", 1), new("b", 2), new("c", 3)];

@@ -13,7 +13,7 @@ using static Cluster.Tests.Backup.RestoreTests;
 
 namespace Cluster.Tests.Backup;
 
-/// <summary>Backups and restores of clusters that are in trouble, or in the middle of something.</summary>
+/// <summary>Tests backup and restore on clusters that have faults or unfinished work.</summary>
 public sealed class BackupEdgeTests : IDisposable
 {
     private const string GivenUp = "Cluster:Registers:GivenUp";
@@ -123,7 +123,7 @@ public sealed class BackupEdgeTests : IDisposable
     [LongestFact]
     public async Task Restore_WhenItIsDone_HasEveryCounterOnAllItsReplicas()
     {
-        // Several rounds of comparison. An empty set is passed on by none, and must not be waited for.
+        // Enough for several comparison rounds. No round replicates an empty set, so the restore must not wait for it.
         const int PerShard = 1500;
         var shards = Enumerable.Range(0, RegisterShards.Durable).ToList();
         await using var cluster = await RestartingCluster.StartAsync(4);
@@ -150,7 +150,7 @@ public sealed class BackupEdgeTests : IDisposable
         var keeper = cluster.Silos["silo-1"].Services.GetRequiredService<Silo.Locks.LockRecordKeeper>();
         await Eventually.TrueAsync(() => keeper.Reached == Silo.Locks.Protocol.RecordHome.Register, "the records are in registers");
 
-        // Another database, and no client that remembers an epoch.
+        // Use a new database and a new client, so that neither remembers an epoch.
         await using var other = new RestartingCluster();
         var names = await cluster.StopAsync();
         Directory.Move(Path.Combine(cluster.Folder, "registers"), Path.Combine(other.Folder, "registers"));

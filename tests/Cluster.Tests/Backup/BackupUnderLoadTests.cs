@@ -7,7 +7,7 @@ using static Cluster.Tests.Backup.RestoreTests;
 
 namespace Cluster.Tests.Backup;
 
-/// <summary>A bank whose money moves in every way that the platform has, while it is backed up.</summary>
+/// <summary>Backs up a bank while it transfers money through every mechanism that the platform offers.</summary>
 public sealed class BackupUnderLoadTests(ITestOutputHelper output) : IDisposable
 {
     private const int Accounts = 8;
@@ -36,7 +36,7 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output) : IDisposable
 
         await Number(cluster.Client, "held").WriteAsync(1, cancellationToken: Token);
 
-        // Had the write not waited for the lease to end, the cut would still count as whole.
+        // If the write had not waited for the lease to expire, the cut would still be considered consistent.
         Assert.False(frozen.Keep(cut, TimeSpan.Zero));
     }
 
@@ -104,7 +104,7 @@ public sealed class BackupUnderLoadTests(ITestOutputHelper output) : IDisposable
         Assert.Contains(pots, pot => pot.Exists);
         Assert.Equal(0, pots.Sum(pot => pot.Value?.Value ?? 0));
 
-        // Each was written only when the one before was acknowledged, so the counts descend, by one at most.
+        // Each count was written after the previous one was acknowledged, so they descend, by at most one.
         long[] counts =
         [
             (await Note(client, "count").ReadAsync()).Number,

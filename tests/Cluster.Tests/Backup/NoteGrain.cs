@@ -3,7 +3,7 @@ namespace Cluster.Tests.Backup;
 /// <summary>A user's grain with an ordinary state.</summary>
 public interface INoteGrain : IGrainWithStringKey
 {
-    /// <summary>Stores a number, beside so many bytes.</summary>
+    /// <summary>Stores a number and a payload of the given size.</summary>
     Task WriteAsync(int number, int bytes = 0);
 
     Task<(int Number, int Bytes)> ReadAsync();
@@ -19,7 +19,7 @@ internal sealed class NoteState
     public byte[] Filler { get; set; } = [];
 }
 
-// The state has the name of the platform's rows for locks, and is a user's all the same.
+// A user's grain whose state has the same name as the platform's lock rows.
 internal sealed class NoteGrain([PersistentState("locks", "Default")] IPersistentState<NoteState> note) : Grain, INoteGrain
 {
     public Task WriteAsync(int number, int bytes)

@@ -38,7 +38,7 @@ public sealed class RecoverTests : IDisposable
         Assert.False((await Number(cluster.Client, "strong").CompareAndSetAsync(version, -1, cancellationToken: Token)).Succeeded);
         Assert.True(await TakeTokenAsync(cluster.Client) > token);
 
-        // Both lost disks turn up, and are a majority of the old replicas. They are put in one after the other.
+        // Both lost disks come back, one after the other. They are a majority of the old replicas.
         await WriteTenTimesAsync(cluster.Client);
         foreach (var name in Lost)
         {
@@ -101,7 +101,7 @@ public sealed class RecoverTests : IDisposable
             File.Copy(file, copy);
         }
 
-        // Not as files: SQLite deletes its log when the last pooled connection closes, which any other test may cause at any time.
+        // A file copy is unsafe: SQLite deletes its log when the last pooled connection closes, which any other test can trigger.
         using var source = new SqliteConnection($"Data Source={from.Embedded.Database};Pooling=false");
         using var target = new SqliteConnection($"Data Source={to.Embedded.Database};Pooling=false");
         source.Open();

@@ -7,7 +7,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Tests.Backup;
 
-/// <summary>Silos in this process, and the supervisor that starts them again after a restore.</summary>
+/// <summary>Runs in-process silos and restarts them after a restore, as a supervisor would.</summary>
 internal sealed class RestartingCluster(Dictionary<string, string?>? settings = null) : IAsyncDisposable
 {
     /// <summary>Smaller than the backups of the tests, and than one of their grain states.</summary>
@@ -29,7 +29,7 @@ internal sealed class RestartingCluster(Dictionary<string, string?>? settings = 
         ["Cluster:Registers:Timeout"] = "00:01:00",
         ["Cluster:Registers:Folder"] = Path.Combine(Folder, "registers"),
 
-        // After a restore, locks wait for the leases of holders that nobody knows.
+        // After a restore, locks wait for the leases of unknown holders to expire.
         ["Cluster:Locks:Lease"] = "00:00:02",
         ["Cluster:Locks:Authority"] = "00:00:01",
     };
@@ -54,7 +54,7 @@ internal sealed class RestartingCluster(Dictionary<string, string?>? settings = 
             _silos.Add(name, host);
     }));
 
-    /// <summary>Stops these silos, or all. Returns their names.</summary>
+    /// <summary>Stops the named silos, or all if none is named. Returns their names.</summary>
     public async Task<string[]> StopAsync(params string[] names)
     {
         names = names.Length == 0 ? [.. _silos.Keys] : names;

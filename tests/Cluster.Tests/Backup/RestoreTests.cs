@@ -41,7 +41,7 @@ public sealed class RestoreTests : IDisposable
         Assert.True(await WriteTenTimesAsync(cluster.Client) > old);
         Assert.False((await Number(cluster.Client, "strong").CompareAndSetAsync(old, -1, cancellationToken: Token)).Succeeded);
 
-        // A strong write still buries the weaker one that was restored over its predecessor.
+        // A strong write still supersedes the restored weaker write, which had superseded an earlier strong one.
         await Number(cluster.Client, "mixed").WriteAsync(9, cancellationToken: Token);
         Assert.Equal(9, (await Number(cluster.Client, "mixed").ReadAsync(ConsistencyLevel.Eventual, Token)).Value);
     }
@@ -64,7 +64,7 @@ public sealed class RestoreTests : IDisposable
             await AssertAboveAsync(running);
         }
 
-        // Nothing here knows of the two restores.
+        // This cluster has no record of the two restores.
         await using var other = await RestartingCluster.StartAsync(4);
         await other.RestoreAsync(Backup, replace: false);
         await AssertFilledAsync(other.Client);
@@ -108,7 +108,7 @@ public sealed class RestoreTests : IDisposable
         await AssertFilledAsync(sqlite.Client);
         Assert.Equal(7, (await Note(sqlite.Client, "7").ReadAsync()).Number);
 
-        // PostgreSQL takes no text with a zero in it. The restore is abandoned as a whole.
+        // PostgreSQL rejects strings that contain NUL, so the whole restore is abandoned.
         await Note(sqlite.Client, "a\0b").WriteAsync(1);
         await Note(postgres.Client, "7").WriteAsync(8);
         await sqlite.Client.Backups.CreateAsync(Backup, cancellationToken: Token);

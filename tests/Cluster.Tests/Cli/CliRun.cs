@@ -5,12 +5,11 @@ using Cluster.Tests.Released;
 
 namespace Cluster.Tests.Cli;
 
-/// <summary>What one command line wrote and returned.</summary>
+/// <summary>The exit code and output of one CLI invocation.</summary>
 internal sealed record CliRun(int ExitCode, string Output, string Error)
 {
     /// <summary>
-    /// Runs a command line in this process, in <paramref name="folder"/>. What it writes with <c>--json</c> must have the fields that were
-    /// released.
+    /// Runs the CLI in this process, in <paramref name="folder"/>. Asserts that <c>--json</c> output has all released fields.
     /// </summary>
     public static async Task<CliRun> RunAsync(
         string folder,
@@ -43,12 +42,12 @@ internal sealed record CliRun(int ExitCode, string Output, string Error)
         return run;
     }
 
-    /// <summary>Stdout as the one JSON document that it must be.</summary>
+    /// <summary>Parses stdout as a single JSON document.</summary>
     public JsonElement Document => JsonDocument.Parse(Output).RootElement;
 
-    /// <summary>Stderr as the one JSON document that it must be when a command fails with <c>--json</c>.</summary>
+    /// <summary>Parses the error that a failed command writes to stderr with <c>--json</c>.</summary>
     public JsonElement ErrorDetail => JsonDocument.Parse(Error).RootElement.GetProperty("error");
 
-    /// <summary>A record's own text would parse both streams, and throw for the one that is empty.</summary>
+    /// <summary>The generated <c>ToString</c> would parse both streams and throw on the empty one.</summary>
     public override string ToString() => $"exit code {ExitCode}: {Output}{Error}";
 }

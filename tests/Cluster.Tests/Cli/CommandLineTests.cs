@@ -58,7 +58,7 @@ public sealed class CommandLineTests : IDisposable
         File.WriteAllText(Path.Combine(appHost.Folder, "@todo.txt"), "two words");
         File.WriteAllText(Path.Combine(appHost.Folder, "todo.txt"), "--frobnicate");
 
-        // It comes as far as to look for a silo.
+        // The arguments are accepted: the command fails only when it looks for a silo.
         Assert.Equal(ExitCode.NoCluster, (await CliRun.RunAsync(appHost.Folder, ["wordcount", "@todo.txt"])).ExitCode);
     }
 

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Tests.Cli;
 
 /// <summary>
-/// Serves the control API on loopback out of lists that the test sets, and writes the <c>.cluster</c> folder that leads to it.
+/// Serves the control API on loopback from lists that the test sets, and writes a <c>.cluster</c> folder that points to it.
 /// </summary>
 internal sealed class FakeAppHost : IAsyncDisposable
 {
@@ -39,10 +39,10 @@ internal sealed class FakeAppHost : IAsyncDisposable
     /// <summary>Called with each request that changes something, as <c>POST /api/...</c> and its body.</summary>
     public Action<string, string>? OnAction { get; set; }
 
-    /// <summary>Every request, method and path with its query.</summary>
+    /// <summary>The method, path and query of every request received.</summary>
     public ConcurrentQueue<string> Requests { get; } = [];
 
-    /// <summary>Ends when a command has begun to watch.</summary>
+    /// <summary>Completes when a command starts watching.</summary>
     public Task Watched => _watched.Task;
 
     public static ResourceStatus Resource(
@@ -66,14 +66,14 @@ internal sealed class FakeAppHost : IAsyncDisposable
         return fake;
     }
 
-    /// <summary>Lets those who watch see the resources anew.</summary>
+    /// <summary>Replaces the resources and notifies watchers.</summary>
     public void Change(IReadOnlyList<ResourceStatus> resources)
     {
         Resources = resources;
         _changes.Writer.TryWrite(resources);
     }
 
-    /// <summary>Ends the stream of those who watch, as an AppHost does that ends.</summary>
+    /// <summary>Closes the watch stream, as an exiting AppHost does.</summary>
     public void EndWatch() => _changes.Writer.Complete();
 
     public void WriteClientFile(string json) => _folder.Write(".cluster/client.json", json);

@@ -20,7 +20,7 @@ internal sealed class LineWriter : StringWriter
         }
     }
 
-    /// <summary>The first line that starts so, once it is there.</summary>
+    /// <summary>Waits for the first line with the given prefix.</summary>
     public async Task<string> WaitForAsync(string start)
     {
         while (true)

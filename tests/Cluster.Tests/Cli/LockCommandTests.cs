@@ -6,7 +6,7 @@ using Cluster.Tests.Locks;
 
 namespace Cluster.Tests.Cli;
 
-/// <summary>The lock commands against two silos in this process. Each run has a lock session of its own, as a process has.</summary>
+/// <summary>Tests the lock commands against two in-process silos. Each run has its own lock session, like a process.</summary>
 public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCluster>, IAsyncLifetime
 {
     private FakeAppHost _appHost = null!;

@@ -89,7 +89,7 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
         Assert.Equal("Strong", document.GetProperty("read").GetString());
         Assert.Contains(document.GetProperty("levels").EnumerateArray(), level => level.GetProperty("isMet").GetBoolean());
 
-        // Too few operations were seen here to say anything of latencies.
+        // The cluster has seen too few operations to estimate latencies.
         Assert.Equal(ExitCode.Failed, hopeless.ExitCode);
         Assert.Equal(System.Text.Json.JsonValueKind.Null, hopeless.Document.GetProperty("read").ValueKind);
         Assert.Equal(ExitCode.Usage, wrong.ExitCode);

@@ -103,7 +103,7 @@ public sealed class ResourceCommandTests
         Assert.Contains("POST /api/shutdown", appHost.Requests);
         Assert.Equal(process.Id, run.Document.GetProperty("processId").GetInt32());
 
-        // The runtime hears of its child's end a moment after the system has.
+        // The runtime notices a child's exit slightly later than the operating system.
         Assert.True(process.WaitForExit(TimeSpan.FromMinutes(1)));
     }
 

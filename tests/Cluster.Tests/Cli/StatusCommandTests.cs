@@ -92,7 +92,7 @@ public sealed class StatusCommandTests
             ["status", "--watch", "--json"],
             (_, _, _) =>
             {
-                // The second question: one document has been written by then.
+                // By the second poll, the command has written one document.
                 if (++asked == 2)
                     cancel.Cancel();
 

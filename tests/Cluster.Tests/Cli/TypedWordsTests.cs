@@ -2,7 +2,7 @@ using Cluster.Cli;
 
 namespace Cluster.Tests.Cli;
 
-/// <summary>Errors of the client library, told to somebody who typed a command and knows no method or parameter of it.</summary>
+/// <summary>The CLI rewords client library errors for users who do not know the library's methods and parameters.</summary>
 public sealed class TypedWordsTests
 {
     public static TheoryData<string, Exception, string> Failures() => new()

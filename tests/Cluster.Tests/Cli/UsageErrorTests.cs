@@ -2,7 +2,7 @@ using Cluster.Cli;
 
 namespace Cluster.Tests.Cli;
 
-/// <summary>Slips of the finger, and what the command makes of them.</summary>
+/// <summary>Tests how the CLI reports typos.</summary>
 public sealed class UsageErrorTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

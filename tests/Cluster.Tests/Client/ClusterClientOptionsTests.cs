@@ -36,7 +36,7 @@ public sealed class ClusterClientOptionsTests
         Assert.Contains("cluster status", failure.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>A dashboard has its client before its cluster is there, and a client that is not connected gives out no grains.</summary>
+    /// <summary>The dashboard creates its client before the cluster is up, when grain references are not yet available.</summary>
     [Fact]
     public void Client_MadeBeforeItsClusterIsThere_IsMade()
     {

@@ -9,7 +9,7 @@ public sealed class FailoverTests : IAsyncLifetime
     private IHost _silo = null!;
     private ClusterClient _client = null!;
 
-    /// <summary>Makes a second attempt only where a failure calls for it, however slow the machine is.</summary>
+    /// <summary>A client that retries only after a failure, however slow the machine is.</summary>
     private ClusterClient _patient = null!;
 
     private IFlaky NewGrain => _client.Grains.GetGrain<IFlaky>(Guid.NewGuid().ToString());
@@ -47,7 +47,7 @@ public sealed class FailoverTests : IAsyncLifetime
 
     [LongFact]
     public async Task IdempotentCall_ThatIsSlow_IsAnsweredThoughEarlierAttemptsStillRun() =>
-        // Were an attempt given up for the next one, no two of them would ever be there at once.
+        // If each retry abandoned the previous attempt, no two attempts would be pending at once.
         Assert.Equal(4, await NewGrain.MeetAsync(calls: 4));
 
     [LongFact]

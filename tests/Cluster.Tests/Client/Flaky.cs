@@ -10,9 +10,7 @@ public sealed class Flaky : Grain, IFlaky
     private readonly TaskCompletionSource<int> _met = new();
     private int _calls;
 
-    /// <summary>
-    /// Ends the calls that were left without an answer, once nobody waits for them: a silo does not stop while its grains are at work.
-    /// </summary>
+    /// <summary>Completes the unanswered calls. A silo cannot stop while its grains have calls in progress.</summary>
     public static void EndCalls() => Interlocked.Exchange(ref _end, new()).SetResult();
 
     public async Task<int> ReadAsync(int answerFrom)

@@ -1,16 +1,16 @@
 namespace Cluster.Tests.Client;
 
-/// <summary>A grain that leaves calls without an answer, as a silo does that dies.</summary>
+/// <summary>A grain that leaves calls unanswered, like a crashed silo.</summary>
 public interface IFlaky : IGrainWithStringKey
 {
-    /// <summary>Counts the call; answers with the count once it has reached <paramref name="answerFrom"/>, else never.</summary>
+    /// <summary>Counts the call and returns the count. Hangs if the count is below <paramref name="answerFrom"/>.</summary>
     [Idempotent]
     Task<int> ReadAsync(int answerFrom);
 
-    /// <summary>The same, not safe to repeat.</summary>
+    /// <summary>Like <see cref="ReadAsync"/>, but not idempotent.</summary>
     Task<int> AddAsync(int answerFrom);
 
-    /// <summary>The same with a deadline of its own, well below the client's.</summary>
+    /// <summary>Like <see cref="AddAsync"/>, with a response timeout well below the client's.</summary>
     [ResponseTimeout("00:00:00.5")]
     Task<int> AddInHalfASecondAsync(int answerFrom);
 

@@ -3,7 +3,7 @@ using Orleans.Runtime;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Membership that from some moment on fails everybody who begins to watch it, in a way that no one expects.</summary>
+/// <summary>A membership service that, once broken, throws an unexpected exception at every new watcher.</summary>
 internal sealed class BreakableMembership(IClusterMembershipService inner) : IClusterMembershipService
 {
     public const string Fault = "The membership is out of order.";
@@ -15,7 +15,7 @@ internal sealed class BreakableMembership(IClusterMembershipService inner) : ICl
     public IAsyncEnumerable<ClusterMembershipSnapshot> MembershipUpdates =>
         IsBroken ? throw new NotSupportedException(Fault) : inner.MembershipUpdates;
 
-    /// <summary>Puts it before the silo's own membership.</summary>
+    /// <summary>Decorates the silo's membership service.</summary>
     public static void AddTo(IServiceCollection services)
     {
         var own = services.Last(service => service.ServiceType == typeof(IClusterMembershipService));

@@ -25,7 +25,7 @@ public sealed class DataCluster : IAsyncLifetime
         Data = new ClusterClient(_cluster.Client).Data;
     }
 
-    /// <summary>Starts a cluster whose silos take the same assemblies.</summary>
+    /// <summary>Starts a cluster whose silos use the same job assembly folder.</summary>
     internal async Task<InProcessTestCluster> StartAsync(short silos)
     {
         var builder = new InProcessTestClusterBuilder(silos);
@@ -37,7 +37,7 @@ public sealed class DataCluster : IAsyncLifetime
             {
                 options.Workers = 2;
 
-                // The small inputs of tests must cross silos too.
+                // Spread even small test inputs across silos.
                 options.BytesPerSilo = 1;
                 options.JobAssemblies = JobAssemblies;
             });

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What a job reads: listing, splitting, and whole lines.</summary>
+/// <summary>Tests how a job lists its input files, splits them and reads whole lines.</summary>
 public sealed class InputTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-input-").FullName;
@@ -90,7 +90,7 @@ public sealed class InputTests : IDisposable
                     Assert.Single(ranges, range => range.EndsFile);
                 }
 
-                // Two neighbours that would fit into one split share one.
+                // Adjacent ranges share a split if they fit into one.
                 Assert.All(splits.Zip(splits.Skip(1)), pair => Assert.True(pair.First.Bytes + pair.Second.Ranges[0].Length > splitBytes));
             });
 

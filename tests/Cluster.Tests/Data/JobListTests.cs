@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Jobs that are looked for, checked before they start, and run again.</summary>
+/// <summary>Tests searching for jobs, validating them before they start, and rerunning them.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class JobListTests(DataCluster cluster) : IDisposable
 {
@@ -28,7 +28,7 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
         await Assert.ThrowsAsync<JobFailedException>(() => missing.WaitAsync(Ended));
         var accepted = (await cluster.Data.Get(jobs[1]).GetStatusAsync(Ended)).SubmittedAt;
 
-        // The index hears of a job's end a moment after those who wait for it.
+        // The index is updated shortly after a job's waiters are notified.
         JobList succeeded;
         do
         {

@@ -12,7 +12,7 @@ using Orleans.TestingHost;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What jobs leave in grain storage.</summary>
+/// <summary>Tests the rows that jobs leave in grain storage.</summary>
 public sealed class JobRowTests : IAsyncLifetime
 {
     private const int Remembered = 10;
@@ -92,7 +92,7 @@ public sealed class JobRowTests : IAsyncLifetime
         await (await _data.StartAsync(jobId, new WordCountOptions { Paths = [file] }, Ended)).WaitAsync(cancellationToken: Ended);
     }
 
-    /// <summary>Writes the job's record as the first release did, and lets the silo read it again.</summary>
+    /// <summary>Rewrites the job's record in the first release's format, and makes the silo reload it.</summary>
     private async Task ToFormat1Async(string jobId)
     {
         var services = _cluster.Silos[0].ServiceProvider;
@@ -108,7 +108,7 @@ public sealed class JobRowTests : IAsyncLifetime
         await _cluster.Client.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero);
     }
 
-    /// <summary>The owners of the rows of a state; an empty name for a row without one.</summary>
+    /// <summary>Returns the owner of each row of a state, or an empty string for a row without one.</summary>
     private List<string> Owners(string stateName)
     {
         using var connection = (Microsoft.Data.Sqlite.SqliteConnection)_database.Source.OpenConnection();

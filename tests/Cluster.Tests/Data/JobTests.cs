@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Jobs on three silos: their files, their failures, their course.</summary>
+/// <summary>Tests the files, failures and lifecycle of jobs on three silos.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class JobTests(DataCluster cluster) : IDisposable
 {
@@ -317,9 +317,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
         Settings = new Dictionary<string, string> { ["gate"] = gate },
     };
 
-    /// <summary>
-    /// Starts a job over 50,000 lines of 5 words, and does something to the file while the job is held at its first lines.
-    /// </summary>
+    /// <summary>Starts a job over 50,000 lines of 5 words, and changes the file while the job is blocked at its first lines.</summary>
     private async Task<DataJob> RunWhileAsync(string input, string? output, Action change)
     {
         var gate = Write("gate", "");
@@ -359,7 +357,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     private void AssertNoTemporaries() =>
         Assert.DoesNotContain(Directory.GetFiles(_folder), file => file.EndsWith(".tmp", StringComparison.Ordinal));
 
-    /// <summary>A job that ended early is cleaned up shortly after its end.</summary>
+    /// <summary>A job that ends early is cleaned up asynchronously.</summary>
     private async Task AssertNoTemporariesAsync()
     {
         while (Directory.GetFiles(_folder).Any(file => file.EndsWith(".tmp", StringComparison.Ordinal)))

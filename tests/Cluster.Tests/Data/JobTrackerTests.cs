@@ -6,7 +6,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>The driver's state machine among silos that come, die, forget, fail and report late.</summary>
+/// <summary>Tests the driver's state machine with silos that join, crash, lose output, fail tasks and report late.</summary>
 public sealed class JobTrackerTests
 {
     [Fact]

@@ -89,7 +89,7 @@ public sealed class KeyTableTests
         Assert.All(counts, count => Assert.InRange(count, 9_000, 11_000));
     }
 
-    /// <summary>Keys as hex, whose ordinal order is that of the bytes.</summary>
+    /// <summary>Returns the entries with keys in hex, which sorts in the same order as the bytes.</summary>
     private static List<KeyValuePair<string, long>> Entries(KeyTable table, int[] slots)
     {
         var entries = new List<KeyValuePair<string, long>>();

@@ -3,13 +3,13 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Jobs with a mapper and a reducer of one's own.</summary>
+/// <summary>Tests jobs with a custom mapper and reducer.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class MapReduceTests(DataCluster cluster) : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-own-").FullName;
 
-    /// <summary>The sample with a mapper and a reducer of its own, built beside the tests.</summary>
+    /// <summary>The path of the sample with a custom mapper and reducer, which is built with the tests.</summary>
     private static string OwnJob =>
         typeof(MapReduceTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(data => data.Key == "OwnJob").Value!;
 
@@ -61,7 +61,7 @@ public sealed class MapReduceTests(DataCluster cluster) : IDisposable
     [Fact]
     public async Task Job_OfAnAssemblyInTheAllowedFolder_RunsItsClasses()
     {
-        // Not this test assembly: while an assembly with aliases of Orleans is loaded twice, no other host of this process can start.
+        // Avoid the test assembly: no other host in this process can start while an assembly with Orleans aliases is loaded twice.
         var assembly = Path.Combine(cluster.JobAssemblies, "lines.dll");
         File.Copy(OwnJob, assembly, overwrite: true);
         var options = new MapReduceOptions

@@ -40,7 +40,7 @@ public sealed class PairBlockTests
                 while (reader.Read())
                     read++;
 
-                // A cut between two pairs shows as fewer pairs.
+                // Truncation between two pairs yields fewer pairs.
                 Assert.True(read < pairs.Length);
             }
             catch (InvalidDataException)
@@ -67,7 +67,7 @@ public sealed class PairBlockTests
                         starved.Complete();
                 }
 
-                // Pairs that the ordering does not tell apart may come in any order: brought into one, both sides are the same.
+                // Pairs that compare equal may come in any order, so sort both sides fully before comparing.
                 Assert.Equal(
                     Sorted(sequences.SelectMany(pairs => pairs), ordering).Select(pair => (Convert.ToHexString(pair.Key), pair.Value)),
                     Sorted(merged, ordering).Select(pair => (Convert.ToHexString(pair.Key), pair.Value)));

@@ -2,7 +2,7 @@ using Cluster.Silo.Data.Messages;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What a simulated silo has of the job.</summary>
+/// <summary>A simulated silo's state for one job.</summary>
 internal sealed class SimulatedSilo(string name)
 {
     public string Name { get; } = name;

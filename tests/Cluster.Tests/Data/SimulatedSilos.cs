@@ -6,8 +6,8 @@ using Cluster.Silo.Files;
 namespace Cluster.Tests.Data;
 
 /// <summary>
-/// Silos that run a tracker's orders in a random order, one step at a time. A map of split i yields 2^i for every partition, so that the
-/// sum at the end tells which splits were counted, and how often. Each later shuffle sums up all that the one before it yields.
+/// Silos that run a tracker's tasks in random order, one step at a time. Mapping split i yields 2^i for every partition, so the final sum
+/// shows which splits were counted, and how often. Each later shuffle sums the whole output of the previous one.
 /// </summary>
 internal sealed class SimulatedSilos
 {
@@ -70,7 +70,7 @@ internal sealed class SimulatedSilos
         }
     }
 
-    /// <summary>Something happens: work, a death, a join, an output that is gone, a late report, another driver.</summary>
+    /// <summary>Applies a random event: a step of work, a crash, a join, a lost output, a late report or a driver takeover.</summary>
     public void Disturb()
     {
         switch (_random.Next(12))
@@ -87,7 +87,7 @@ internal sealed class SimulatedSilos
                 Any().Outputs.Clear();
                 break;
             case 3 when _silos.Count > 0:
-                // A report that was on its way while the tracker went on.
+                // Deliver a stale report.
                 var late = Any();
                 Tracker.Apply(late.Name, late.Reports.Values.Where(_ => _random.Next(2) == 0).ToList());
                 break;
@@ -113,7 +113,7 @@ internal sealed class SimulatedSilos
         Tracker.Start();
     }
 
-    /// <summary>Delivers orders, runs a task on some silo as far as it goes, delivers its report.</summary>
+    /// <summary>Delivers orders, runs one silo's task as far as possible, and delivers its report.</summary>
     public void Step()
     {
         if (_silos.Count == 0)

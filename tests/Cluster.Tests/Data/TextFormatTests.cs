@@ -6,7 +6,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Text as people save it: encodings with and without a mark, compressions, and what is no text.</summary>
+/// <summary>Tests encodings with and without a byte order mark, compressed files and binary files.</summary>
 public sealed class TextFormatTests : IDisposable
 {
     private const string Text = "café Café Straße naïve café über\n";

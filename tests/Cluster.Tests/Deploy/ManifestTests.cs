@@ -5,12 +5,12 @@ using k8s.Models;
 
 namespace Cluster.Tests.Deploy;
 
-/// <summary>deploy/kubernetes, read into the classes of Kubernetes' API, which refuse a field that there is not.</summary>
+/// <summary>Deserializes deploy/kubernetes into the Kubernetes API classes, which reject unknown fields.</summary>
 public sealed class ManifestTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "deploy", "kubernetes");
 
-    /// <summary>Kinds that cert-manager and KEDA bring have no classes.</summary>
+    /// <summary>The custom resources of cert-manager and KEDA have no API classes.</summary>
     private static readonly string[] Foreign = ["certificates.yaml", "scaling.yaml"];
 
     public static TheoryData<string> Files() =>

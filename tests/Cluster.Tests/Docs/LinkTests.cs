@@ -49,7 +49,7 @@ public sealed partial class LinkTests
                     .Any(heading => Anchor(heading.Groups[1].Value) == parts[1]);
     }
 
-    /// <summary>As GitHub makes it: lower case, without punctuation, spaces as hyphens.</summary>
+    /// <summary>Builds an anchor as GitHub does: lower case, no punctuation, hyphens for spaces.</summary>
     private static string Anchor(string heading) => NoLetter().Replace(heading.Trim().ToLowerInvariant(), "").Replace(' ', '-');
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.Tests.Docs;
 
-/// <summary>README.md and README.zh-CN.md say the same: whoever changes one changes the other.</summary>
+/// <summary>Keeps README.md and README.zh-CN.md in sync.</summary>
 public sealed partial class ReadmeTests
 {
     private static readonly string[] English = Sections("README.md");
@@ -26,14 +26,14 @@ public sealed partial class ReadmeTests
 
     private static void AssertSame(Regex what)
     {
-        // Grammar may turn their order within a section.
+        // Translation may reorder the matches within a section.
         Assert.Equal(English.Select(Found), Chinese.Select(Found));
 
         string Found(string section) =>
             string.Join(' ', what.Matches(Prose(section)).Select(match => match.Value).Order(StringComparer.Ordinal));
     }
 
-    /// <summary>The text of a file, cut at its headings, with the links between the languages left out.</summary>
+    /// <summary>Splits a file at its headings, omitting the links between the languages.</summary>
     private static string[] Sections(string file)
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, file)).ReplaceLineEndings("\n");
@@ -47,7 +47,7 @@ public sealed partial class ReadmeTests
     private static IEnumerable<string> CodeBlocks(string section) =>
         Block().Matches(section).Select(block => Comment().Replace(block.Value, ""));
 
-    /// <summary>The place before a heading that is not a comment in a code block: an even number of fences follows.</summary>
+    /// <summary>Matches before a heading. An even number of fences must follow, which excludes comments in code blocks.</summary>
     [GeneratedRegex(
         @"^(?=#{1,6} )(?=(?:(?:(?!^```).)*^```(?:(?!^```).)*^```)*(?:(?!^```).)*\z)", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Heading();

@@ -11,7 +11,7 @@ namespace Cluster.Tests.Files;
 /// </summary>
 public sealed class GuardedSilos : IAsyncLifetime
 {
-    /// <summary>What every file holds that must not be read.</summary>
+    /// <summary>The content of every file that must not be read.</summary>
     public const string Secret = "hunter2";
 
     private readonly TemporaryFolder _folder = new();
@@ -33,7 +33,7 @@ public sealed class GuardedSilos : IAsyncLifetime
         ];
         Array.ForEach(open, name => Write(name, "n\n1\n"));
 
-        // Saved as a German spreadsheet saves it, so that the query worker would read it itself, past DuckDB.
+        // German spreadsheet format, which the query worker would read itself, bypassing DuckDB.
         Array.ForEach(closed, name => Write(name, $"{Secret};b\n1,5;2,5\n"));
         Write("free/appsettings.json", $$"""{ "Password": "{{Secret}}" }""");
         Directory.CreateDirectory(In("open/out"));

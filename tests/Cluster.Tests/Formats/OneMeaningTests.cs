@@ -84,7 +84,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         await ReadAsync<TextRow>(["id,v\n1,ok\n2,\"big sale\n3,next\n"], withStream: false),
         answer => AssertNames(answer.Error, 3, answer));
 
-    // A reader with a typed property fails; one that finds the types itself may read text, and warns.
+    // Readers with typed properties fail. Readers that infer types may read strings instead, with a warning.
     [LongTheory]
     [InlineData("id,v\n1,$5\n2,€5\n", 3)]
     [InlineData("id,v\n1,12%\n2,12\n", 3)]
@@ -192,7 +192,7 @@ public sealed class OneMeaningTests(StreamSilos cluster) : IDisposable
         return (Show(lines.Select(line => JsonSerializer.Deserialize<T>(line, JsonSerializerOptions.Web)!)), result.Warnings);
     }
 
-    // The numbers that a training gets, and the categories that they stand for.
+    // Returns the numbers that training receives, and the categories that they encode.
     private async Task<(string, IReadOnlyList<string>)> LoadAsync<T>(string path)
     {
         var table = await cluster.Client.Learning.ReadAsync(path, null, Token);

@@ -2,7 +2,7 @@ using Cluster.Formats;
 
 namespace Cluster.Tests.Formats;
 
-/// <summary>What the names of columns, folders and files mean to every reader of tables.</summary>
+/// <summary>Tests how all table readers interpret column, folder and file names.</summary>
 public sealed class TableNamesTests
 {
     [Theory]

@@ -23,7 +23,7 @@ public sealed class GraphSiloTests(GraphCluster two)
     [InlineData(false)]
     public async Task File_WhenASiloDies_HasTheSameBits_AndTheRunGoesOn(bool isDriver)
     {
-        // Rank circles in the ring without settling, so a lost or repeated round would show.
+        // Rank circulates in the ring without converging, so a lost or repeated round would change the result.
         var text = Csv([.. Edges(3_000, 9_000), "0,-1,1", .. Enumerable.Range(1, 500).Select(i => $"-{i},-{i % 500 + 1},1")]);
         await using var three = new GraphCluster();
         await three.StartAsync(3, 1 << 10, losesASilo: true);

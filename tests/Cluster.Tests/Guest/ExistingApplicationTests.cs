@@ -49,7 +49,7 @@ public sealed class ExistingApplicationTests : IAsyncLifetime
         var (silo, client) = (await StartSiloAsync(), await StartClientAsync(isFirst: true));
         Task[] slow = [.. new[] { silo, client }.Select(caller => caller.Grains.GetGrain<IFlaky>("slow").CountAsync())];
 
-        // Orleans notices expired calls once a second: the head start lets it, if the slow calls had Cluster's time-out.
+        // Orleans checks for expired calls once a second. With this head start, the slow calls would expire first under Cluster's timeout.
         await Task.Delay(TimeSpan.FromSeconds(2), Token);
         var (fromSilo, fromClient) = (silo.Silos.ListAsync(false, Token), client.Silos.ListAsync(false, Token));
 

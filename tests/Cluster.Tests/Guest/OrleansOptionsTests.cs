@@ -8,7 +8,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Tests.Guest;
 
-/// <summary>What an application sets of Orleans' options is kept, before or after <c>AddCluster</c>.</summary>
+/// <summary>Orleans options that an application sets are kept, whether set before or after <c>AddCluster</c>.</summary>
 public sealed class OrleansOptionsTests : IDisposable
 {
     private static readonly IPEndPoint Unused = new(IPAddress.Loopback, 1);
@@ -125,7 +125,9 @@ public sealed class OrleansOptionsTests : IDisposable
     private static T Read<T>(IHost host)
         where T : class => host.Services.GetRequiredService<IOptions<T>>().Value;
 
-    /// <summary>A host that is not started. A key without a colon is one of <c>Cluster:Silo</c> or <c>Cluster:Client</c>.</summary>
+    /// <summary>
+    /// Builds a host without starting it. A key without a colon is relative to <c>Cluster:Silo</c> or <c>Cluster:Client</c>.
+    /// </summary>
     private IHost Build(bool isSilo, bool isFirst, Action<IServiceCollection> application, params (string Key, string? Value)[] settings)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ApplicationName = "Shop" });

@@ -5,9 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.Tests.Hosting;
 
-/// <summary>
-/// Silos and clients in the test's process, over the embedded database and put together as a user would: from configuration alone.
-/// </summary>
+/// <summary>In-process silos and clients on the embedded database, set up from configuration alone, as a user would.</summary>
 public sealed class EmbeddedCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -34,7 +32,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
         return host;
     }
 
-    /// <summary>A silo that has not started, for the caller to dispose of.</summary>
+    /// <summary>Builds a silo without starting it. The caller disposes it.</summary>
     public IHost BuildSilo(string? name, Action<ISiloBuilder>? configure = null, Dictionary<string, string?>? settings = null)
     {
         var ports = FreePorts.Take(2);
@@ -63,7 +61,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
         return host.Services.GetRequiredService<ClusterClient>();
     }
 
-    /// <summary>Stops a silo in good order.</summary>
+    /// <summary>Stops a silo gracefully.</summary>
     public async Task StopAsync(IHost host)
     {
         lock (_gate)
@@ -74,7 +72,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // Clients were started last and go first.
+        // Clients started last, so they stop first.
         foreach (var host in Enumerable.Reverse(_hosts).ToArray())
             await StopAsync(host);
 
@@ -100,7 +98,7 @@ public sealed class EmbeddedCluster : IAsyncDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
 
-        // Of two settings with one key, the later counts.
+        // The last setting for a key wins.
         builder.Configuration.AddInMemoryCollection(settings.Reverse().DistinctBy(setting => setting.Key));
         builder.Logging.AddConsole().SetMinimumLevel(LogLevel.Warning);
         configure(builder);

@@ -28,7 +28,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
         var (train, test) = table.TrainTestSplit(0.2, 42);
         var model = await new DecisionTreeClassifier { RandomState = 42 }.FitAsync(train, "target", cancellationToken: Token);
 
-        // The first labels of train_test_split(test_size=0.2, random_state=42), all of which the tree finds.
+        // The first labels of train_test_split(test_size=0.2, random_state=42). The tree predicts all of them correctly.
         Assert.Equal(["1", "0", "2", "1", "1", "0", "1", "2", "1", "1"], (await model.PredictAsync(test, Token)).Take(10));
 
         using var folder = new TemporaryFolder();

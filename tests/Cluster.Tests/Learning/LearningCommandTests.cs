@@ -53,7 +53,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
         {
             var (target, model) = (reference.GetProperty("target").GetString()!, reference.GetProperty("model").GetString()!);
             var fitted = await FitAsync("penguins", reference.GetProperty("scale").GetBoolean() ? $"{model} --scale" : model, target);
-            // Both stop a thousandth before the optimum of support vectors.
+            // Both SVR solvers stop within 0.001 of the optimum.
             var tolerance = model == "svr" ? 1e-3 : 1e-9;
             Assert.True(Math.Abs(reference.GetProperty("score").GetDouble() - fitted.GetProperty("score").GetDouble()) < tolerance,
                 $"{reference}, but {fitted.GetProperty("score")}");

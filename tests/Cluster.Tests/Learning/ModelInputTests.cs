@@ -4,7 +4,7 @@ using Cluster.Tests.Cli;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>Targets, settings and rows that could be taken for something else.</summary>
+/// <summary>Tests ambiguous targets, settings and rows.</summary>
 [Collection(nameof(SharedLearningCluster))]
 public sealed class ModelInputTests(SharedLearningCluster shared) : IDisposable
 {

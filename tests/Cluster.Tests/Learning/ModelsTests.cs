@@ -10,7 +10,7 @@ using Orleans.Configuration;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>Models that are saved, published and used, and models of other programs.</summary>
+/// <summary>Tests saving, publishing and using models, including those from other programs.</summary>
 [Collection(nameof(SharedLearningCluster))]
 public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
 {
@@ -62,7 +62,7 @@ public sealed class ModelsTests(SharedLearningCluster shared) : IDisposable
         var run = new OnnxRuntime().Load(await File.ReadAllBytesAsync(file, Token), new OnnxOptions())
             .Predict([.. rows.Select(row => JsonSerializer.SerializeToElement(row))]).ToList();
         Assert.Equal(served.Select(prediction => prediction.Label), run.Select(prediction => prediction.Label));
-        // Sums are rounded in another order, and the trees of ONNX answer in single precision.
+        // ONNX sums in a different order, and its trees return single precision.
         var tolerance = estimator is TreeEstimator ? 1e-6 : 1e-11;
         Assert.All(served.Zip(run), pair =>
         {

@@ -3,7 +3,7 @@ using Cluster.Learning;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>Cross-validation and grid searches have scikit-learn's results.</summary>
+/// <summary>Cross-validation and grid search match scikit-learn's results.</summary>
 [Collection(nameof(SharedLearningCluster))]
 public sealed class SelectionTests(SharedLearningCluster shared)
 {

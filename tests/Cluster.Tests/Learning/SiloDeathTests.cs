@@ -3,7 +3,7 @@ using Cluster.Learning;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>A model has the same bits whatever the number of silos, and when one of them dies.</summary>
+/// <summary>A model is bit-identical for any number of silos, even if one crashes.</summary>
 public sealed class SiloDeathTests
 {
     private static readonly Estimator[] Estimators =
@@ -41,7 +41,7 @@ public sealed class SiloDeathTests
             if (killed)
                 rounds.Add(now.Round);
 
-            // In the middle: preparation takes five rounds, and the training some ten.
+            // Kill a silo midway: preparation takes five rounds, and training about ten.
             if (now.Round < 8 || killed)
                 return;
 
@@ -54,7 +54,7 @@ public sealed class SiloDeathTests
         var hash = await HashAsync(cluster, "digits", new LogisticRegression(), progress);
 
         Assert.True(killed);
-        // The driver's last note may not have arrived.
+        // The driver's last journal entry may not have arrived.
         Assert.NotEmpty(rounds);
         Assert.All(rounds, round => Assert.InRange(round, 6, int.MaxValue));
         Assert.Equal(await OfOneSilo("digits", new LogisticRegression()), hash);

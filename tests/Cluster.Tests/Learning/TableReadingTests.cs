@@ -4,7 +4,7 @@ using Parquet.Serialization;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>What a training makes of the files that people have. What all readers share is in <c>OneMeaningTests</c>.</summary>
+/// <summary>Tests how training reads real-world files. <c>OneMeaningTests</c> covers the rules that all readers share.</summary>
 [Collection(nameof(SharedLearningCluster))]
 public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposable
 {

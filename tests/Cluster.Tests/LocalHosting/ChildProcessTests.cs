@@ -118,7 +118,7 @@ public sealed class ChildProcessTests
     private static Task GoneAsync(int id) =>
         Eventually.TrueAsync(() => ProcessTree.StartOf(id) is null || IsZombie(id), $"process {id} is gone");
 
-    // Where nothing reaps orphans (a container's first process), what has ended stays as a zombie.
+    // An exited process stays a zombie if nothing reaps orphans, as in a container without an init process.
     private static bool IsZombie(int id) =>
         File.Exists($"/proc/{id}/stat") && File.ReadAllText($"/proc/{id}/stat").Contains(") Z ", StringComparison.Ordinal);
 

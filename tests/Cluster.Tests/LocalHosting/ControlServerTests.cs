@@ -76,7 +76,7 @@ public sealed class ControlServerTests
         await using var running = await RunningEngine.PrepareAsync();
         await using var watch = running.Client.WatchAsync(Cancelled).GetAsyncEnumerator(Cancelled);
 
-        // A watch may skip a state that passes by itself. Each of these lasts until the test changes it.
+        // A watch may skip transient states. Each of these states lasts until the test changes it.
         await ToldAsync(running.Status("silo-1").State);
         await running.Engine.StartAsync();
         await ToldAsync(ResourceState.Running);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.Tests.LocalHosting;
 
-/// <summary>Waits for what another process or task brings about.</summary>
+/// <summary>Polls for a condition that another process or task makes true.</summary>
 internal static class Eventually
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);

@@ -81,7 +81,7 @@ public sealed class LocalEngineTests
         Assert.Equal((folder, Path.Combine(folder, "jobs")), (keys["CLUSTER_DATA"], keys["Cluster:Data:JobAssemblies"]));
         Assert.EndsWith("Trips.dll", keys["Cluster:Sagas:Assemblies:0"], StringComparison.Ordinal);
 
-        // Those are a silo's own.
+        // These keys are specific to each silo.
         Assert.DoesNotContain(keys.Keys, key => key is "Orleans:Name" or "Orleans:Endpoints:SiloPort" or "Orleans:Endpoints:GatewayPort");
     }
 

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Configuration;
 namespace Cluster.Tests.LocalHosting;
 
 /// <summary>
-/// An engine in this process over a folder of its own, with one silo, no tour and a client of its control API. Its programs are those of
-/// tests/Cluster.StandIn.
+/// An in-process engine with its own folder, one silo, no tour and a control API client. It runs tests/Cluster.StandIn in place of the real
+/// programs.
 /// </summary>
 internal sealed class RunningEngine : IAsyncDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class RunningEngine : IAsyncDisposable
 
     public IReadOnlyList<string> Announced { get; }
 
-    /// <param name="arguments">Further arguments of the command line.</param>
+    /// <param name="arguments">Additional command-line arguments.</param>
     public static async Task<RunningEngine> StartAsync(params string[] arguments)
     {
         var running = await PrepareAsync(arguments);
@@ -36,7 +36,7 @@ internal sealed class RunningEngine : IAsyncDisposable
         return running;
     }
 
-    /// <summary>An engine that answers, and has started none of its resources.</summary>
+    /// <summary>Creates an engine that serves its control API but has started no resources.</summary>
     public static async Task<RunningEngine> PrepareAsync(params string[] arguments)
     {
         var folder = new TestFolder();

@@ -3,7 +3,7 @@ using Cluster.LocalHosting.Supervision;
 
 namespace Cluster.Tests.LocalHosting;
 
-/// <summary>Runs a shell script, and is as healthy as the test says; without a script it is a server without a process.</summary>
+/// <summary>Runs a shell script and reports the health that the test sets. Without a script, it models a server with no process.</summary>
 internal sealed class ScriptDriver(string? script) : ResourceDriver
 {
     private volatile HealthReport _health = HealthReport.Healthy;

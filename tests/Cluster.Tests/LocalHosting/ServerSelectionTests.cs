@@ -237,7 +237,7 @@ public sealed class ServerSelectionTests : IDisposable
         Assert.Contains("Connection refused", report.Reason, StringComparison.Ordinal);
     }
 
-    /// <summary>Selects as one start of an AppHost does, and records it.</summary>
+    /// <summary>Selects the servers and records the choice, as an AppHost does at startup.</summary>
     private async Task<(StorageDriver Redis, StorageDriver Server)> BeginAsync(
         AppHostOptions options, params (string Key, string Value)[] configuration)
     {
@@ -252,7 +252,7 @@ public sealed class ServerSelectionTests : IDisposable
         [redis, server],
         driver => Assert.Equal(("Sqlite", "embedded SQLite (it has the data of this folder)"), (driver.ProviderType, driver.Source)));
 
-    /// <summary>The tables of cb6f639 with the row that founds a cluster's registers.</summary>
+    /// <summary>Creates the tables of commit cb6f639, with the row that initializes a cluster's registers.</summary>
     private void WriteReleasedDatabase()
     {
         using var connection = new SqliteConnection($"Data Source={_folder.FolderPath}/cluster.db;Pooling=False");

@@ -249,7 +249,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     private Task LoggedAsync(string line) =>
         PumpAsync(() => _logs.Tail(_ => true, 100).Any(l => l.Text == line), $"the log holds '{line}'");
 
-    /// <summary>Waits for a condition while time goes on for the supervisors.</summary>
+    /// <summary>Waits for a condition while advancing the supervisors' clock.</summary>
     private Task PumpAsync(Func<bool> condition, string expectation) => Eventually.TrueAsync(
         () =>
         {

@@ -1,6 +1,6 @@
 namespace Cluster.Tests.LocalHosting;
 
-/// <summary>A folder of a test's own, gone with the test.</summary>
+/// <summary>A temporary folder that is deleted after the test.</summary>
 internal sealed class TestFolder : IDisposable
 {
     public string FolderPath { get; } = Directory.CreateTempSubdirectory("cluster-hosting-").FullName;

@@ -53,7 +53,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         await Assert.ThrowsAsync<TimeoutException>(() => a.SignalAndWaitAsync(TimeSpan.Zero, Token));
         var waits = a.SignalAndWaitAsync(LockCluster.MaxWait, Token);
         while (await Record.ExceptionAsync(() => b.SignalAndWaitAsync(TimeSpan.Zero, Token)) is TimeoutException)
-            await Task.Yield(); // the other may not have come yet
+            await Task.Yield(); // The other participant may not have arrived yet.
         Assert.Equal(b.Phase, await waits);
     }
 
@@ -64,7 +64,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
         var (a, b) = (await JoinAsync("broken", 3), await JoinAsync("broken", 3));
         var lost = await silent.Barrier("broken", 3).JoinAsync(Token);
         var waits = a.SignalAndWaitAsync(cancellationToken: Token);
-        silent.Session.Dispose(); // shows no sign of life any more
+        silent.Session.Dispose(); // Stops the keep-alives.
 
         var broken = await Assert.ThrowsAsync<BarrierBrokenException>(() => waits.WaitAsync(LockCluster.MaxWait, Token));
         Assert.Contains("lost in phase", broken.Message, StringComparison.Ordinal);
@@ -112,7 +112,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
     public void Record_WithRepeatedAndLateCalls_PassesAPhaseOnlyWhenAllHaveReachedIt() =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[0, 3], Gen.Int[0, 2], Gen.Int[0, 2]).Array[1, 60].Sample(steps =>
         {
-            // Three participants; each remembers the phase that it believes to be in, and says things late and twice.
+            // Each of three participants tracks its own view of the phase, and sends late and duplicate messages.
             var ids = Enumerable.Range(0, 3).Select(_ => Guid.NewGuid()).ToArray();
             var believed = new long[3];
             var attempts = new long[] { 1, 1, 1 };

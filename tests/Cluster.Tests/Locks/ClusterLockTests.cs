@@ -120,7 +120,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var (silent, other) = (cluster.NewClient(), cluster.NewClient());
         var held = await silent.AcquireAsync("silent", Token);
         var lost = held.Lost;
-        silent.Session.Dispose(); // its timer stops: no keep-alives any more
+        silent.Session.Dispose(); // Stops the keep-alives.
 
         await using var next = await other.TryAcquireAsync("silent", LockCluster.MaxWait, Token);
 
@@ -210,7 +210,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         {
             Assert.False(await upgradeable.TryUpgradeToWriteLockAsync(cancellationToken: Token));
             Assert.Equal(LockMode.Upgradeable, upgradeable.Mode);
-            // the attempt is over, and keeps nobody waiting
+            // The failed upgrade must not block other readers.
             await using var second = await b.TryAcquireReadLockAsync(LockCluster.MaxWait, Token);
             Assert.NotNull(second);
         }

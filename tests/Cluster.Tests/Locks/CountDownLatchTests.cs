@@ -42,7 +42,7 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
     public async Task TrySetCountAsync_AtZero_BeginsANewRound_AndWhoWaitedForTheLastIsLetThrough()
     {
         var latch = cluster.NewClient().CountDownLatch("rounds");
-        await latch.WaitAsync(TimeSpan.FromSeconds(30), Token); // never set
+        await latch.WaitAsync(TimeSpan.FromSeconds(30), Token); // A latch that was never set is open.
         for (var round = 0; round < 3; round++)
         {
             Assert.True(await latch.TrySetCountAsync(1, Token));
@@ -83,7 +83,7 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
     public void Record_WithRepeatedOperations_CountsEachOnce() =>
         Gen.Select(Gen.Int[1, 8], Gen.Int[0, 9].Array[0, 30]).Sample((count, order) =>
         {
-            // Ten operations, each said as often as it comes, in any order.
+            // Ten operations arrive in any order, each any number of times.
             var operations = Enumerable.Range(0, 10).Select(_ => Guid.NewGuid()).ToArray();
             var set = Guid.NewGuid();
             var (latch, _) = new LatchRecord().TrySet(set, count);

@@ -6,7 +6,7 @@ using DeadlockException = Cluster.Locks.DeadlockException;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>Owners that wait for each other in a circle, over real silos.</summary>
+/// <summary>Tests lock owners that wait for each other in a cycle, on real silos.</summary>
 public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output) : IClassFixture<LockCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -32,7 +32,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
                 allHold.SetResult();
             }
 
-            // No thread of the pool waits here: the clients need them to renew their leases.
+            // Do not block pool threads here: the clients need them to renew their leases.
             await allHold.Task.WaitAsync(Token);
             try
             {
@@ -72,11 +72,11 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
             async () => await shared.TryAcquireReadLockAsync(LockCluster.MaxWait, Token));
         Assert.Throws<Medallion.Threading.DeadlockException>(() => shared.AcquireWriteLock(LockCluster.MaxWait, Token));
 
-        // Through this library's own interface it stays this library's exception.
+        // Cluster's own interface still throws Cluster's exception.
         await Assert.ThrowsAsync<DeadlockException>(async () => await ((IFencedLock)exclusive).AcquireAsync(LockCluster.MaxWait, Token));
     }
 
-    /// <summary>A grain may block its thread, and its caller learns of the deadlock.</summary>
+    /// <summary>The deadlock reaches the caller even if the grain blocks its thread.</summary>
     [LongFact]
     public async Task Deadlock_InAGrainThatBlocks_IsTheExceptionThatItsCallerGets()
     {
@@ -173,7 +173,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
                 using var owner = LockOwner.Begin();
                 await using var first = await clients[i % 3].AcquireAsync(names[random.Next(2)], Token);
                 await using var second = await clients[i % 3].AcquireAsync(names[2 + random.Next(2)], Token);
-                await Task.Delay(random.Next(400), Token); // long enough for others to be suspected
+                await Task.Delay(random.Next(400), Token); // Long enough to trigger deadlock detection.
             }
         })).WaitAsync(LockCluster.MaxWait, Token);
     }
@@ -207,7 +207,7 @@ public sealed class DeadlockTests(LockCluster cluster, ITestOutputHelper output)
         await (await behind.WaitAsync(LockCluster.MaxWait, Token)).DisposeAsync();
     }
 
-    /// <summary>So that what is tested cannot be seen by one shard alone.</summary>
+    /// <summary>Spreads the names over shards, so that no single shard sees the whole cycle.</summary>
     private static string[] NamesInDifferentShards(string prefix, int count) =>
         [.. Enumerable.Range(0, 1000).Select(i => $"{prefix}/{i}").DistinctBy(LockShards.Of).Take(count)];
 }

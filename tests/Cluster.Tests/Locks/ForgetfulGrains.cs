@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>A client's grains, until it knows none any more, as when all its silos have gone.</summary>
+/// <summary>A grain factory that can be made to resolve no grains, as when a client has lost all its silos.</summary>
 public class ForgetfulGrains : DispatchProxy
 {
     private IGrainFactory _grains = null!;

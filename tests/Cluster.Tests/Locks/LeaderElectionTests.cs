@@ -63,7 +63,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
     [Fact]
     public async Task CampaignAsync_OfCandidatesUnderOneOwner_IsNoDeadlock()
     {
-        // Candidates are on their own: campaigning is not holding, and may take for ever.
+        // Candidates ignore the ambient owner: a campaign holds nothing, and may wait indefinitely.
         using var owner = LockOwner.Begin("both");
         var client = cluster.NewClient();
         var first = await client.LeaderElection("under an owner").CampaignAsync("first", Token);
@@ -118,7 +118,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
     private static async Task<Leader?> NextAsync(ChannelReader<Leader?> heard) =>
         await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.MaxWait, Token);
 
-    /// <summary>Between two leaders an observer may, or may not, see that there was none.</summary>
+    /// <summary>Skips the leaderless state that an observer may see between two leaders.</summary>
     private static async Task<Leader?> NextLeaderAsync(ChannelReader<Leader?> heard)
     {
         while (true)

@@ -20,12 +20,10 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
         var before = Uptime();
         var read = clock.GetTimestamp() / (double)clock.TimestampFrequency;
 
-        Assert.InRange(read, before, Uptime() + 0.01); // the file has two decimals
+        Assert.InRange(read, before, Uptime() + 0.01); // The file has two decimals.
     }
 
-    /// <summary>
-    /// To the processes in this time namespace the machine has been up for a day longer than its monotonic clock has run.
-    /// </summary>
+    /// <summary>Simulates a suspend with a time namespace whose boot clock is a day ahead of its monotonic clock.</summary>
     [LongFact]
     public async Task Timestamp_OnAMachineThatWasSuspendedForADay_IsTheTimeSinceItStarted()
     {
@@ -71,7 +69,7 @@ public sealed class LeaseClockTests(LockCluster cluster) : IClassFixture<LockClu
         }
         catch (System.ComponentModel.Win32Exception)
         {
-            return -1; // there is no such program here
+            return -1; // The program is not installed.
         }
     }
 }

@@ -10,12 +10,12 @@ using Orleans.TestingHost;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>Two silos in this process with short leases, and clients with lock sessions of their own, as if each were a process.</summary>
+/// <summary>Two in-process silos with short leases. Each client has its own lock session, like a separate process.</summary>
 public sealed class LockCluster : IAsyncLifetime
 {
     internal static readonly TimeSpan Lease = TimeSpan.FromSeconds(3);
 
-    /// <summary>Far more than anything here takes: a test that waits so long has failed.</summary>
+    /// <summary>A generous timeout that only a failing test reaches.</summary>
     internal static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     private readonly List<LockSession> _sessions = [];
@@ -26,7 +26,7 @@ public sealed class LockCluster : IAsyncLifetime
 
     internal SharedStorage Storage { get; } = new();
 
-    /// <summary>By how much silos are late with their answers to clients.</summary>
+    /// <summary>The delay added to the silos' responses to clients.</summary>
     internal TimeSpan AnswersLateBy { get; set; }
 
     public async ValueTask InitializeAsync()
@@ -56,14 +56,14 @@ public sealed class LockCluster : IAsyncLifetime
         await _cluster.DeployAsync();
     }
 
-    /// <summary>Waits by the clock of leases.</summary>
+    /// <summary>Waits until the given time has passed on the lease clock.</summary>
     internal async Task PassAsync(TimeSpan time)
     {
         for (var began = _clock.GetTimestamp(); _clock.GetElapsedTime(began) < time;)
             await Task.Delay(50);
     }
 
-    /// <summary>Locks as another process would have them.</summary>
+    /// <summary>Creates a client with its own session, like a separate process.</summary>
     internal ClusterLocks NewClient(Action<ClusterLocksClientOptions>? configure = null, IGrainFactory? grains = null)
     {
         var options = new ClusterLocksClientOptions();

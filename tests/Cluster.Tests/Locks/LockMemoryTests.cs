@@ -4,7 +4,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>What locks cost in a silo, measured on the state machine of a shard while no other test runs.</summary>
+/// <summary>Measures the memory that locks use in a shard's state machine, while no other test runs.</summary>
 [Collection(nameof(Alone))]
 public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
 {
@@ -56,7 +56,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
 
     void ILockShardHost.Check()
     {
-        // the authority of the beginning lasts for longer than this
+        // The shard's initial authority outlasts the test.
     }
 
     void ILockShardHost.Save(LockShardRecord record) => _saving = record;
@@ -70,8 +70,8 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
     }
 
     /// <summary>
-    /// What is in use, once the garbage of the tests before is gone. Some of it may go later: then what is measured here is too little,
-    /// never too much.
+    /// Returns the memory in use after collecting the garbage of earlier tests. Some of it may be freed later, which can only make a
+    /// measurement too low.
     /// </summary>
     private static long Settled()
     {

@@ -5,7 +5,7 @@ using Orleans.Core.Internal;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>Shards that move from silo to silo, in order and otherwise. Not shared: these tests take silos away.</summary>
+/// <summary>Tests shards that move between silos, gracefully or not. The cluster is not shared, because these tests stop silos.</summary>
 public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly LockCluster _cluster = new();
@@ -127,8 +127,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     [LongFact]
     public async Task SiloThatAnswersLate_ForAWhile_IsSpokenToAfterwards()
     {
-        // An answer that came after its message had been given up for lost once made the session go on by a way that sends nothing any
-        // more.
+        // A response that arrives after its request timed out must not switch the session to a route that no longer sends.
         var client = _cluster.NewClient();
         await using var before = await client.AcquireAsync("late/0", Token);
         await AcquireWhileAnswersAreLateAsync(client, Enumerable.Range(1, 40).Select(i => $"late/{i}"));
@@ -139,7 +138,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     [LongFact]
     public async Task ClientThatKnowsNoGrainsForAWhile_GoesOnAfterwards()
     {
-        // A client whose silos are all gone knows no grains any more. A detour that asked for one ended the process.
+        // A client that has lost all its silos cannot resolve grains. Rerouting a message must not crash the process then.
         var grains = ForgetfulGrains.Around(_cluster.Cluster.Client);
         var client = _cluster.NewClient(grains: grains);
         foreach (var i in Enumerable.Range(1, 10))
@@ -148,11 +147,11 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
         ((ForgetfulGrains)(object)grains).KnowsNone = true;
         await AcquireWhileAnswersAreLateAsync(client, Enumerable.Range(1, 10).Select(i => $"forgotten/{i}"));
 
-        // A lock that it has not used before cannot be found; who asks for it is told so.
+        // The client cannot resolve the shard of a lock that it has not used before, so the caller gets an exception.
         await Assert.ThrowsAsync<ArgumentException>(async () => await client.AcquireAsync("not used before", Token));
     }
 
-    /// <summary>Locks are asked for while every answer comes later than its message is given up for lost, for some seconds.</summary>
+    /// <summary>Acquires locks while, for two seconds, every response arrives after its request has timed out.</summary>
     private async Task AcquireWhileAnswersAreLateAsync(ClusterLocks client, IEnumerable<string> names)
     {
         _cluster.AnswersLateBy = TimeSpan.FromMilliseconds(800);
@@ -175,7 +174,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     {
         var shard = _cluster.Cluster.Client.GetGrain<ILockShardGrain>(LockShards.Of(name));
         await shard.Cast<IGrainManagementExtension>().DeactivateOnIdle();
-        await shard.BreaksAsync(); // activates it anew
+        await shard.BreaksAsync(); // Reactivates the shard.
     }
 
     private static async Task<List<LockHandle>> AcquireManyAsync(ClusterLocks client)

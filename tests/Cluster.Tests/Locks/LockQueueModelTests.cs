@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>The lock queue against a model that a reader can check by eye: two lists and the table of what may be held together.</summary>
+/// <summary>Compares the lock queue with a simple model: two lists and a mode compatibility table.</summary>
 public sealed class LockQueueModelTests
 {
     private static readonly Gen<Step> Steps = Gen.Frequency(

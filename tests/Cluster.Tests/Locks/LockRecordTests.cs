@@ -14,7 +14,7 @@ using Orleans.Storage;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>Silos with registers, over a grain storage that can be away and lose its data.</summary>
+/// <summary>Tests lock records on silos with registers, whose grain storage can be unavailable or lose its data.</summary>
 public sealed class LockRecordTests : IAsyncDisposable
 {
     private const string Name = "orders";
@@ -107,7 +107,7 @@ public sealed class LockRecordTests : IAsyncDisposable
         var row = new JsonRow(_storage, LockShardRow.StateName, LockShardRow.GrainOf(Shard));
         var (backup, _) = await row.ReadAsync();
 
-        // Epochs that no row notes.
+        // Advance the epoch while the row cannot record it.
         _storage.IsDown = true;
         for (var activation = 0; activation < 3; activation++)
             await HandOverAsync(client);

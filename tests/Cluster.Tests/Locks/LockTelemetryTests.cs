@@ -6,7 +6,7 @@ using Cluster.Locks;
 namespace Cluster.Tests.Locks;
 
 /// <summary>
-/// What locks tell of themselves. Other tests of this process may be heard as well: names and sums are chosen so that they do no harm.
+/// Tests lock telemetry. Listeners also receive events from parallel tests, so names and totals are chosen to tolerate them.
 /// </summary>
 public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<LockCluster>
 {
@@ -102,7 +102,7 @@ public sealed class LockTelemetryTests(LockCluster cluster) : IClassFixture<Lock
         while (next.IsHeld)
             await Task.Delay(10, Token);
 
-        // One of many callers that this process passes the lock on to.
+        // Concurrent callers make the client pass the lock on locally.
         await Task.WhenAll(Enumerable.Range(0, 8).Select(async _ => await (await first.AcquireAsync("passed", Token)).DisposeAsync()));
         measured.Clear();
         await using (await first.AcquireAsync("once", Token))

@@ -3,7 +3,7 @@ using Medallion.Threading;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>A grain of a user's that takes locks itself.</summary>
+/// <summary>A user's grain that acquires locks.</summary>
 [Alias("Cluster.Tests.ILockingGrain")]
 internal interface ILockingGrain : IGrainWithStringKey
 {

@@ -5,7 +5,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Tests.Locks;
 
-/// <summary>A shard's row and register, step by step. The simulation has them under concurrency.</summary>
+/// <summary>Tests a shard's row and register sequentially. The simulation covers concurrent access.</summary>
 public sealed class RecordStoresTests
 {
     /// <summary>A row as both releases wrote it.</summary>

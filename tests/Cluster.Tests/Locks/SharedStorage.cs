@@ -10,17 +10,17 @@ internal sealed class SharedStorage : IGrainStorage
     private readonly ConcurrentDictionary<(string, GrainId), (object? State, string ETag)> _records = new();
     private readonly Lock _gate = new();
 
-    /// <summary>Every request fails, as when the database is away.</summary>
+    /// <summary>Whether every request fails, as in a database outage.</summary>
     public bool IsDown { get; set; }
 
-    /// <summary>Writes begin when this has ended.</summary>
+    /// <summary>Writes wait for this task.</summary>
     public Task Busy { get; set; } = Task.CompletedTask;
 
     public int Reads { get; private set; }
 
     public int Writes { get; private set; }
 
-    /// <summary>Loses all states whose names pass.</summary>
+    /// <summary>Deletes all states whose names match the predicate.</summary>
     public void Lose(Func<string, bool> isLost)
     {
         foreach (var key in _records.Keys.Where(key => isLost(key.Item1)))

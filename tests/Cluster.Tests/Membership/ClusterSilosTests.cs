@@ -32,7 +32,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
         Assert.All(silos, silo =>
         {
             Assert.Equal("Active", silo.State);
-            // Orleans hands out generations one a second at most, so the many silos of this one process run ahead of the clock.
+            // Orleans gives each silo of a process a distinct generation, in seconds, so start times can run ahead of the clock.
             Assert.InRange(silo.StartedAt, before, TimeProvider.System.GetUtcNow().AddHours(1));
             Assert.True(silo.Activations > 0);
             Assert.InRange(silo.CpuPercent!.Value, 0, 100);

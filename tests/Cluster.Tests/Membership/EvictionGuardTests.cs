@@ -28,7 +28,7 @@ public sealed class EvictionGuardTests
         await Eventually.TrueAsync(() => membership.CurrentSnapshot.GetSiloStatus(address) == SiloStatus.Dead, "silo-2 is evicted");
     }
 
-    /// <summary>As Orleans writes a row after an indirect probe where <c>Cluster:Silo:Votes</c> is 1.</summary>
+    /// <summary>Builds the row that Orleans writes after an indirect probe when <c>Cluster:Silo:Votes</c> is 1.</summary>
     private static MembershipEntry EvictedByOneVote(SiloAddress silo, IServiceProvider voter)
     {
         var (local, now) = (voter.GetRequiredService<ILocalSiloDetails>().SiloAddress, TimeProvider.System.GetUtcNow().UtcDateTime);

@@ -62,7 +62,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
         Assert.NotNull(await Record.ExceptionAsync(() => Ping.PingAsync(former)));
         await RecordAsync(former, SiloStatus.Dead);
 
-        // Orleans closes them after 10 s of real time; it takes no TimeProvider for that.
+        // Orleans closes a dead silo's connections after 10 s of real time. It does not use a TimeProvider for this.
         var end = Task.Delay(TimeSpan.FromSeconds(13), Token);
         var failures = await Task.WhenAll(Enumerable.Range(0, 64).Select(async _ => await Record.ExceptionAsync(async () =>
         {
@@ -81,7 +81,7 @@ public sealed class IncarnationCheckTests : IAsyncLifetime
         return (former, successor);
     }
 
-    /// <summary>Orleans connects only to silos of the table. It neither probes nor evicts one that is just created.</summary>
+    /// <summary>Orleans connects only to silos in the table. It neither probes nor evicts one whose status is Created.</summary>
     private async Task RecordAsync(SiloAddress silo, SiloStatus status)
     {
         var (table, now) = (_caller.GetRequiredService<IMembershipTable>(), TimeProvider.System.GetUtcNow().UtcDateTime);

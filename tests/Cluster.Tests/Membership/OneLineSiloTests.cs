@@ -35,7 +35,7 @@ public sealed class OneLineSiloTests : IDisposable
     {
         Assert.Equal(1, await VisitAsync());
 
-        // The environment may speak of another cluster by then.
+        // The environment may name a different cluster at the next start.
         Assert.Equal(2, await VisitAsync(("Orleans:ClusterId", "other"), ("Orleans:ServiceId", "other")));
 
         async Task<int> VisitAsync(params (string Key, string Value)[] settings)

@@ -5,8 +5,8 @@ using Orleans.Runtime;
 namespace Cluster.Tests.Membership;
 
 /// <summary>
-/// A peer is a letter: Answers, Early (answered last before the suspect fell silent), Joins, Silent, Unreachable, Refuses.
-/// The first peer is the suspect.
+/// Each letter is a peer's state: Answers, Early (last answered before the suspect fell silent), Joins, Silent, Unreachable, Refuses. The
+/// first peer is the suspect.
 /// </summary>
 public sealed class PeerViewTests
 {

@@ -44,7 +44,7 @@ public sealed class PeerWatchTests
         Assert.Equal(!staysOpen, view.HasEnded(Assert.Single(view.Peers)));
     }
 
-    /// <summary>Behind a firewall that rejects, pings go into the open connection and hang, until that is aborted.</summary>
+    /// <summary>Simulates a rejecting firewall: pings on the open connection hang until it is aborted.</summary>
     private sealed class Pings(ISiloPing real, bool staysOpen) : ISiloPing
     {
         private int _count;

@@ -51,7 +51,7 @@ public sealed class QuietClusterTests(ITestOutputHelper output) : IAsyncDisposab
         var read = await CountAsync(async () => await register.ReadAsync(ConsistencyLevel.Eventual, TestContext.Current.CancellationToken));
         Assert.True(read["ConvergeAsync"] > 2 * idle["ConvergeAsync"], "weak reads speed gossip up");
 
-        // No other silo is told of this but by the silo's own check.
+        // Only the silo's own check can notify the others of this change.
         var master = _silos[^1].GetRequiredService<RegisterMaster>();
         _traffic.Calls.Clear();
         master.IsLeaving = true;

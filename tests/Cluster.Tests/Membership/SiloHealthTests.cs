@@ -79,7 +79,7 @@ public sealed class SiloHealthTests : IAsyncLifetime
 
         await table.DeleteMembershipTableEntriesAsync(_cluster.ClientSettings["Orleans:ClusterId"]!, TestContext.Current.CancellationToken);
 
-        // As another silo does that joins; without it this one could not write that it stops.
+        // Reinitialize the table, as a joining silo would. Otherwise this silo could not record that it is stopping.
         await table.InitializeMembershipTableAsync(true, TestContext.Current.CancellationToken);
 
         Assert.StartsWith(

@@ -4,7 +4,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Tests.Membership;
 
-/// <summary>A silo is a letter: Votes, New disk, Full disk, Behind, of an Earlier release, of such a release and in Doubt.</summary>
+/// <summary>Each letter is a silo's state: Voting, New disk, Full disk, Behind, Earlier release, earlier release in Doubt.</summary>
 public sealed class VoteCountTests
 {
     private static readonly ReplicaConfiguration Active = new(5, [new("silo-0", 1), new("silo-1", 1), new("silo-2", 1)], true, 0, []);

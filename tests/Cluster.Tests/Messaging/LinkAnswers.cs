@@ -2,6 +2,6 @@ namespace Cluster.Tests.Messaging;
 
 internal static class LinkAnswers
 {
-    /// <summary>An answer completes its task on the link's thread, where neither the test nor the next one may go on.</summary>
+    /// <summary>Continues on the thread pool. Responses complete on the link's thread, which test code must not occupy.</summary>
     public static Task<T> OnPoolAsync<T>(this Task<T> answer) => answer.ContinueWith(done => done, TaskScheduler.Default).Unwrap();
 }

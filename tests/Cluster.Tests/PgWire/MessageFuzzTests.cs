@@ -39,7 +39,7 @@ public sealed class MessageFuzzTests
                 answers.Append(await ReadAsync(output));
         }
 
-        // The damage must leave enough intact to reach every layer.
+        // The mutated messages must still reach every layer.
         Assert.All(
             ["DDs", "(08P01)", "(22021)", "(22P02)", "(22P03)", "(22003)", "(42601)"],
             answer => Assert.Contains(answer, answers.ToString(), StringComparison.Ordinal));
@@ -91,7 +91,7 @@ public sealed class MessageFuzzTests
         };
     }
 
-    /// <summary>Gives its bytes, and discards the answers.</summary>
+    /// <summary>Replays the given bytes and discards the responses.</summary>
     private sealed class RecordedClient(byte[] bytes) : MemoryStream(bytes)
     {
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => default;

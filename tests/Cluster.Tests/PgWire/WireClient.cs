@@ -15,7 +15,7 @@ internal sealed class WireClient : IDisposable
     private readonly TcpClient _client = new(AddressFamily.InterNetwork) { NoDelay = true };
 
     /// <param name="server">The server.</param>
-    /// <param name="peer">The address that the server is told the client has.</param>
+    /// <param name="peer">The client address to report to the server.</param>
     public WireClient(PgServer server, IPAddress? peer = null)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -56,7 +56,7 @@ internal sealed class WireClient : IDisposable
         return client;
     }
 
-    /// <summary>Returns the types of the answers up to ReadyForQuery or the end, without settings, and with errors as (code).</summary>
+    /// <summary>Returns the response types up to ReadyForQuery or the end of the stream. Omits settings; shows errors as (code).</summary>
     public static async Task<string> ReadAsync(Stream stream, Action<byte[]>? onKey = null)
     {
         using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));

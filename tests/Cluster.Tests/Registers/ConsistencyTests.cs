@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>The levels below strong, over three silos.</summary>
+/// <summary>Tests the consistency levels weaker than strong, on three silos.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class ConsistencyTests(RegisterCluster cluster)
 {

@@ -34,7 +34,7 @@ public sealed class PrefixWatchTests(RegisterCluster cluster)
         await Get("prefix/a").DeleteAsync(cancellationToken: Token);
         Assert.Equal("Deleted prefix/a 0", await NextAsync(watch));
 
-        // Nobody else reads it. On a slow machine it has expired before the watcher sees its value.
+        // No read triggers the expiry. On a slow machine, the register expires before the watcher sees its value.
         await Get("prefix/b").WriteAsync(3, timeToLive: TimeSpan.FromMilliseconds(300), cancellationToken: Token);
         var next = await NextAsync(watch);
         Assert.Equal("Deleted prefix/b 0", next == "Written prefix/b 3" ? await NextAsync(watch) : next);

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Promises of transactions in registers, and what plain operations see of them, over three silos.</summary>
+/// <summary>Tests prepared transaction writes (promises) in registers, and how plain operations see them, on three silos.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class PromiseTests(RegisterCluster cluster)
 {
@@ -31,7 +31,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         work.Write("kept b", Registers.Bytes(7), null);
         Assert.Equal(TransactionVote.Yes, await work.PrepareAsync("", Token));
 
-        // Undecided: a reader waits, and gets what was decided.
+        // While the transaction is in doubt, a reader waits for the decision.
         var waiting = cluster.Other.Registers.Get<int>("kept a").ReadAsync(cancellationToken: Token).AsTask();
         Assert.True(await Decisions.DecideAsync(promise, isCommitted: true, Token));
         Assert.Equal(2, (await waiting).Value);

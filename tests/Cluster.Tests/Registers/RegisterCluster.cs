@@ -5,14 +5,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>
-/// Three silos in this process with a log each and links to each other, all of them replicas of all registers, and two clients.
-/// </summary>
+/// <summary>Three linked in-process silos and two clients. Each silo has its own log and replicates all registers.</summary>
 public sealed class RegisterCluster : IAsyncLifetime
 {
     private static readonly string[] Names = ["silo-1", "silo-2", "silo-3"];
 
-    /// <summary>Far longer than anything here takes, on a machine that does much else.</summary>
+    /// <summary>A timeout that is generous even on a busy machine.</summary>
     private static readonly Dictionary<string, string?> MaxWait =
         new() { ["Cluster:Registers:Timeout"] = "00:01:00", ["Cluster:Registers:AllowDrills"] = "true" };
 

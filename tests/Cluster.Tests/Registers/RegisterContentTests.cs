@@ -4,7 +4,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>How promises are stored, and what is seen of them.</summary>
+/// <summary>Tests how promises are stored, and what readers see of them.</summary>
 public sealed class RegisterContentTests
 {
     private static readonly RegisterPromise Promise = new(1, 2, 3, 4);

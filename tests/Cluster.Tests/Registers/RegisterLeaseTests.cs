@@ -7,7 +7,7 @@ using static Cluster.Tests.Registers.PrefixWatchTests;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Registers that end with their owner. The owner has a clock that the test moves, and a network that it disturbs.</summary>
+/// <summary>Tests registers that expire with their owner's lease. The tests control the owner's clock and network.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterLeaseTests : ILocalRegisters
 {

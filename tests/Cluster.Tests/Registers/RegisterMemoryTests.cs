@@ -5,7 +5,7 @@ using Cluster.Tests.Locks;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Measures the heap, so nothing runs beside it.</summary>
+/// <summary>Measures the heap, so no other test may run in parallel.</summary>
 [Collection(nameof(Alone))]
 public sealed class RegisterMemoryTests(ITestOutputHelper output)
 {
@@ -46,7 +46,7 @@ public sealed class RegisterMemoryTests(ITestOutputHelper output)
         return (heap, replica.Bytes);
     }
 
-    /// <summary>Timers still release what earlier tests left, so the heap must be the same before and after a measurement.</summary>
+    /// <summary>Timers may still free objects of earlier tests, so a measurement counts only if the heap returns to its size.</summary>
     private void Measure(Func<RegisterReplica> make)
     {
         for (var attempt = 0; attempt < 20; attempt++)

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Deleted and expired registers go away, and the quota holds, on silos with real logs.</summary>
+/// <summary>Tests the removal of deleted and expired registers, and the quota, on silos with real logs.</summary>
 public sealed class RegisterSpaceTests : IAsyncDisposable
 {
     private static readonly byte[] Large = new byte[30_000];

@@ -5,9 +5,7 @@ using Cluster.Registers;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>
-/// What registers tell of themselves. Other tests of this process may be heard as well: only what is this test's own is looked at.
-/// </summary>
+/// <summary>Tests register telemetry. Listeners also receive events from parallel tests, so each test checks only its own.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterTelemetryTests(RegisterCluster cluster)
 {

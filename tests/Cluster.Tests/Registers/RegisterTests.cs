@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Registers as a program uses them, over three silos.</summary>
+/// <summary>Tests the public register API on three silos.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterTests(RegisterCluster cluster)
 {

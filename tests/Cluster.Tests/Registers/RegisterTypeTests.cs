@@ -4,7 +4,7 @@ using Cluster.Tests.Registers.Typing;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>A value is read as what it is, or refused, whichever way it is written and read.</summary>
+/// <summary>Reading a value as an incompatible type fails, whichever API writes and reads it.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterTypeTests(RegisterCluster cluster)
 {
@@ -107,7 +107,7 @@ public sealed class RegisterTypeTests(RegisterCluster cluster)
     private static Task AssertRefusedAsync<T>(Func<ValueTask<T>> read) =>
         Assert.ThrowsAsync<RegisterTypeException>(async () => await read());
 
-    /// <summary>Types that merge are read from one replica, which may not have the value yet.</summary>
+    /// <summary>Convergent types are read from one replica, which may not have the value yet.</summary>
     private static Task EventuallyRefusedAsync<T>(Func<ValueTask<T>> read) => Eventually.TrueAsync(
         async () =>
         {

@@ -2,7 +2,7 @@ using Cluster.Registers;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>What the cluster tells of its registers.</summary>
+/// <summary>Tests the APIs that inspect registers.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class RegisterWatchingTests(RegisterCluster cluster)
 {
@@ -119,7 +119,7 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
         await Assert.ThrowsAsync<QuorumUnreachableException>(() => register.ReadAsync(ConsistencyLevel.Replicas(9, 1), Token).AsTask());
         var after = await Registers.StatisticsAsync(Token);
 
-        // Other tests of this class may count, too.
+        // Other tests of this class may add to the counts.
         Assert.True(
             Came(ConsistencyKind.Strong, isRead: false) is { Latency.Count: >= 10 } writes && writes.Latency.Quantile(0.5) > TimeSpan.Zero);
         Assert.True(Came(ConsistencyKind.Eventual, isRead: true).Latency.Count >= 10);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>No user's call reaches the registers that the platform keeps for itself.</summary>
+/// <summary>User calls cannot access the platform's reserved registers.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class ReservedNamesTests(RegisterCluster cluster)
 {
@@ -64,7 +64,7 @@ public sealed class ReservedNamesTests(RegisterCluster cluster)
         Assert.Equal("cluster/sagas", Assert.Single(listed).Name);
     }
 
-    /// <summary>A client of an earlier version sends what today's refuses by itself.</summary>
+    /// <summary>An older client sends operations that the current client rejects locally.</summary>
     [Fact]
     public async Task ClientOfAnEarlierVersion_ChangesNothingOfThePlatform_AndItsOtherOperationsGoOn()
     {

@@ -1,7 +1,7 @@
 namespace Cluster.Tests.Registers;
 
 /// <summary>
-/// One cluster for the tests that stop none of its silos and cut none off, one after the other, each over names of its own.
+/// A shared cluster for tests that neither stop nor partition silos. They run sequentially, each with its own register names.
 /// </summary>
 [CollectionDefinition(Name)]
 public sealed class SharedRegisters : ICollectionFixture<RegisterCluster>

@@ -11,17 +11,13 @@ using Cluster.Shared;
 
 namespace Cluster.Tests.Released;
 
-/// <summary>
-/// The names of the <c>cluster</c> command: its commands and options, and the fields of what it writes with <c>--json</c>.
-/// </summary>
+/// <summary>The CLI's public names: commands, options and the fields of <c>--json</c> output.</summary>
 internal static class CommandNames
 {
     private const string Failure = "any command that fails";
     private static readonly JsonSchemaExporterOptions SchemaOptions = new() { TreatNullObliviousAsNonNullable = true };
 
-    /// <summary>
-    /// What each command writes with <c>--json</c>. <see cref="AssertDocument"/> holds it against what they write in tests.
-    /// </summary>
+    /// <summary>The <c>--json</c> document type of each command. <see cref="AssertDocument"/> checks it against real output.</summary>
     private static readonly Dictionary<string, Type> Documents = new()
     {
         [Failure] = typeof(ErrorDocument),
@@ -110,7 +106,7 @@ internal static class CommandNames
             yield return line;
     }
 
-    /// <summary>Fails when what a command wrote lacks a field that was released.</summary>
+    /// <summary>Fails if a command's output lacks a released field.</summary>
     public static void AssertDocument(string[] args, string output, string error)
     {
         args = [.. args.TakeWhile(arg => arg != "--")];

@@ -2,7 +2,7 @@ using Cluster.Cli;
 
 namespace Cluster.Tests.Released;
 
-/// <summary>Scripts that were written against a released command keep working.</summary>
+/// <summary>Scripts written for a released CLI keep working.</summary>
 public sealed class CommandNamesTests
 {
     [Fact]

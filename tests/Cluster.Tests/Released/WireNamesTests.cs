@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Released;
 
-/// <summary>Code may move and be renamed, but older silos and stored data keep finding it.</summary>
+/// <summary>Moving or renaming code must not change the names that older silos and stored data use.</summary>
 public sealed class WireNamesTests
 {
     [Fact]

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Values as the bytes of rows and keys.</summary>
+/// <summary>Tests the binary encoding of rows and keys.</summary>
 public sealed class CodecTests
 {
     [Fact]

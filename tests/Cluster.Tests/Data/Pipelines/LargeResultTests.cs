@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Results that wait in the main store while the program enumerates them.</summary>
+/// <summary>Tests results that are kept in the main store while the program enumerates them.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class LargeResultTests(DataCluster cluster) : IDisposable
 {

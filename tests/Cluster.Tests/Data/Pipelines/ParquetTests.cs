@@ -2,7 +2,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Parquet files as other programs write them, and as pipelines do.</summary>
+/// <summary>Tests Parquet files written by other programs and by pipelines.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class ParquetTests(DataCluster cluster) : IDisposable
 {
@@ -24,7 +24,7 @@ public sealed class ParquetTests(DataCluster cluster) : IDisposable
         Assert.Equal(Enumerable.Range(0, 300).Select(Expected), read);
     }
 
-    /// <summary>Files of this version are rare. What is not read of them must not pass for values.</summary>
+    /// <summary>Version 2 pages are rare. An unsupported encoding must fail instead of yielding wrong values.</summary>
     [Theory]
     [InlineData("arrow-pages2-zstd", "column 'Ok' holds booleans in the RLE encoding, which is not supported.")]
     [InlineData("duckdb-pages2-zstd", "column 'Price', cannot be read as Parquet")]

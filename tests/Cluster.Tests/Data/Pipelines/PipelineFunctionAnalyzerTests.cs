@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What the editor says of functions that cannot be sent, beside what a pipeline says at its start.</summary>
+/// <summary>Compares the analyzer's diagnostics for functions that cannot be sent with the errors at pipeline start.</summary>
 public sealed class PipelineFunctionAnalyzerTests
 {
     private const string Program = """

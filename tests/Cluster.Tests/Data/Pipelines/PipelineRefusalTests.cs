@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What a pipeline refuses, and whether it says why.</summary>
+/// <summary>Invalid pipelines are rejected with a reason.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class PipelineRefusalTests(DataCluster cluster) : IDisposable
 {

@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Pipelines over files beside LINQ over the same files.</summary>
+/// <summary>Compares pipelines with LINQ over the same files.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class PipelineTests(DataCluster cluster) : IDisposable
 {
@@ -68,7 +68,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
             (await Words(lines).CountByKey().ToListAsync(Ended)).ToDictionary());
         Assert.Equal(expected, await Words(lines.Select(line => line.Length == 0 ? null! : line)).ToListAsync(Ended));
 
-        // A character that is cut is the same key, whichever character it was.
+        // All truncated surrogate pairs become the same key.
         Assert.Equal(
             ["", "a", "b", "c", "d", "e", "f", "g", "h", "i", "x", "\uFFFD"],
             await Words(lines).SelectMany((word, first) => first.Add(word[..Math.Min(1, word.Length)])).Distinct().ToListAsync(Ended));
@@ -223,7 +223,7 @@ public sealed class PipelineTests(DataCluster cluster) : IDisposable
             .ToListAsync(Ended);
     }
 
-    /// <summary>Large enough to be read in several parts.</summary>
+    /// <summary>Writes a file large enough for several splits.</summary>
     private async Task<(string Path, List<Sale> Sales)> WriteSalesAsync()
     {
         var random = new Random(1);

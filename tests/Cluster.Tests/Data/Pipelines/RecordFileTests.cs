@@ -3,11 +3,11 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Files that a pipeline must read rightly or refuse: never with a wrong value and no word.</summary>
+/// <summary>A pipeline must read these files correctly or reject them, and never silently return a wrong value.</summary>
 [Collection(nameof(DataCluster))]
 public sealed class RecordFileTests(DataCluster cluster) : IDisposable
 {
-    /// <summary>So many short rows make a file of several splits.</summary>
+    /// <summary>Enough short rows for a file of several splits.</summary>
     private const int ManyRows = 150_000;
     private readonly TemporaryFolder _folder = new();
 
@@ -77,7 +77,7 @@ public sealed class RecordFileTests(DataCluster cluster) : IDisposable
             cluster.Data.ReadCsv<Visit>(Write("mixed.csv", "id,at\n1,15/01/2024\n2,01/15/2024\n3,01/02/2024\n")), "Set DayFirst");
     }
 
-    /// <summary>It can fail only where the local time is not UTC, as under TZ=Europe/Berlin.</summary>
+    /// <summary>This test can fail only if the local time zone is not UTC, for example with TZ=Europe/Berlin.</summary>
     [LongFact]
     public async Task Times_DoNotDependOnTheSilosZone()
     {

@@ -7,7 +7,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>Random records come back from CSV and JSON Lines as they were written, wherever the chunks of text end.</summary>
+/// <summary>Random records round-trip through CSV and JSON Lines, wherever the chunk boundaries fall.</summary>
 public sealed class RoundTripTests : IDisposable
 {
     private const int Seeds = 60;

@@ -120,7 +120,7 @@ public sealed class BuildStoreTests : IDisposable
         await ReadAsync(build);
     }
 
-    /// <summary>Two pieces and a half.</summary>
+    /// <summary>Returns content that is two and a half pieces long.</summary>
     private static byte[] ContentOf(byte file) => [.. Enumerable.Repeat(file, Piece * 5 / 2)];
 
     private static BuildFile FileOf(byte file) => new($"File{file}", Guid.Empty, BuildFile.HashOf(ContentOf(file)), ContentOf(file).Length);

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Cluster.Tests.Data.Uploads;
 
-/// <summary>A user's program with a library of its own, which is built again in place and runs in a process of its own.</summary>
+/// <summary>A user's program and its library. The program is rebuilt in place and runs in a separate process.</summary>
 internal sealed class ShopProgram : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -28,7 +28,7 @@ internal sealed class ShopProgram : IDisposable
     /// </summary>
     public void Build(string label, int price)
     {
-        // The constant makes the library larger than a message of the silos.
+        // The constant makes the library exceed the silos' message size limit.
         Compile("Prices", OutputKind.DynamicallyLinkedLibrary, $$"""
             public static class Prices
             {
@@ -88,7 +88,7 @@ internal sealed class ShopProgram : IDisposable
             new CSharpCompilationOptions(kind, deterministic: true));
         using var file = File.Create(_folder.File($"{name}.dll"));
 
-        // Built against a reference assembly, as by the SDK, the program stays the same when only a body changes in the library.
+        // Build against a reference assembly, as the SDK does, so that changing a library method's body leaves the program unchanged.
         using var reference = File.Create(_folder.File($"{name}.ref"));
         var result = compilation.Emit(file, metadataPEStream: reference, options: new(includePrivateMembers: false));
         Assert.True(result.Success, string.Join('\n', result.Diagnostics));

@@ -104,7 +104,7 @@ public sealed class UploadTests : IDisposable
         Assert.Contains("is not stored", (await Assert.ThrowsAsync<JobFailedException>(() => late.WaitAsync(Token))).Message);
         Assert.Contains("cannot be read", (await Assert.ThrowsAnyAsync<ClusterException>(() => data.UploadAsync(Items, Token))).Message);
 
-        // Of a program with many packages, only its projects are uploaded; and a package that the silos lack, or have another version of.
+        // The upload has only the program's projects, and packages that the silos lack or have in another version.
         var tests = await data.UploadAsync(typeof(UploadTests).Assembly.Location, Token);
         List<string> files = [];
         await silo.Services.GetRequiredService<BuildStore>().ReadAsync(tests, file =>

@@ -4,7 +4,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>What a word count must yield.</summary>
+/// <summary>The expected result of a word count.</summary>
 internal sealed record GoldenCount(long Total, long Distinct, long Empty, IReadOnlyList<JobEntry> Top, string Sha256)
 {
     /// <summary>Checks all words with their counts, in the order of the words' bytes.</summary>
@@ -20,7 +20,7 @@ internal sealed record GoldenCount(long Total, long Distinct, long Empty, IReadO
         Assert.Equal(Sha256, result.Sha256);
         Assert.Equal(Top.Select(entry => entry.Value), result.Top.Take(Top.Count).Select(entry => entry.Value));
 
-        // Among equal counts the golden list is in order of appearance, ours in order of the words; those above the last count must agree.
+        // The golden list breaks ties by first appearance, and ours by word. Compare only the words above the lowest count.
         var sure = Top.Where(entry => entry.Value > Top[^1].Value).OrderBy(entry => entry.Key, StringComparer.Ordinal);
         Assert.Equal(sure, result.Top.Take(sure.Count()).OrderBy(entry => entry.Key, StringComparer.Ordinal));
     }

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>A word count by the plain cores alone: no grain, no silo, one thread.</summary>
+/// <summary>Counts words on one thread with the core classes alone, without grains or silos.</summary>
 internal static class LocalCount
 {
     public static JobResult Run(WordCountOptions options, long splitBytes, int partitions, ClusterDataOptions? limits = null)

@@ -3,7 +3,7 @@ using Cluster.Data;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>The three definitions of a word, said as plainly as C# allows; keys as strings, invalid UTF-8 replaced.</summary>
+/// <summary>A naive implementation of the three word definitions. Keys are strings, with invalid UTF-8 replaced.</summary>
 internal static class NaiveWords
 {
     private static readonly char[] PythonSpaces =
@@ -24,7 +24,7 @@ internal static class NaiveWords
         switch (words)
         {
             case WordDefinition.Ascii:
-                // Each byte as a character of its own, so that white space is looked for in bytes.
+                // Latin-1 maps each byte to one character, so this splits on whitespace bytes.
                 return Encoding.Latin1.GetString(text).Split(['\t', '\n', '\v', '\f', '\r', ' '], StringSplitOptions.RemoveEmptyEntries)
                     .Select(word => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(word)));
             case WordDefinition.Unicode:

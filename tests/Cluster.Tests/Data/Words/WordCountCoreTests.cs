@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>The plain cores: splitting, scanning, folding and merging never change what is counted.</summary>
+/// <summary>Splitting, scanning, folding and merging never change the counts.</summary>
 public sealed class WordCountCoreTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-core-").FullName;

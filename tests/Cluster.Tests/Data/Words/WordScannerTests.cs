@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Data;
 
-/// <summary>The vectorised scanners against the plain model, over blocks, their borders and their remainders.</summary>
+/// <summary>Compares the vectorized scanners with the naive model on whole blocks, block boundaries and remainders.</summary>
 public sealed class WordScannerTests
 {
     private static readonly string[] Pieces =
@@ -44,7 +44,7 @@ public sealed class WordScannerTests
 
         mapper.EndFile(text.Length == 0 || text[^1] == (byte)'\n', output);
 
-        // Different invalid keys show alike once decoded, in the model as well.
+        // Different invalid keys can decode to the same string, as they do in the model.
         Assert.Equal(
             NaiveWords.Count(text, words).OrderBy(pair => pair.Key, StringComparer.Ordinal),
             NaiveWords.Merge(Entries(output.Table)).OrderBy(pair => pair.Key, StringComparer.Ordinal));

@@ -89,7 +89,7 @@ public sealed class WorkTreeTests
         return (silos, state.Values);
     }
 
-    /// <summary>Silos with one unit each, of which the first drives. They count what they send and receive.</summary>
+    /// <summary>Silos with one unit each, which count what they send and receive. The first is the driver.</summary>
     private sealed class SimulatedSilos(int count)
     {
         private const int BytesPerShare = 32;

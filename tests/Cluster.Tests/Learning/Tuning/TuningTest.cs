@@ -2,7 +2,7 @@ using Cluster.Learning;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>A test with tables of its own on the shared silos.</summary>
+/// <summary>Base class for tests that create their own tables on the shared silos.</summary>
 public abstract class TuningTest(SharedLearningCluster shared) : IDisposable
 {
     protected static CancellationToken Token => TestContext.Current.CancellationToken;

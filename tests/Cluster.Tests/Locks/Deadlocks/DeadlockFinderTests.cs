@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks.Deadlocks;
 
-/// <summary>Collections that are of no single moment.</summary>
+/// <summary>Tests deadlock detection on scans that are not consistent snapshots.</summary>
 public sealed class DeadlockFinderTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using CsCheck;
 namespace Cluster.Tests.Locks.Deadlocks;
 
 /// <summary>
-/// Owners that take locks of all kinds and let go of them, over the queues that silos use; each lock is a shard of its own.
+/// Simulates owners that acquire and release locks of all kinds, using the silos' real queues. Each lock is its own shard.
 /// </summary>
 internal sealed class OwnersAndLocks
 {
@@ -30,7 +30,7 @@ internal sealed class OwnersAndLocks
     {
         var owner = step.Owner + 1;
         if (IsWaiting(owner))
-            return; // one thing at a time
+            return; // A waiting owner is blocked.
         if (step.Takes)
             Take(owner, step.Which, step.Detail);
         else if (_claims.Where(c => c.Owner == owner).ToList() is { Count: > 0 } held)
@@ -48,7 +48,7 @@ internal sealed class OwnersAndLocks
 
     public IEnumerable<ShardWaits> ShowAll() => Enumerable.Range(0, Locks).Select(Show);
 
-    /// <summary>A victim's wait is refused, and it lets go of all it holds.</summary>
+    /// <summary>Fails the victim's wait and releases all its locks.</summary>
     public void Punish(ClaimEntry victim)
     {
         var claim = _claims.Single(c => c.Id == victim.Contender.Claim);
@@ -58,8 +58,8 @@ internal sealed class OwnersAndLocks
     }
 
     /// <summary>
-    /// By playing on: whoever waits for nothing lets go of everything, until nobody can any more. Gives who waits then, and does not change
-    /// this.
+    /// Finds the deadlocked owners by replaying the steps on a new instance. Owners that are not waiting then release all their locks,
+    /// until no progress is possible. Returns the owners that still wait.
     /// </summary>
     public static HashSet<long> DeadlockedAfter(IEnumerable<Step> steps, Action<OwnersAndLocks>? then = null)
     {

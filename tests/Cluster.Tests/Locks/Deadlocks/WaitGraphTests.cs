@@ -81,7 +81,7 @@ public sealed class WaitGraphTests
     [Fact]
     public void BreakAll_ACircleThroughSomebodyWhoOnlyWaits_DoesNotPunishThatOne()
     {
-        // 3 reads nothing yet: it wants to read a, and waits behind 2, who wants to write and holds nothing.
+        // Owner 3 wants to read a, but is queued behind owner 2, which wants to write and holds nothing.
         var graph = GraphOf(
         [
             Contended(0, "a", [Claim(1, "1", LockMode.Shared)], [Claim(2, "2", age: 1), Claim(3, "3", LockMode.Shared, age: 9)]),
@@ -111,7 +111,7 @@ public sealed class WaitGraphTests
     private static Contender Claim(long owner, string? name, LockMode mode = LockMode.Exclusive, int age = 1) =>
         new(Client, ++_claims, "route", "host/1", owner, name, mode, 1, 1, 0, TimeSpan.FromSeconds(age));
 
-    /// <summary>The circle may begin anywhere; here with the second.</summary>
+    /// <summary>Rotates the cycle, which may be reported from any owner, to start with the second.</summary>
     private static string Rotated(string cycle) => cycle.StartsWith("second", StringComparison.Ordinal)
         ? cycle
         : "second (host/1) waits for a, held by "

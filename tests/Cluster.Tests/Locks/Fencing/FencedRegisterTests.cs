@@ -5,7 +5,7 @@ using Cluster.Tests.Registers;
 
 namespace Cluster.Tests.Locks.Fencing;
 
-/// <summary>Registers that refuse an old token, over three silos and two clients.</summary>
+/// <summary>Tests that registers reject stale fencing tokens, with three silos and two clients.</summary>
 public sealed class FencedRegisterTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

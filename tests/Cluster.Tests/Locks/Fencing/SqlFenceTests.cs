@@ -3,7 +3,7 @@ using Cluster.Locks.Fencing;
 
 namespace Cluster.Tests.Locks.Fencing;
 
-/// <summary>What a fence in a database promises, for each database.</summary>
+/// <summary>Contract tests for SQL fences, with one subclass per database.</summary>
 public abstract class SqlFenceTests
 {
     private protected static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -63,7 +63,7 @@ public abstract class SqlFenceTests
                 {
                     await fence.EnterAsync(transaction, "r", i, token);
 
-                    // Would the fence let an older one in after a newer one, this changes no row.
+                    // If the fence admitted an older token after a newer one, this would update no row.
                     Assert.Equal(1, await ExecuteAsync(connection, transaction, $"UPDATE guarded SET token = {i} WHERE token <= {i}"));
                     await transaction.CommitAsync(token);
                 }

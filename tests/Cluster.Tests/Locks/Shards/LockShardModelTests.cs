@@ -5,9 +5,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>
-/// Queue, lease, session and reclaim rules, as the clients and the shard carry them out together, against a model of a page.
-/// </summary>
+/// <summary>Compares the queue, lease, session and reclaim behavior of a shard and its clients with a small model.</summary>
 public sealed class LockShardModelTests
 {
     private static readonly LockTimes Times = new();

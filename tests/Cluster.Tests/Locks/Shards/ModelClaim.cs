@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>A claim as the model has it.</summary>
+/// <summary>The model's view of a claim.</summary>
 internal sealed class ModelClaim(int client, long id, int name, bool isExclusive)
 {
     public int Client => client;
@@ -11,14 +11,14 @@ internal sealed class ModelClaim(int client, long id, int name, bool isExclusive
 
     public bool IsExclusive => isExclusive;
 
-    /// <summary>Its place in the queue.</summary>
+    /// <summary>The claim's queue position.</summary>
     public long Rank { get; set; }
 
-    /// <summary>The place that its client was told last; 0 for none.</summary>
+    /// <summary>The queue position last reported to the client, or 0 for none.</summary>
     public long ConfirmedRank { get; set; }
 
     public bool Holds { get; set; }
 
-    /// <summary>Its client has heard that it holds.</summary>
+    /// <summary>Whether the client has received the grant.</summary>
     public bool IsKnown { get; set; }
 }

@@ -2,7 +2,7 @@ using Cluster.Locks.Protocol;
 
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>A client's link to the shard, and what it was told.</summary>
+/// <summary>A client's link to the shard, and the notifications it has received.</summary>
 internal sealed class ShardClient : IClaimListener
 {
     private readonly Action<Claim> _granted;
@@ -25,7 +25,7 @@ internal sealed class ShardClient : IClaimListener
 
     public bool IsSilent { get; set; }
 
-    /// <summary>While it is silent: the shard has it among its clients.</summary>
+    /// <summary>Whether the shard still has a session for this client while the client is silent.</summary>
     public bool IsConnected { get; set; }
 
     public int ExtraTokens { get; private set; }

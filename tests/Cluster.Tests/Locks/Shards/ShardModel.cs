@@ -1,10 +1,9 @@
 namespace Cluster.Tests.Locks.Shards;
 
 /// <summary>
-/// What is promised of the locks of a shard, for a reader to check by eye: a list for each name, in order of arrival; who is silent for
-/// long loses all; after a crash, who is silent holds what it held until it speaks or its lease ends, and nothing is granted that it could
-/// hold; who waits finds its place if it speaks within a second. Places that are given soon after a crash are told when the activation
-/// before surely grants nothing any more.
+/// A simple model of a shard's guarantees. Each name has a FIFO queue. A client that stays silent too long loses its claims. After a crash,
+/// a silent holder keeps its locks until it reconnects or its lease expires, and the shard grants nothing that it might hold. A waiter
+/// keeps its position if it reconnects within a second. New positions are reported only once the previous activation can no longer grant.
 /// </summary>
 internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan authorityWait)
 {
@@ -40,7 +39,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
     /// <summary>Whether an activation before this one may still grant.</summary>
     public bool HasRival(TimeSpan now) => now < _aloneAt;
 
-    /// <summary>A client is back.</summary>
+    /// <summary>Resumes a silent client.</summary>
     public void Wake(int client, TimeSpan now)
     {
         _silent.Remove(client, out var epoch);
@@ -49,7 +48,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         {
             foreach (var claim in claims.OrderBy(c => c.ConfirmedRank == 0).ThenBy(c => c.Id))
             {
-                // The shard says that it has dropped the client; a new shard merely does not know it.
+                // The same activation reports that it dropped the client. A new activation just has no record of it.
                 if (!wasAwaited && epoch == _epoch)
                     claim.ConfirmedRank = 0;
                 Return(claim, wasAwaited, now);
@@ -57,7 +56,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         }
         else if (epoch != _epoch)
         {
-            // What was handed over and is not known to the client has to be asked for anew.
+            // After a handover, the client must resend claims for which it has received neither a grant nor a position.
             foreach (var claim in ClaimsOf(client).Where(c => !c.IsKnown && c.ConfirmedRank == 0).ToList())
             {
                 _queues[claim.Name].Remove(claim);
@@ -72,9 +71,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         GoOn(now);
     }
 
-    /// <summary>
-    /// An activation is gone with all it knew. Those of <paramref name="connected"/> that are not silent tell the next one at once.
-    /// </summary>
+    /// <summary>Loses the activation's state. Clients in <paramref name="connected"/> reclaim immediately unless they are silent.</summary>
     public void Crash(IReadOnlySet<int> connected, TimeSpan now)
     {
         _epoch++;
@@ -94,7 +91,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
                 _settled.Add(name);
         }
 
-        // Who was told a place has it still; others ask anew, one client after another.
+        // Waiters with a confirmed position keep it. The others queue again, client by client.
         var waiting = _queues.SelectMany(q => q).Where(c => !c.Holds).OrderBy(c => c.Client).ThenBy(c => c.ConfirmedRank == 0)
             .ThenBy(c => c.Id)
             .ToList();
@@ -103,7 +100,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         GoOn(now);
     }
 
-    /// <summary>An activation ends in order: nothing changes, unless it did not know everything itself.</summary>
+    /// <summary>Deactivates gracefully. Nothing changes, unless the activation was still waiting for reclaims.</summary>
     public void HandOver(IReadOnlySet<int> connected, TimeSpan now)
     {
         if (_awaited.Count > 0)
@@ -115,10 +112,10 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         _epoch++;
     }
 
-    /// <summary>A moment passes.</summary>
+    /// <summary>Advances time without expiring any lease.</summary>
     public void Pass(TimeSpan now) => GoOn(now);
 
-    /// <summary>So much time passes that every lease of a silent client ends.</summary>
+    /// <summary>Advances time until the leases of all silent clients have expired.</summary>
     public void PassLong(TimeSpan now)
     {
         foreach (var client in _silent.Keys)
@@ -143,7 +140,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         if (claim is { Holds: true, IsKnown: true })
         {
             if (!wasAwaited)
-                return; // lost: its lease has ended
+                return; // The lease has expired, so the lock is lost.
             _queues[claim.Name].Insert(0, claim);
             if (claim.IsExclusive)
                 _settled.Add(claim.Name);
@@ -157,7 +154,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
             Append(claim);
     }
 
-    /// <summary>Puts a claim in the place that its client was told, or at the end.</summary>
+    /// <summary>Inserts a claim at its confirmed position, or at the end if it has none.</summary>
     private void Place(ModelClaim claim)
     {
         if (claim.ConfirmedRank == 0)
@@ -178,7 +175,7 @@ internal sealed class ShardModel(int names, TimeSpan reclaimWindow, TimeSpan aut
         _queues[claim.Name].Add(claim);
     }
 
-    /// <summary>Tells places, and grants what may be granted.</summary>
+    /// <summary>Confirms queue positions and grants all eligible claims.</summary>
     private void GoOn(TimeSpan now)
     {
         foreach (var claim in _queues.SelectMany(q => q).Where(c => !c.Holds && !_silent.ContainsKey(c.Client)))

@@ -5,9 +5,7 @@ using Cluster.Silo.Locks.Protocol;
 
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>
-/// A shard and its clients over a network and a storage that answer at once, and the model that they are held against after every step.
-/// </summary>
+/// <summary>Runs a shard and its clients with no network or storage latency, and compares them with the model after every step.</summary>
 internal sealed class ShardRun : ILockShardHost
 {
     private const int Clients = 3;
@@ -63,7 +61,7 @@ internal sealed class ShardRun : ILockShardHost
 
     void ILockShardHost.Check()
     {
-        // The shard may ask while it is being made.
+        // The shard may call this from its constructor.
         var (owner, began) = (_owner, _now);
         _due.Enqueue(() =>
         {
@@ -117,7 +115,7 @@ internal sealed class ShardRun : ILockShardHost
                 Activate();
                 _model.Crash(Connected(), _now);
                 break;
-            case ShardStepKind.HandOver when !_model.HasRival(_now): // soon after a crash: left to the simulation
+            case ShardStepKind.HandOver when !_model.HasRival(_now): // The simulation covers handovers just after a crash.
                 _record = _shard.HandOver(_now);
                 Activate();
                 _model.HandOver(Connected(), _now);
@@ -181,7 +179,7 @@ internal sealed class ShardRun : ILockShardHost
         }
     }
 
-    /// <summary>Lets everything happen that is due, until nothing is.</summary>
+    /// <summary>Runs pending work until none is left.</summary>
     private void Settle()
     {
         _shard.Tick(_now);
@@ -222,7 +220,7 @@ internal sealed class ShardRun : ILockShardHost
                 _model.Queue(name).Where(c => c.Holds).Select(c => c.Id).Order(), (queue?.Holders ?? []).Select(c => c.Id).Order());
             Assert.Equal(_model.Queue(name).Where(c => !c.Holds).Select(c => c.Id), (queue?.Waiters ?? []).Select(c => c.Id));
 
-            // Whatever the model says, and whether they are silent or not: nobody takes for his what excludes another.
+            // Independently of the model, no two clients may believe that they hold conflicting locks, even if they are silent.
             var holders = _clients.Where(c => _now < c.Link.HeldUntil).SelectMany(c => c.Link.Claims)
                 .Where(c => c.State == ClaimState.Held && c.Terms.Name == $"{name}").ToList();
             Assert.True(

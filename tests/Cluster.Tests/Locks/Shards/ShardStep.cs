@@ -1,6 +1,6 @@
 namespace Cluster.Tests.Locks.Shards;
 
-/// <summary>Something that a client does or that happens to a shard. Numbers beyond what there is wrap around.</summary>
+/// <summary>A client action or a shard event. Out-of-range indexes wrap around.</summary>
 internal sealed record ShardStep(ShardStepKind Kind, int Which, int Name, bool IsExclusive)
 {
     public override string ToString() => Kind switch

@@ -5,20 +5,20 @@ internal enum ShardStepKind
     Ask,
     Release,
 
-    /// <summary>A client neither sends nor hears anything, and does nothing, as a stopped process does.</summary>
+    /// <summary>A client stops sending, receiving and running, like a paused process.</summary>
     Silence,
 
     Wake,
 
-    /// <summary>The activation is gone, and another takes over at once.</summary>
+    /// <summary>The activation crashes, and another takes over immediately.</summary>
     Crash,
 
-    /// <summary>The activation ends in order.</summary>
+    /// <summary>The activation deactivates gracefully.</summary>
     HandOver,
 
-    /// <summary>50 ms pass: no lease ends.</summary>
+    /// <summary>50 ms pass: no lease expires.</summary>
     Moment,
 
-    /// <summary>30 s pass: the leases of all who are silent end, also after a crash.</summary>
+    /// <summary>30 s pass: the leases of all silent clients expire, even after a crash.</summary>
     LongWait,
 }

@@ -5,7 +5,7 @@ using Cluster.Registers.Protocol;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>A client that reaches a silo without a majority, and another one that has it.</summary>
+/// <summary>Tests a client that reaches two silos, only one of which has a quorum.</summary>
 public sealed class CutOffSiloTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
@@ -14,7 +14,7 @@ public sealed class CutOffSiloTests
     private readonly Silo _other = new("other");
     private readonly RegisterClient _client;
 
-    /// <summary>Only one way leads to the other silo, and it is not the register's.</summary>
+    /// <summary>Only one route leads to the silo with a quorum, and it is not the register's default route.</summary>
     public CutOffSiloTests() => _client = new RegisterClient(
         way => way == (Op(RegisterOpKind.Read, default).Shard + 3) % 8 ? _other : _cut,
         TimeProvider.System,

@@ -29,7 +29,7 @@ public sealed class FullSiloTests : IAsyncDisposable
         var (full, other) = (RegistersOf(_silos[0]), RegistersOf(_silos[1]));
         var session = ConsistencyLevel.Session(new RegisterSession());
 
-        // Among them are registers whose home is the full silo.
+        // The full silo is the home of some of these registers.
         foreach (var name in Names.Except(Large).Take(20))
         {
             await full.Get<int>(name).WriteAsync(1, ConsistencyLevel.Eventual, cancellationToken: Token);
@@ -41,7 +41,7 @@ public sealed class FullSiloTests : IAsyncDisposable
         await full.Get<int>("weak").WriteAsync(3, ConsistencyLevel.Weak, cancellationToken: Token);
         await Eventually.GivesAsync(() => other.Get<int>("weak").ReadAsync(ConsistencyLevel.Weak, Token).AsTask(), read => read.Value == 3);
 
-        // What other silos pass to it is refused, since it would pile up.
+        // The full silo rejects writes forwarded by other silos, since they would pile up.
         var passed = full.WriteOp("passed", RegisterDurability.Durable, [1], ConsistencyLevel.Weak, null);
         var reply = Assert.Single((await Services(_silos[0]).Dispatcher.ExecuteAsync([passed], isHome: true)).Replies);
         Assert.Contains("disk of silo silo-1 is full", reply.Reason, StringComparison.Ordinal);
@@ -111,7 +111,7 @@ public sealed class FullSiloTests : IAsyncDisposable
         _silos = await Task.WhenAll(Enumerable.Range(1, 3).Select(number => _cluster.StartSiloAsync($"silo-{number}", settings: settings)));
         await Eventually.TrueAsync(async () => !(await Task.WhenAll(_silos.Select(IsSettledAsync))).Contains(false), "all are settled");
 
-        // More than the zeros that the log has written ahead.
+        // Write more than the log has preallocated.
         _disk.Fill();
         await RegistersOf(_silos[1]).WriteManyAsync(Large.ToDictionary(name => name, _ => new byte[60_000]), cancellationToken: Token);
         await Eventually.TrueAsync(() => Services(_silos[0]).Storage.Replicas.IsFull, "the log of silo-1 waits for room");

@@ -78,7 +78,7 @@ public sealed class LoopPauseTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
-    /// <summary>However the two meet, what is told is not lost: the loop would wait for a minute.</summary>
+    /// <summary>No interleaving of signal and wait may lose a signal. A lost signal would block the loop for a minute.</summary>
     [Fact]
     public async Task ToldByManyThreads_NothingIsLost()
     {

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Silos whose registers are on their disks, and the store that said which silo replicates which is lost.</summary>
+/// <summary>Tests silos that still have their registers on disk after the stored replica map is lost.</summary>
 public sealed class LostMapTests : IAsyncDisposable
 {
     private const int Count = 100;
@@ -36,7 +36,7 @@ public sealed class LostMapTests : IAsyncDisposable
         await FillAsync(sharesFolder);
         LoseMap(keepsMembership);
 
-        // silo-0 comes first by name, too: it looks after the map.
+        // silo-0 also sorts first by name, so it manages the map.
         var first = await StartAsync("silo-0", sharesFolder);
         var early = await ClientAsync("00:00:10");
         var atOnce = Assert.ThrowsAsync<QuorumUnreachableException>(
@@ -54,7 +54,7 @@ public sealed class LostMapTests : IAsyncDisposable
         await AssertKeptAsync();
     }
 
-    /// <summary>Nothing tells the first silo that there were others: it founds a map, and gives it up when they come.</summary>
+    /// <summary>The first silo cannot know that others existed. It creates a new map, and discards it when they join.</summary>
     [LongestFact]
     public async Task Registers_OverWhichAnEmptySiloHasFoundedAMap_ComeBack()
     {

@@ -42,7 +42,7 @@ public sealed class MissedWritesTests
         var written = await Task.WhenAll(writes.Select(dispatcher.ExecuteHereAsync));
         Assert.All(written, reply => Assert.Equal(RegisterReplyKind.Done, reply.Kind));
 
-        // Most writes wait behind the first message, which is given up after a second. An earlier heal would deliver them.
+        // Most writes queue behind the first message, which times out after a second. Healing earlier would deliver them.
         await Task.Delay(TimeSpan.FromSeconds(4), Token);
         Cut(cluster, [], []);
 

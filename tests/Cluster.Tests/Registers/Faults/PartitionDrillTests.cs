@@ -4,7 +4,7 @@ using Cluster.Tests.Hosting;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>A partition that is made on purpose, as somebody sees it who looks at both sides.</summary>
+/// <summary>Tests partition drills, observing both sides of the partition.</summary>
 public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -26,7 +26,7 @@ public sealed class PartitionDrillTests(RegisterCluster cluster) : IClassFixture
         Assert.True(drill!.Problem is null, drill.Problem);
         Assert.True(drill.CutAt < drill.HealedAt && drill.HealedAt <= drill.AgreedAt);
 
-        // What began when the cut was surely known to all, and had ended before the healing.
+        // Take the samples that started after the partition had reached all silos, and ended before it healed.
         var during = drill.Samples
             .Where(sample => sample.At > drill.CutAt + TimeSpan.FromSeconds(1) && sample.At + sample.Took < drill.HealedAt)
             .ToList();

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>What becomes of an operation when the silo that it was sent to answers nothing for a while.</summary>
+/// <summary>Tests operations sent to a silo that stops responding for a while.</summary>
 [Collection(SharedRegisters.Name)]
 public sealed class StalledSiloTests(RegisterCluster cluster)
 {
@@ -28,8 +28,8 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     }
 
     /// <summary>
-    /// Messages keep no order: after a stall questions can come before the operation, and many of them before a silo that lacks processor
-    /// time takes it up.
+    /// Messages are not ordered. After a stall, outcome queries can overtake the operation, and a CPU-starved silo may answer many of them
+    /// before it starts the operation.
     /// </summary>
     [LongFact]
     public async Task Write_OvertakenByTheQuestionWhatBecameOfIt_IsAskedAboutAgain()
@@ -156,7 +156,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         Assert.Null(table.Find(op.Id));
     }
 
-    /// <summary>Whoever asks has sent it another way, and asks there next. "Unknown" would end the operation.</summary>
+    /// <summary>The client sent the operation by another route, and queries that next. "Unknown" would end the operation.</summary>
     [LongFact]
     public async Task CollectAsync_OfWhatNobodyHereHasHeardOf_SaysSo_WhateverSiloIsItsHome()
     {
@@ -175,7 +175,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
     private IRegisterGateway Gateway => cluster.Client.Grains.GetGrain<IRegisterGateway>(0);
 
-    /// <summary>Writes by a client whose silo carries the write out, and answers nothing until the stall is over.</summary>
+    /// <summary>Writes through a silo that executes the write but does not respond until the stall ends.</summary>
     private static async Task<RegisterReply> WriteAsync(TimeSpan stall, RegisterReply known, int questionsBefore = 0)
     {
         var time = new FakeTimeProvider();
@@ -196,7 +196,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         return await writing;
     }
 
-    /// <summary>Its silo does not know an operation when it is asked first, and is asked again at once.</summary>
+    /// <summary>A route whose silo does not know the operation at the first query, and is queried again immediately.</summary>
     private sealed class ForgetfulRoute : IRegisterRoute
     {
         private int _questions;
@@ -223,7 +223,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         public void OnUnknownOperation(RegisterCall call) => Sender.Collect([call]);
     }
 
-    /// <summary>Says why it cannot serve, takes a second for each reply, and never ends the operation.</summary>
+    /// <summary>Reports why it cannot serve, takes a second for each reply, and never completes the operation.</summary>
     private sealed class ObstructedSilo(FakeTimeProvider time) : IRegisterGateway
     {
         public const string Reason = "Start silo-1.";
@@ -243,7 +243,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
         }
     }
 
-    /// <summary>The first silo that is sent something stalls. The others know nothing of it.</summary>
+    /// <summary>The first silo to receive an operation stalls. The others have no record of the operation.</summary>
     private sealed class Silo(int way, Task over, ConcurrentBag<RegisterOpId> sent, RegisterReply known, int questionsBefore)
         : IRegisterGateway
     {

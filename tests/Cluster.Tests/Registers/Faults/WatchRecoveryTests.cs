@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Running watches learn of registers that are gone without a deletion that a replica still holds.</summary>
+/// <summary>Running watches detect removed registers even when no replica has a record of the deletion.</summary>
 public sealed class WatchRecoveryTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);

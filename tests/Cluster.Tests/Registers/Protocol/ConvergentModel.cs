@@ -1,8 +1,6 @@
 namespace Cluster.Tests.Registers;
 
-/// <summary>
-/// What a convergent map means: a value shows unless a change of its key, made by somebody to whom it showed, has arrived.
-/// </summary>
+/// <summary>Models a convergent map: a value is visible until a change to its key arrives from a replica that had seen the value.</summary>
 internal sealed class ConvergentModel
 {
     private readonly HashSet<Change> _changes = [];
@@ -23,9 +21,9 @@ internal sealed class ConvergentModel
     private IEnumerable<Change> Showing(int key) =>
         _changes.Where(change => change.Key == key && change.Value is not null && !_changes.Any(other => other.Seen.Contains(change)));
 
-    /// <param name="Key">What was changed.</param>
-    /// <param name="Value">What was put, or null for a removal.</param>
-    /// <param name="Seen">The values of the key that showed where it was made.</param>
+    /// <param name="key">The changed key.</param>
+    /// <param name="value">The new value, or null for a removal.</param>
+    /// <param name="seen">The key's values that were visible at the replica that made the change.</param>
     internal sealed class Change(int key, int? value, HashSet<Change> seen)
     {
         public int Key => key;

@@ -4,7 +4,7 @@ using CsCheck;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Three copies, changes made anywhere, deltas and whole states delivered in any order, twice or never.</summary>
+/// <summary>Changes three replicas, and delivers their deltas and full states with reordering, duplication and loss.</summary>
 public sealed class ConvergentTests
 {
     private const int Copies = 3;

@@ -11,7 +11,7 @@ namespace Cluster.Tests.Registers;
 public sealed class DurableReplicasTests
 {
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 4096 };
-    /// <summary>A third of the log's: the log that carries the replicas is crashed by itself, too.</summary>
+    /// <summary>A third as many seeds as for the underlying log, which has its own crash tests.</summary>
     private static readonly int Seeds = SampleSize.Of(100);
     private static readonly ReplicaConfiguration Alone = ReplicaConfiguration.First([new ReplicaMember("silo-1", 0)]);
 
@@ -199,7 +199,7 @@ public sealed class DurableReplicasTests
         }
     }
 
-    /// <summary>That a proposal was chosen may be forgotten in a crash, the proposal itself never.</summary>
+    /// <summary>A crash may lose the fact that a proposal was chosen, but never the proposal itself.</summary>
     private static Carstamp Newest(RegisterState state) => state.Open?.Result.Version ?? state.Current.Version;
 
     private static void Live(Random random, DurableReplicas replicas, WriteAheadLog log, Dictionary<(int, string), RegisterState> answered)

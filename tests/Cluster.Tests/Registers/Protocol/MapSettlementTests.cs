@@ -5,7 +5,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>What silos do when the record of which of them holds which registers is not the one that their registers belong to.</summary>
+/// <summary>Tests how silos recover when the stored replica map is not the one that their registers belong to.</summary>
 public sealed class MapSettlementTests
 {
     private static readonly string[] Three = ["silo-1", "silo-2", "silo-3"];
@@ -63,7 +63,7 @@ public sealed class MapSettlementTests
         var empty = Serving(Then.AddDays(1), "silo-0");
         var founder = Empty("silo-0", empty);
 
-        // The first silo with registers ends service under the new map; a majority brings back the old one.
+        // The first silo with registers suspends the new map. A majority restores the old one.
         var disputed = Stored(Settle(empty, [founder, Holding("silo-2", _map)], [empty, _map]));
         Assert.Equal(["silo-2"], disputed.Rivals);
         Assert.All(disputed.Shards, configuration => Assert.False(configuration.IsActive));
@@ -77,7 +77,7 @@ public sealed class MapSettlementTests
         AssertContinues(
             _map, Settle(disputed, [founder, Holding("silo-1", _map), Holding("silo-2", _map)], [disputed, _map], missing: ["silo-3"]));
 
-        // What the founder holds is not known while it is away.
+        // The founder's data is unknown while it is down.
         ReplicaHostStatus[] others = [Holding("silo-1", _map), Holding("silo-2", _map)];
         Assert.Contains("Start silo-0", Settle(disputed, others, [_map]).Problem!.Reason, StringComparison.Ordinal);
         AssertContinues(_map, Settle(disputed, others, [_map], givenUp: ["silo-0"]));
@@ -96,7 +96,7 @@ public sealed class MapSettlementTests
         Assert.Equal((MapVerdict.Step.Wait, true), (conflict.Kind, conflict.Problem!.IsLasting));
         Assert.Contains("silo-0; silo-1, silo-2", conflict.Problem.Reason, StringComparison.Ordinal);
 
-        // Away is not the same as given up.
+        // A silo that is down does not count as given up.
         Assert.Equal(MapVerdict.Step.Wait, Settle(disputed, [user], [disputed]).Kind);
         Assert.False(Stored(Settle(disputed, [user, Empty("silo-1"), Empty("silo-2")], [disputed])).IsDisputed);
         Assert.False(Stored(Settle(disputed, [user, Empty("silo-1")], [disputed], givenUp: ["silo-2"])).IsDisputed);
@@ -118,7 +118,7 @@ public sealed class MapSettlementTests
         Assert.True(identified.IsFor(isVacant: false, kept: null, [1, 5]));
         Assert.False(_map.IsFor(isVacant: false, kept: null, [1, 5]));
 
-        // These copy the zones, and nothing else that they do not know.
+        // Silos of 0.1.0 copy the zones, but drop fields that they do not know.
         var planner = new RegisterPlanner(3, [Empty("silo-1")], new HashSet<string>(), RegisterMap.Parse(identified.ToString()).Zones);
         var changed = new RegisterMap(9, old.Shards) { Zones = planner.Zones };
         Assert.Equal(identified.Identity, RegisterMap.Parse(changed.ToString()).Identity);
@@ -137,7 +137,7 @@ public sealed class MapSettlementTests
         return verdict.Map!;
     }
 
-    /// <summary>The members are the same and catch up from what they had, under epochs that nobody has seen.</summary>
+    /// <summary>Asserts that the same members catch up from their existing data, under unused epochs.</summary>
     private static void AssertContinues(RegisterMap map, MapVerdict verdict)
     {
         var continued = Stored(verdict);

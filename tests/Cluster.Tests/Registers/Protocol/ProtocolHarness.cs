@@ -2,7 +2,7 @@ using Cluster.Silo.Registers.Protocol;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Three replicas and proposers in one thread: messages are delivered when the test says so, round by round.</summary>
+/// <summary>Runs three replicas and their proposers on one thread. The test delivers messages round by round.</summary>
 internal sealed class ProtocolHarness
 {
     private readonly Dictionary<string, RegisterReplica> _replicas = [];
@@ -22,7 +22,7 @@ internal sealed class ProtocolHarness
 
     public ReplicaConfiguration Configuration { get; private set; }
 
-    /// <summary>Replicas to and from which nothing comes through.</summary>
+    /// <summary>The replicas whose messages are dropped in both directions.</summary>
     public HashSet<string> Cut { get; } = [];
 
     public RegisterReplica this[string replica] => _replicas[replica];
@@ -34,7 +34,7 @@ internal sealed class ProtocolHarness
         return proposer;
     }
 
-    /// <summary>As after the loss of a majority: silo-1 alone still has something, and all begin with nothing.</summary>
+    /// <summary>Simulates the loss of a majority: only silo-1 still has data, and the new configuration starts empty.</summary>
     public void RestartEmpty()
     {
         var members = _replicas.Keys
@@ -51,7 +51,7 @@ internal sealed class ProtocolHarness
         Configuration = Configuration.Activate();
     }
 
-    /// <summary>Delivers what was sent so far and the answers to it, and returns whether there was anything but commits.</summary>
+    /// <summary>Delivers pending requests and their responses. Returns whether any request was not a commit.</summary>
     public bool RunRound()
     {
         var calls = _proposers.SelectMany(proposer => proposer.TakeCalls().Select(call => (proposer, call))).ToArray();
@@ -64,7 +64,7 @@ internal sealed class ProtocolHarness
         return calls.Any(sent => sent.call.Request is not CommitRequest);
     }
 
-    /// <summary>How many round trips the operation took.</summary>
+    /// <summary>Runs the operation to completion and returns the number of round trips.</summary>
     public int RunUntilDone(RegisterOperation operation)
     {
         for (var rounds = 0; rounds < 50; rounds++)

@@ -28,7 +28,7 @@ public sealed class RegisterPlannerTests
     {
         var members = Planner(Silo(1, 10), Silo(2, 20), Silo(3, 30)).Plan(InMemory, [])!;
 
-        // Two that are gone may be alive behind a partition.
+        // Two missing silos may be alive behind a network partition.
         Assert.False(Planner(Silo(3, 30)).IsLost(InMemory, members));
         Assert.False(Planner(Silo(2, 21), Silo(3, 30)).IsLost(InMemory, members));
         Assert.True(Planner(Silo(1, 11), Silo(2, 21)).IsLost(InMemory, members));

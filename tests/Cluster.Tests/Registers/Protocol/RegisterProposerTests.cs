@@ -126,7 +126,7 @@ public sealed class RegisterProposerTests
         writer.Write([0]);
         _harness.RunRound();
 
-        // What comes while a round is under way goes together in the next: one proposal for three versions.
+        // Writes that arrive during a round are batched into the next: one proposal for three versions.
         foreach (var value in new byte[] { 1, 2, 3 })
             writer.Write([value]);
         _harness.RunRound();

@@ -134,7 +134,7 @@ public sealed class RepairTests
             nodes += digest.Nodes.Count;
         }
 
-        // Three comparisons: the last digest is b's, so a looks for what differs in it.
+        // After three comparisons the last digest is b's, so a finds the differing leaves.
         var (ours, theirs) = (AntiEntropy.DifferingLeaves(a, digest), Leaves(a, b, digest));
         var (toB, toA) = (a.Missing(theirs, ours), b.Missing(ours, theirs));
         foreach (var (register, state) in toB)

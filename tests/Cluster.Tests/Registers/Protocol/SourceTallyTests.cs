@@ -5,8 +5,8 @@ namespace Cluster.Tests.Registers;
 public sealed class SourceTallyTests
 {
     /// <summary>
-    /// A letter for each source: it gave all pages and is Whole, Restarted, Cut or Lost; it has no pages (the same letter in lower case);
-    /// it is silent (-), or silent and given up (g).
+    /// Each letter is a source's state: Whole, Restarted, Cut or Lost. Upper case means that it sent all pages, lower case that it has
+    /// none. A silent source is "-", or "g" if it was given up.
     /// </summary>
     [Theory]
     [InlineData("WW-", true, true)]

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Cluster.Tests.Registers;
 
-/// <summary>Transfers and sweeps step by step, and when the master makes them.</summary>
+/// <summary>Tests the steps of transfers and sweeps, and when the master starts them.</summary>
 public sealed class SweepTests
 {
     private static readonly ReplicaMember[] Members = [new("silo-1", 1), new("silo-2", 2), new("silo-3", 3)];
@@ -23,7 +23,7 @@ public sealed class SweepTests
         var write = proposer.Write(Value);
         Deliver(proposer);
 
-        // The proposal is on its way when the replicas are sealed.
+        // The proposal is in flight when the replicas are sealed.
         var sweep = Sweep(before: 1000);
         Deliver(proposer);
         proposer.Configure(sweep);

@@ -6,7 +6,7 @@ internal enum Size
     Large,
 }
 
-/// <summary>A class as a program first has it; those below are what becomes of it, or what another program takes it for.</summary>
+/// <summary>The original version of a class. The types below are later versions, or other programs' views of it.</summary>
 [GenerateSerializer]
 internal sealed class Order
 {
@@ -26,7 +26,7 @@ internal sealed class Order
 [GenerateSerializer]
 internal sealed record Address(string Street, int Number);
 
-/// <summary>Renamed, with a wider number, one member less and a new one.</summary>
+/// <summary>Renamed, with one number widened, one member removed and one added.</summary>
 [GenerateSerializer]
 internal sealed class Purchase
 {
@@ -95,7 +95,7 @@ internal sealed class Circle : Figure
     public int Radius { get; set; }
 }
 
-/// <summary>Contains itself.</summary>
+/// <summary>A recursive type.</summary>
 [GenerateSerializer]
 internal sealed class Branch
 {

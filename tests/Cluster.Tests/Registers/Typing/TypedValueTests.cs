@@ -8,8 +8,7 @@ using Orleans.Serialization;
 namespace Cluster.Tests.Registers.Typing;
 
 /// <summary>
-/// Values as they are stored: read as what they are, or refused. What Orleans' serializer alone writes and reads is what programs did
-/// before there were shapes.
+/// A stored value is read correctly or rejected. The plain Orleans serializer stands in for programs that predate shapes.
 /// </summary>
 public sealed class TypedValueTests
 {
@@ -116,7 +115,7 @@ public sealed class TypedValueTests
         Assert.Equal([1, 2], read.Lines);
         Assert.Equal(3, Assert.IsType<Circle>(read.Figure).Radius);
 
-        // As it would have been stored when the radius, which is described last, was a fraction.
+        // Patch the shape as if the radius, which is described last, had been stored as a double.
         stored[stored.AsSpan(..^12).LastIndexOf((byte)ValueKind.Int32)] = (byte)ValueKind.Double;
         AssertRefused<Drawing>(stored, "Radius was Double and is Int32 here");
     }
