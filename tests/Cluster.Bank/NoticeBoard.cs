@@ -2,7 +2,7 @@ using Cluster.Sagas;
 
 namespace Cluster.Bank;
 
-/// <summary>Pins notices to their boards, each once by its key, and counts how often it was handed over.</summary>
+/// <summary>Stores each notice on its board by key, and counts its deliveries.</summary>
 internal sealed class NoticeBoard(ClusterClient cluster) : IOutboxHandler<Notice>
 {
     public async Task HandleAsync(Notice message, string key, CancellationToken cancellationToken) =>

@@ -3,7 +3,7 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Faults;
 
 /// <summary>
-/// Histories that are kept when <c>CLUSTER_HISTORY</c> names a file: each test's beside it, with the test's word before the extension.
+/// Saves histories when <c>CLUSTER_HISTORY</c> names a file. Each test inserts its own suffix before the file's extension.
 /// </summary>
 internal static class KeptHistory
 {

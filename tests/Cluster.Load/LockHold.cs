@@ -4,9 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Load;
 
 /// <summary>
-/// Takes one lock and lets go of it as it is told on standard input (<c>acquire</c>, <c>try</c>, <c>release</c>), and says on standard
-/// output what came of it (<c>held TOKEN</c>, <c>busy</c>, <c>unreachable</c>, <c>released</c>) and when the lock is lost
-/// (<c>lost TOKEN</c>).
+/// Controls one lock with commands from standard input (<c>acquire</c>, <c>try</c>, <c>release</c>). Prints each result (<c>held TOKEN</c>,
+/// <c>busy</c>, <c>unreachable</c>, <c>released</c>), and <c>lost TOKEN</c> when the lock is lost.
 /// </summary>
 internal sealed class LockHold(IFencedLockProvider locks, LockHoldOptions options, IHostApplicationLifetime lifetime) : BackgroundService
 {

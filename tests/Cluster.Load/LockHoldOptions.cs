@@ -1,6 +1,6 @@
 namespace Cluster.Load;
 
-/// <summary>Which lock a process is to hold.</summary>
+/// <summary>Options of the <c>hold</c> command.</summary>
 internal sealed class LockHoldOptions
 {
     public string Name { get; set; } = "";

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cluster.Load;
 
 /// <summary>
-/// Workers that take locks, use what the locks guard, and let go, and write down all of it. Times are of the machine's monotonic clock,
-/// the same for all processes.
+/// Workers that acquire locks, use the fenced resource, release the locks, and record each step. Timestamps come from the machine's
+/// monotonic clock, which all processes share.
 /// </summary>
 internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions options) : BackgroundService
 {
@@ -29,7 +29,7 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
         {
             await HoldOneAsync(resource, history, stopping);
 
-            // Silos that start again need the processors, too.
+            // Leave some CPU for restarting silos.
             await Task.Delay(Random.Shared.Next(30), stopping);
         }
     }
@@ -57,7 +57,7 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
         await Task.Delay(Random.Shared.Next(60), stopping);
         await UseAsync(resource, held, history, stopping);
 
-        // Only when it is held after the time was taken was it held until then.
+        // Take the timestamp before checking IsHeld, so that the check proves the lock was held at that time.
         var end = Now();
         if (held.IsHeld)
             history.Add(entry with { Op = "release", Token = held.FencingToken, StartNs = end, EndNs = Now(), Ok = Outcome.Ok });
@@ -76,7 +76,7 @@ internal sealed class LockLoad(IFencedLockProvider locks, LockLoadOptions option
         }
     }
 
-    /// <summary>Uses the resource without looking whether the lock is still held: that is what the token is for.</summary>
+    /// <summary>Uses the resource without checking that the lock is still held. The fencing token must protect it.</summary>
     private async Task UseAsync(ResourceConnection resource, IFencedLockHandle held, HistoryWriter history, CancellationToken stopping)
     {
         var start = Now();

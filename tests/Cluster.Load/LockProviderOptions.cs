@@ -1,17 +1,17 @@
 namespace Cluster.Load;
 
-/// <summary>Where a process takes its locks from.</summary>
+/// <summary>Selects and configures the lock provider.</summary>
 internal sealed class LockProviderOptions
 {
     /// <summary>cluster, shared-memory, file-system or rabbitmq.</summary>
     public string Provider { get; set; } = "cluster";
 
-    /// <summary>The folder, or the address of the broker; nothing for the cluster, which the environment names.</summary>
+    /// <summary>The folder or the broker's address. The cluster provider is configured by the environment instead.</summary>
     public string At { get; set; } = "";
 
-    /// <summary>The lease that this process asks for, where the provider lets it.</summary>
+    /// <summary>The lease to request, if the provider supports that.</summary>
     public TimeSpan Lease { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>New locks at a broker get quorum queues, whatever suits the broker.</summary>
+    /// <summary>Forces quorum queues for new RabbitMQ locks, regardless of the broker's setup.</summary>
     public bool Replicated { get; set; }
 }

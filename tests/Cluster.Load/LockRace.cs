@@ -4,10 +4,10 @@ using Cluster.Locks.SharedMemory;
 
 namespace Cluster.Load;
 
-/// <summary>Tries to take new locks at the same moment as other processes do, and keeps those that it gets.</summary>
+/// <summary>Races other processes for new locks, and keeps those that it wins.</summary>
 internal static class LockRace
 {
-    /// <summary>Prints a 1 or a 0 for each name. The processes keep in step through the file <c>barrier</c> in the folder.</summary>
+    /// <summary>Prints a 1 (won) or a 0 for each name. The processes synchronize through the file <c>barrier</c> in the folder.</summary>
     public static async Task RunAsync(string folder, int names, int processes)
     {
         using var stream = new FileStream(Path.Combine(folder, "barrier"), FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

@@ -5,12 +5,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-// A client process for the tests that kill and pause. What to do comes from its arguments, the cluster's configuration from its
-// environment:
+// A client process for fault tests. The environment configures the cluster, and the arguments select the workload:
 //   locks --client N --names N --workers N --resource PORT --history FILE
 //   hold  --name NAME
-// and for both, unless the locks are the cluster's: --provider NAME --at WHERE --lease TIME
-//   race  FOLDER NAMES PROCESSES, for locks in shared memory
+//   race  FOLDER NAMES PROCESSES (shared-memory locks only)
+// For a provider other than the cluster, locks and hold also take: --provider NAME --at WHERE --lease TIME
 if (args is ["race", var folder, var names, var processes])
 {
     await LockRace.RunAsync(folder, int.Parse(names, CultureInfo.InvariantCulture), int.Parse(processes, CultureInfo.InvariantCulture));

@@ -4,9 +4,7 @@ using System.Net.Sockets;
 
 namespace Cluster.Load;
 
-/// <summary>
-/// A way to what the locks guard: a line with name and token goes there, a line that says whether it was accepted comes back.
-/// </summary>
+/// <summary>A connection to the fenced resource. Sends a line with a lock name and token, and reads whether it was accepted.</summary>
 internal sealed class ResourceConnection : IDisposable
 {
     private readonly TcpClient _connection;

@@ -2,8 +2,8 @@ using Cluster.LocalHosting;
 using Cluster.LocalHosting.Engine;
 using Cluster.StandIn;
 
-// One executable in all roles, so that the engine's tests need no real silo: the engine gives each program a name, and is none of them
-// itself.
+// One executable plays all roles, so that the engine's tests need no real silo. The engine sets a service name for each program that it
+// starts. Without one of those names, this process is the engine.
 switch (Environment.GetEnvironmentVariable("OTEL_SERVICE_NAME"))
 {
     case "silo" or "dashboard":

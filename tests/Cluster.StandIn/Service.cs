@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.StandIn;
 
-/// <summary>A web application whose health, end and children are told to it over HTTP.</summary>
+/// <summary>A web application with endpoints that set its health, make it exit, and start child processes.</summary>
 internal static class Service
 {
     public static async Task RunAsync()

@@ -1,13 +1,13 @@
 namespace Cluster.TestKit;
 
-/// <summary>Waits for what is going to happen, generously, since test machines may be slow.</summary>
+/// <summary>Polls for a condition, with a generous timeout for slow test machines.</summary>
 public static class Eventually
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     public static Task TrueAsync(Func<Task<bool>> condition, string what) => TrueAsync(condition, () => what);
 
-    /// <summary>The same where more can be told when it did not come true.</summary>
+    /// <summary>Waits for a condition. The description is a callback, so it can include the latest state.</summary>
     public static async Task TrueAsync(Func<Task<bool>> condition, Func<string> what)
     {
         using var limit = new CancellationTokenSource(Limit);
@@ -18,7 +18,7 @@ public static class Eventually
         }
     }
 
-    /// <summary>What is found when it is at last what was waited for.</summary>
+    /// <summary>Polls until a value satisfies the predicate, and returns that value.</summary>
     public static async Task<T> GivesAsync<T>(Func<Task<T>> find, Func<T, bool> isRight)
     {
         using var limit = new CancellationTokenSource(Limit);

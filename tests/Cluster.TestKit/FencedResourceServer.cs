@@ -4,9 +4,7 @@ using System.Net.Sockets;
 
 namespace Cluster.TestKit;
 
-/// <summary>
-/// What locks guard, in a process of its own as seen by their holders: accepts a token that is not older than the newest it has seen.
-/// </summary>
+/// <summary>A fenced resource outside the lock holders' processes. Rejects tokens below the highest that it has seen.</summary>
 internal sealed class FencedResourceServer : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -37,11 +35,11 @@ internal sealed class FencedResourceServer : IDisposable
         }
         catch (SocketException)
         {
-            // disposed
+            // The listener was disposed.
         }
         catch (ObjectDisposedException)
         {
-            // disposed
+            // The listener was disposed.
         }
     }
 
@@ -59,7 +57,7 @@ internal sealed class FencedResourceServer : IDisposable
         }
         catch (IOException)
         {
-            // the client was killed
+            // The client was killed.
         }
     }
 

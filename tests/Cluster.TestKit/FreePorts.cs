@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Cluster.TestKit;
 
-/// <summary>Ports of loopback that nobody listens on.</summary>
+/// <summary>Allocates unused loopback ports.</summary>
 public static class FreePorts
 {
     /// <summary>The range lies above the ports that browsers refuse, and below those of AppHosts and outgoing connections.</summary>
@@ -15,7 +15,7 @@ public static class FreePorts
     /// <summary>A UDP socket on a block's first port keeps other test processes out of the block.</summary>
     private static readonly List<Socket> Claims = [];
 
-    /// <summary>Never gives a port twice, even to two processes: its server may not listen yet, or may be restarting.</summary>
+    /// <summary>Never returns a port twice, even across processes: the port's server may not be listening yet, or be restarting.</summary>
     public static int[] Take(int count)
     {
         lock (Gate)
@@ -29,7 +29,7 @@ public static class FreePorts
             if (Unused.Count == 0)
                 ClaimBlock();
 
-            // It does not listen: a process that is being started holds a copy until exec, and a listener would block the port.
+            // Bind without listening: a forked child holds a copy of the socket until exec, and a listener would block the port.
             using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
             var port = Unused.Dequeue();
             if (TryBind(probe, port))

@@ -4,15 +4,12 @@ using System.Text.RegularExpressions;
 namespace Cluster.TestKit;
 
 /// <summary>
-/// The fields of a JSON document with their types, as lines such as <c>.holders[].token string</c>, from its schema; and whether a document
-/// has them.
+/// Lists a JSON schema's fields and types as lines such as <c>.holders[].token string</c>, and checks documents against such lines.
 /// </summary>
 internal static partial class JsonNames
 {
     /// <summary>The fields that a schema describes. References are JSON pointers into <paramref name="document"/>.</summary>
-    /// <param name="input">
-    /// Whether callers send it: then <c>!</c> marks what they must send, and the values of enumerations are names too.
-    /// </param>
+    /// <param name="input">Whether the schema is an input. If so, <c>!</c> marks required fields, and enum values are listed too.</param>
     public static IEnumerable<string> Of(JsonElement document, JsonElement schema, bool input) => Walk(document, schema, "", input, "", []);
 
     /// <summary>The lines that a document contradicts. An empty list contradicts nothing.</summary>
@@ -101,7 +98,7 @@ internal static partial class JsonNames
             ? type.ValueKind == JsonValueKind.Array ? [.. type.EnumerateArray().Select(one => one.GetString()!)] : [type.GetString()!]
             : [];
 
-    /// <summary>Numbers may be sent as strings, too; they are numbers.</summary>
+    /// <summary>A field that accepts both numbers and strings counts as a number.</summary>
     private static string TypeOf(JsonElement schema, IReadOnlyList<string> types) =>
         types.Any(type => type is "integer" or "number") ? "number"
         : types.FirstOrDefault(type => type != "null") is { } type ? type
@@ -119,7 +116,7 @@ internal static partial class JsonNames
         return document;
     }
 
-    /// <summary>The values at a path: none below what is null, and an undefined one for a field that is missing.</summary>
+    /// <summary>The values at a path. A null parent yields none, and a missing field yields an undefined element.</summary>
     private static IEnumerable<JsonElement> Select(JsonElement value, ReadOnlySpan<string> path)
     {
         if (path.Length == 0)

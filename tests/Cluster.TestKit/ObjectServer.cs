@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Cluster.TestKit;
 
-/// <summary>An object store of the tests' own, on free ports of loopback, with its data in a temporary folder.</summary>
+/// <summary>An object store for tests, on free loopback ports, with its data in a temporary folder.</summary>
 internal sealed class ObjectServer : IAsyncDisposable
 {
     public const string SeaweedFs = "weed";

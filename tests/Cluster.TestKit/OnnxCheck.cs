@@ -3,7 +3,7 @@ using Cluster.Learning;
 
 namespace Cluster.TestKit;
 
-/// <summary>Collects models with the cluster's answers, and has one Python process run all their files in ONNX Runtime.</summary>
+/// <summary>Collects models and the cluster's predictions, and compares them with ONNX Runtime in one Python process.</summary>
 internal sealed class OnnxCheck(ClusterClient cluster, string folder)
 {
     private const string Script = """
@@ -38,7 +38,7 @@ internal sealed class OnnxCheck(ClusterClient cluster, string folder)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>The rows of a CSV file without quotes; NA has no value.</summary>
+    /// <summary>Reads an unquoted CSV file. NA means a missing value.</summary>
     public static List<Dictionary<string, string>> Rows(string file)
     {
         var lines = File.ReadAllLines(file).Select(line => line.Split(',')).ToList();

@@ -3,13 +3,13 @@ using Npgsql;
 
 namespace Cluster.TestKit;
 
-/// <summary>A PostgreSQL server of the tests' own, on a free port of loopback, with its data in a temporary folder.</summary>
+/// <summary>A PostgreSQL server for tests, on a free loopback port, with its data in a temporary folder.</summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
     public const string WhyNot =
         "PostgreSQL's initdb and postgres are not installed here; install the package postgresql to run this test.";
 
-    /// <summary>What initdb makes, made once for all servers of the process: they start from copies of it.</summary>
+    /// <summary>A data folder that initdb creates once per process. Each server starts from a copy.</summary>
     private static readonly Lazy<Task<string>> Template = new(InitializeAsync);
 
     private readonly TemporaryFolder _folder;
@@ -33,7 +33,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <param name="settings">Settings such as <c>max_prepared_transactions=10</c>.</param>
     public static Task<PostgresServer?> TryStartAsync(params string[] settings) => TryStartInAsync(null, "127.0.0.1", settings);
 
-    /// <summary>The same in a network namespace of the test's own, at its address there.</summary>
+    /// <summary>Starts a server at an address in the test's network namespace, or returns null when PostgreSQL is not installed.</summary>
     public static async Task<PostgresServer?> TryStartInAsync(string? networkNamespace, string address, params string[] settings)
     {
         if (FindBinaries() is not { } binaries)
@@ -72,7 +72,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    /// <summary>kill -9 of the server; its sessions end as soon as they notice.</summary>
+    /// <summary>Sends SIGKILL to the server. Its sessions exit as soon as they notice.</summary>
     public async Task KillAsync()
     {
         await RunAsync("kill", "-KILL", $"{_server.Id}");
@@ -81,7 +81,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         NpgsqlConnection.ClearAllPools();
     }
 
-    /// <summary>Starts it again after it was killed: not before the sessions of its last life have ended, since it refuses to.</summary>
+    /// <summary>Restarts the server. Retries, because PostgreSQL refuses to start until its old sessions have exited.</summary>
     public async Task RestartAsync()
     {
         _server = Start(_namespace, _file, _arguments);
@@ -142,7 +142,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         return folder.File("data");
     }
 
-    /// <summary>The server refuses to run as root; its package brings a user along.</summary>
+    /// <summary>PostgreSQL refuses to run as root, so the folder goes to the user that its package creates.</summary>
     private static Task OwnAsync(TemporaryFolder folder) =>
         Environment.UserName == "root" ? RunAsync("chown", "postgres", folder.Path) : Task.CompletedTask;
 

@@ -23,7 +23,7 @@ internal static class Python
         Assert.SkipWhen(found.GetInt32() == 0, $"It needs the module {module} in CLUSTER_PYTHON, as .ci/full installs it.");
     }
 
-    /// <summary>Runs a script and returns the JSON that it printed, if any. A script that fails, fails the test.</summary>
+    /// <summary>Runs a script and returns the JSON that it printed, if any. A nonzero exit code fails the test.</summary>
     public static async Task<JsonElement> RunAsync(string script, params string[] arguments)
     {
         SkipIfMissing();

@@ -3,7 +3,7 @@ using StackExchange.Redis;
 
 namespace Cluster.TestKit;
 
-/// <summary>A Redis server of the tests' own, on a free port of loopback, with its data in a temporary folder.</summary>
+/// <summary>A Redis server for tests, on a free loopback port, with its data in a temporary folder.</summary>
 internal sealed class RedisServer : IAsyncDisposable
 {
     public const string WhyNot = "redis-server is not installed here; install the package redis-server to run this test.";
@@ -21,8 +21,8 @@ internal sealed class RedisServer : IAsyncDisposable
     public string ConnectionString => $"{_address}:{_port}";
 
     /// <summary>Starts a server, or returns null when Redis is not installed.</summary>
-    /// <param name="networkNamespace">A namespace of the test's own to run in; null for this machine's.</param>
-    /// <param name="address">Its address there.</param>
+    /// <param name="networkNamespace">The test's network namespace, or null for the host's.</param>
+    /// <param name="address">The address to listen on.</param>
     public static async Task<RedisServer?> TryStartAsync(string? networkNamespace = null, string address = "127.0.0.1")
     {
         var file = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
@@ -36,7 +36,7 @@ internal sealed class RedisServer : IAsyncDisposable
         return redis;
     }
 
-    /// <summary>Starts the server, on the port and over the data that it had before.</summary>
+    /// <summary>Starts the server. A restart keeps its port and data.</summary>
     public async Task StartAsync()
     {
         string[] arguments = ["--port", $"{_port}", "--bind", _address, "--dir", _folder.Path, "--appendonly", "yes", "--save", ""];
@@ -52,7 +52,7 @@ internal sealed class RedisServer : IAsyncDisposable
         await Eventually.TrueAsync(AnswersAsync, "Redis answers");
     }
 
-    /// <summary>As <c>kill -9</c>.</summary>
+    /// <summary>Sends SIGKILL to the server and waits for it to exit.</summary>
     public async Task KillAsync()
     {
         _server!.Kill();
@@ -61,7 +61,7 @@ internal sealed class RedisServer : IAsyncDisposable
         _server = null;
     }
 
-    /// <summary>Starts it again without its data, as a Redis does that does not persist.</summary>
+    /// <summary>Restarts the server with no data, like a Redis without persistence.</summary>
     public async Task RestartEmptyAsync()
     {
         await KillAsync();

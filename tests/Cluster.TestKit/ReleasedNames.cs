@@ -1,13 +1,11 @@
 namespace Cluster.TestKit;
 
 /// <summary>
-/// The names that users' scripts and programs rely on: options, routes and JSON fields, one a line in a file of <c>tests/data/released</c>.
-/// A line reads <c>PLACE: NAME TYPE</c>. A line that ends in <c>?</c> is a result that may be null or left out; one that ends in <c>!</c>
-/// is an input that must be given.
+/// The options, routes and JSON fields that users' programs rely on, one per line in a file under <c>tests/data/released</c>. The format is
+/// <c>PLACE: NAME TYPE</c>. A trailing <c>?</c> marks a result that may be null or omitted, and a trailing <c>!</c> marks a required input.
 /// </summary>
 /// <remarks>
-/// Names that the file does not have are allowed. Run the test with CLUSTER_ADD_RELEASED_NAMES=1 to add them to the file, which is when
-/// they are promised.
+/// New names are allowed. Run the test with CLUSTER_ADD_RELEASED_NAMES=1 to add them to the file. From then on they must stay compatible.
 /// </remarks>
 internal sealed class ReleasedNames
 {
@@ -28,7 +26,7 @@ internal sealed class ReleasedNames
         _lines.Where(line => line.StartsWith(place + Separator, StringComparison.Ordinal))
             .Select(line => line[(place.Length + Separator.Length)..]);
 
-    /// <summary>Fails when a name has gone, has another type, or when something must be given that could be left out.</summary>
+    /// <summary>Fails if a name was removed or changed its type, or if an input became required.</summary>
     public void AssertKept(IEnumerable<string> today)
     {
         var now = today.ToHashSet(StringComparer.Ordinal);
@@ -37,7 +35,7 @@ internal sealed class ReleasedNames
             File.WriteAllText(_path, string.Concat(_lines.Union(now).Order(StringComparer.Ordinal).Select(line => line + "\n")));
     }
 
-    /// <summary>What users of the released names would miss, in words.</summary>
+    /// <summary>Describes each breaking change.</summary>
     public IEnumerable<string> Broken(IReadOnlySet<string> now)
     {
         var places = _lines.Select(Place).ToHashSet(StringComparer.Ordinal);

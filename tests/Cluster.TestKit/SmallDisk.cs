@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Cluster.TestKit;
 
-/// <summary>A small file system in memory, mounted on a folder of the test. Needs Linux and the right to mount.</summary>
+/// <summary>A small tmpfs mounted on a test folder. Needs Linux and permission to mount.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private readonly string _folder;
@@ -12,7 +12,7 @@ internal sealed class SmallDisk : IDisposable
 
     private string Ballast => Path.Combine(_folder, "ballast");
 
-    /// <summary>Mounts one, or says why that is not possible here.</summary>
+    /// <summary>Mounts a disk, or returns the reason why this machine cannot.</summary>
     public static (SmallDisk? Disk, string Reason) TryMount(string folder, int megabytes)
     {
         Directory.CreateDirectory(folder);
@@ -21,7 +21,7 @@ internal sealed class SmallDisk : IDisposable
             : (new SmallDisk(folder), "");
     }
 
-    /// <summary>Takes all the room that is left.</summary>
+    /// <summary>Uses up all free space.</summary>
     public void Fill()
     {
         using var file = new FileStream(Ballast, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0);
@@ -37,7 +37,7 @@ internal sealed class SmallDisk : IDisposable
 
     public void Dispose() => Assert.Null(Run("umount", "--lazy", _folder));
 
-    /// <summary>Null if the program succeeds, or else why it did not.</summary>
+    /// <summary>Runs a program and returns its error message, or null on success.</summary>
     private static string? Run(string program, params string[] arguments)
     {
         try

@@ -1,6 +1,6 @@
 namespace Cluster.TestKit;
 
-/// <summary>A folder of its own for a test, gone when the test is.</summary>
+/// <summary>A unique folder for a test, deleted on disposal.</summary>
 public sealed class TemporaryFolder : IDisposable
 {
     public TemporaryFolder() => Directory.CreateDirectory(Path);

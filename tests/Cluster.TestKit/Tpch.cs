@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Cluster.TestKit;
 
-/// <summary>The 22 queries of TPC-H, and generated tables of its form.</summary>
+/// <summary>The 22 TPC-H queries, and generated tables to run them on.</summary>
 internal static partial class Tpch
 {
     public static IReadOnlyList<(string Name, string Text)> Queries { get; } = [.. Statements("queries.sql")];

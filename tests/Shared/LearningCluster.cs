@@ -8,7 +8,7 @@ using Orleans.TestingHost;
 
 namespace Cluster.Tests.Learning;
 
-/// <summary>Silos in this process that learn from tables in small blocks, so that each has some, and a client.</summary>
+/// <summary>In-process silos and a client for training. Blocks are small, so that every silo gets some.</summary>
 internal sealed class LearningCluster : IAsyncDisposable
 {
     private static readonly Lazy<JsonDocument> Golden = new(() => JsonDocument.Parse(System.IO.File.ReadAllText(File("golden.json"))));
@@ -23,7 +23,7 @@ internal sealed class LearningCluster : IAsyncDisposable
 
     public ClusterClient Client { get; }
 
-    /// <summary>The silo that drives a task now.</summary>
+    /// <summary>The silo that is currently driving a task.</summary>
     public InProcessSiloHandle? Driver =>
         Silos.Silos.FirstOrDefault(silo => silo.ServiceProvider.GetRequiredService<LearningServices>().Driven > 0);
 
@@ -41,7 +41,7 @@ internal sealed class LearningCluster : IAsyncDisposable
         builder.ConfigureClient(client => configureClient?.Invoke(client));
         if (losesASilo)
         {
-            // A call to a killed silo ends only by its time-out. Elsewhere a stall would fail the calls that nobody repeats.
+            // A call to a killed silo ends only by timeout. Other tests keep the default, or a stall would fail calls with no retry.
             builder.ConfigureClient(client =>
                 client.Services.Configure<ClientMessagingOptions>(messaging => messaging.ResponseTimeout = TimeSpan.FromSeconds(5)));
         }
@@ -51,7 +51,7 @@ internal sealed class LearningCluster : IAsyncDisposable
         return new LearningCluster(cluster);
     }
 
-    /// <summary>A file of tests/data/learning.</summary>
+    /// <summary>The path of a file in tests/data/learning.</summary>
     public static string File(string name) => Path.Combine(Repository.Root, "tests", "data", "learning", name);
 
     /// <summary>The score of a model that scikit-learn trained on four fifths of a table.</summary>
@@ -64,7 +64,7 @@ internal sealed class LearningCluster : IAsyncDisposable
     public ValueTask DisposeAsync() => Silos.DisposeAsync();
 }
 
-/// <summary>Reports progress at once, on the caller's thread.</summary>
+/// <summary>Reports progress synchronously, on the caller's thread.</summary>
 internal sealed class SynchronousProgress(Action<TrainingProgress> report) : IProgress<TrainingProgress>
 {
     public void Report(TrainingProgress value) => report(value);

@@ -3,16 +3,16 @@ using System.Runtime.CompilerServices;
 namespace Cluster.TestKit;
 
 /// <summary>
-/// What the programs that tests start find in their environment. Silos and clients live for some seconds here, and without this the runtime
-/// spends a good part of their processor time on counting calls and on compiling a second time what is called often: nothing is, except at
-/// full size, where loads last for a minute and only what is called 512 times is. Nor are pages of code mapped twice.
+/// Sets runtime options for the processes that tests start. These live for seconds, and would spend much of their CPU time on call counting
+/// and tiered recompilation. Call counting is therefore off, except at full size, where loads last a minute and methods are recompiled
+/// after 512 calls. W^X double mapping of code pages is off too.
 /// </summary>
 internal static class StartedPrograms
 {
     [ModuleInitializer]
     internal static void SetEnvironment()
     {
-        // The runtime reads all of them as hexadecimal.
+        // The runtime parses these values as hexadecimal.
         if (Environment.GetEnvironmentVariable("CLUSTER_FAULTS") == "full")
             SetUnlessGiven("DOTNET_TC_CallCountThreshold", "200");
         else

@@ -4,7 +4,7 @@ using System.Globalization;
 
 namespace Cluster.Faults.Containers;
 
-/// <summary>Callers that take locks and count registers up all the while, and write down each call that was not answered.</summary>
+/// <summary>Takes locks and increments registers continuously, and records each failed call.</summary>
 internal sealed class ContainerLoad : IAsyncDisposable
 {
     private const int LockCallers = 8;
@@ -29,10 +29,10 @@ internal sealed class ContainerLoad : IAsyncDisposable
         ];
     }
 
-    /// <summary>What was thrown but for unknown outcomes.</summary>
+    /// <summary>All exceptions except unknown outcomes.</summary>
     public ConcurrentQueue<Exception> Errors { get; } = [];
 
-    /// <summary>What is being done to the cluster.</summary>
+    /// <summary>The current step of the test.</summary>
     public string Step { get; set; } = "start";
 
     /// <summary>The longest update of a register that ended in each step.</summary>
@@ -43,7 +43,7 @@ internal sealed class ContainerLoad : IAsyncDisposable
     /// <summary>Additions that were acknowledged.</summary>
     public long Added => Interlocked.Read(ref _added);
 
-    /// <summary>Additions of which nobody knows whether they took effect.</summary>
+    /// <summary>Additions with an unknown outcome.</summary>
     public long Unknown => Interlocked.Read(ref _unknown);
 
     /// <summary>The sum of all registers.</summary>
@@ -75,7 +75,7 @@ internal sealed class ContainerLoad : IAsyncDisposable
             {
                 await call();
             }
-#pragma warning disable CA1031 // Whatever it is, the test shows it.
+#pragma warning disable CA1031 // The test reports every exception.
             catch (Exception e)
 #pragma warning restore CA1031
             {

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Cluster.Faults.Containers;
 
 /// <summary>
-/// The images of the Dockerfile, run as compose.yaml runs them. Where no registry of images can be reached, deploy/base-images makes the
-/// base images, and the variables that it prints name them.
+/// Runs the Dockerfile's images as compose.yaml does. Without access to an image registry, build the base images with deploy/base-images
+/// and set the variables that it prints.
 /// </summary>
 public sealed class ContainerTests
 {
@@ -80,7 +80,7 @@ public sealed class ContainerTests
         await using var load = new ContainerLoad(cluster);
         await WorkAsync("three silos");
 
-        // DuckDB's own limit does not count these values. The worker must end before the kernel ends it, and with it the silo.
+        // DuckDB's memory limit does not count these values. The worker must exit before the kernel kills it along with the silo.
         load.Step = "greedy query";
         var greedy = SqlQuery.FromText("SELECT max(length(repeat('x', 900000000 + range) || 'y')) FROM range(4)");
         var stopped = await Assert.ThrowsAsync<SqlFailedException>(
@@ -117,7 +117,7 @@ public sealed class ContainerTests
         await WorkAsync("three silos of the new image");
         await load.StopAsync();
 
-        // Nothing restarts a container, so a silo that has ended by itself does not settle.
+        // Nothing restarts a container, so this fails if a silo has exited on its own.
         await SettleAsync(1, 2, 3);
         Assert.Equal(
             ["silo-1", "silo-2", "silo-3"],
@@ -146,7 +146,7 @@ public sealed class ContainerTests
             await SettleAsync(numbers);
         }
 
-        // What a rolling update waits for before it takes the next silo.
+        // A rolling update waits for the same condition before it replaces the next silo.
         async Task SettleAsync(params int[] numbers)
         {
             foreach (var name in numbers.Select(number => $"silo-{number}"))

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.Faults.Containers;
 
-/// <summary>The containers of one test, on a network of their own. All that it made is gone when it ends, but for images.</summary>
+/// <summary>One test's containers, on a private network. Disposal removes everything except the images.</summary>
 internal sealed class Podman : IAsyncDisposable
 {
     /// <summary>By default podman raises these limits to a million, which fails where the host's own are lower.</summary>
@@ -35,7 +35,7 @@ internal sealed class Podman : IAsyncDisposable
         return new Podman(network);
     }
 
-    /// <summary>Builds an image of this repository's Dockerfile and gives its id.</summary>
+    /// <summary>Builds an image from this repository's Dockerfile and returns its id.</summary>
     public static async Task<string> BuildAsync(string target, params string[] options)
     {
         var root = new DirectoryInfo(AppContext.BaseDirectory);
@@ -46,7 +46,7 @@ internal sealed class Podman : IAsyncDisposable
         return said.Split('\n')[^1];
     }
 
-    /// <summary>Runs a container under a name, which is its host name and that of its volume, too.</summary>
+    /// <summary>Starts a container, with its name as the host name.</summary>
     public async Task StartAsync(
         string name, string image, IEnumerable<KeyValuePair<string, string?>> environment, string[] options, params string[] command)
     {
@@ -61,7 +61,7 @@ internal sealed class Podman : IAsyncDisposable
             ]);
     }
 
-    /// <summary>Runs a container to its end and gives what it printed.</summary>
+    /// <summary>Runs a container to completion and returns its output.</summary>
     public static Task<string> RunToEndAsync(string image, string[] options, params string[] command) =>
         RunAsync(["run", "--rm", .. Limits, .. options, image, .. command]);
 
@@ -80,12 +80,12 @@ internal sealed class Podman : IAsyncDisposable
 
     public async Task<bool> IsHealthyAsync(string name) => (await TryRunAsync("healthcheck", "run", NameOf(name))).ExitCode == 0;
 
-    /// <summary>As a power cut.</summary>
+    /// <summary>Sends SIGKILL to the container.</summary>
     public Task KillAsync(string name) => RunAsync("kill", "--signal", "KILL", NameOf(name));
 
     public Task RestartAsync(string name) => RunAsync("start", NameOf(name));
 
-    /// <summary>Asks the program to end, gives its exit code, and removes the container.</summary>
+    /// <summary>Stops the container gracefully, removes it, and returns its exit code.</summary>
     public async Task<string> StopAsync(string name)
     {
         await RunAsync("stop", "--time", "40", NameOf(name));

@@ -4,22 +4,22 @@ using Cluster.TestKit.Histories;
 
 namespace Cluster.Faults.Locks;
 
-/// <summary>Follows the histories of clients while they are written, each line read once.</summary>
+/// <summary>Tails the clients' history files and tracks their grants.</summary>
 internal sealed class GrantWatch : IDisposable
 {
     private readonly List<(StreamReader Reader, StringBuilder Torn)> _files = [];
     private readonly Dictionary<string, long> _latest = [];
 
-    /// <summary>How often a lock was granted.</summary>
+    /// <summary>The number of grants so far.</summary>
     public int Count { get; private set; }
 
     public void Follow(string file) =>
         _files.Add((new StreamReader(new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite)), new StringBuilder()));
 
-    /// <summary>How many names were granted to somebody who asked after a moment.</summary>
+    /// <summary>Counts the locks that were granted to a request made since the given time.</summary>
     public int NamesSince(long momentNs) => _latest.Values.Count(asked => asked >= momentNs);
 
-    /// <summary>Reads what was written since the last time.</summary>
+    /// <summary>Reads the lines written since the last call.</summary>
     public void Update()
     {
         foreach (var (reader, torn) in _files)

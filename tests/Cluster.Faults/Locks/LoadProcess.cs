@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.Faults.Locks;
 
-/// <summary>A client process that locks, until it is killed.</summary>
+/// <summary>A client process that takes locks until it is killed.</summary>
 internal sealed class LoadProcess : IDisposable
 {
     private readonly Process _process;
@@ -16,7 +16,7 @@ internal sealed class LoadProcess : IDisposable
     {
         var start = new ProcessStartInfo("dotnet", [assembly, "locks", .. arguments])
         {
-            // A folder of no meaning, so that it finds no other cluster above it.
+            // A neutral folder, so that the client does not discover another cluster in a parent folder.
             WorkingDirectory = Path.GetTempPath(),
         };
         foreach (var (key, value) in settings)
@@ -26,7 +26,7 @@ internal sealed class LoadProcess : IDisposable
 
     public void Kill() => _process.Kill();
 
-    /// <summary>SIGSTOP and SIGCONT, by their names.</summary>
+    /// <summary>Sends a signal by name, such as STOP or CONT.</summary>
     public void Signal(string signal)
     {
         using var kill = Process.Start("kill", [$"-{signal}", $"{_process.Id}"]);

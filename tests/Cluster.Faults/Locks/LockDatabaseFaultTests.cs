@@ -6,8 +6,8 @@ using Npgsql;
 namespace Cluster.Faults.Locks;
 
 /// <summary>
-/// Locks while PostgreSQL is away or loses its data, with clients that keep running and a checked history.
-/// CLUSTER_LOCK_OUTAGE_SECONDS says for how long the database stays away at least.
+/// Checks the lock history of running clients while PostgreSQL is down or loses its data. CLUSTER_LOCK_OUTAGE_SECONDS sets the minimum
+/// length of the outage.
 /// </summary>
 public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
 {
@@ -15,7 +15,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>By default longer than a shard may grant without a look at its record.</summary>
+    /// <summary>The default exceeds the time for which a shard may grant locks without checking its record.</summary>
     private static TimeSpan Outage => TimeSpan.FromSeconds(LockFaultTests.Setting("CLUSTER_LOCK_OUTAGE_SECONDS", 6));
 
     [LongestFact]
@@ -26,7 +26,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
         await postgres.RestartAsync();
     });
 
-    /// <summary>Every query waits and gets no answer, as behind a cut in the network.</summary>
+    /// <summary>Every query hangs, as in a network partition.</summary>
     [LongestFact]
     public Task DatabaseHangs_ThenASiloIsKilled_LocksAreGranted() => RunAsync("locks-database-hangs", async (cluster, postgres, run) =>
     {
@@ -82,7 +82,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
         await AllGrantedAsync(run, "a second silo was ready again");
     });
 
-    /// <summary>Upgrades silo by silo, takes an old silo in again, and lets it take shards over.</summary>
+    /// <summary>Upgrades the silos one by one, then adds an old silo and lets it take over shards.</summary>
     [Theory]
     [InlineData("CLUSTER_FIRST_RELEASE")]
     [InlineData("CLUSTER_SECOND_RELEASE")]
@@ -123,7 +123,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
     {
         await using var connection = new NpgsqlConnection($"{postgres.ConnectionString};Database={database};Pooling=false");
         await connection.OpenAsync(Token);
-#pragma warning disable CA2100 // Statements of these tests.
+#pragma warning disable CA2100 // The SQL comes from these tests.
         await using var command = new NpgsqlCommand(sql, connection);
 #pragma warning restore CA2100
         await command.ExecuteNonQueryAsync(Token);
@@ -141,7 +141,7 @@ public sealed class LockDatabaseFaultTests(ITestOutputHelper output)
         await LockFaultTests.RunAsync(cluster, word, output, run => strike(cluster, postgres, run));
     }
 
-    /// <summary>With the database away: a holder keeps its lock over a crash, and a new client gets locks of all shards.</summary>
+    /// <summary>Checks that during the outage a held lock survives a silo crash, and a new client gets locks on all shards.</summary>
     private async Task OutlastAsync(NodeCluster cluster, LockFaultRun run)
     {
         var began = Stopwatch.GetTimestamp();

@@ -6,7 +6,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Locks;
 
-/// <summary>One run: clients that lock, strikes against them and their silos, and the history of it all.</summary>
+/// <summary>Runs lock clients, injects faults into them and their silos, and collects the history.</summary>
 internal sealed class LockFaultRun(
     NodeCluster cluster, FencedResourceServer resource, TemporaryFolder folder, int names, int workersPerClient) : IDisposable
 {
@@ -37,14 +37,14 @@ internal sealed class LockFaultRun(
             "--history", file);
     }
 
-    /// <summary>How often a lock was granted so far, about.</summary>
+    /// <summary>The approximate number of grants so far.</summary>
     public int Grants()
     {
         _watch.Update();
         return _watch.Count;
     }
 
-    /// <summary>Whether each of the names was granted to somebody who asked after a moment.</summary>
+    /// <summary>Whether every lock was granted to a request made since the given time.</summary>
     public bool AreAllGrantedSince(long momentNs)
     {
         _watch.Update();
@@ -53,7 +53,7 @@ internal sealed class LockFaultRun(
 
     public static long Now() => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
 
-    /// <summary>One blow, and what follows from it. It takes some seconds.</summary>
+    /// <summary>Injects one random fault and recovers from it. Takes a few seconds.</summary>
     public async Task StrikeAsync(CancellationToken cancellationToken)
     {
         var silo = cluster.Nodes[_random.Next(cluster.Nodes.Count)];
@@ -91,7 +91,7 @@ internal sealed class LockFaultRun(
         }
     }
 
-    /// <summary>Kills a silo and starts it again after something.</summary>
+    /// <summary>Kills a silo, awaits <paramref name="meanwhile"/>, and restarts the silo.</summary>
     public async Task KillSiloAsync(NodeProcess silo, Func<Task> meanwhile)
     {
         Note($"kill {silo.Name}");
@@ -100,7 +100,7 @@ internal sealed class LockFaultRun(
         await cluster.StartAsync(silo.Name);
     }
 
-    /// <summary>A silo that was declared dead while it was paused ends itself when it learns so.</summary>
+    /// <summary>Restarts the silos that exited because they were evicted while paused.</summary>
     public async Task HealAsync()
     {
         Note("peace");
@@ -109,7 +109,7 @@ internal sealed class LockFaultRun(
             await cluster.StartAsync(silo.Name);
     }
 
-    /// <summary>Ends the clients and gives all that they have done.</summary>
+    /// <summary>Kills the clients and returns their combined history.</summary>
     public History Stop()
     {
         foreach (var client in _clients.Values)
@@ -159,9 +159,7 @@ internal sealed class LockFaultRun(
         _watch.Dispose();
     }
 
-    /// <summary>
-    /// The names that a client held at a moment, as far as its history says: its was the last grant, and it did not let go.
-    /// </summary>
+    /// <summary>The locks that a client held at the given time: it had the latest grant and recorded no release.</summary>
     private static IEnumerable<string?> HeldBy(int client, long at, History history, List<HistoryEntry> grants)
     {
         var released = history.Entries.Where(e => e.Op == "release" && e.Client == client).Select(e => (e.Key, e.Token)).ToHashSet();
@@ -181,6 +179,6 @@ internal sealed class LockFaultRun(
             await cluster.StartAsync(silo.Name);
     }
 
-    /// <summary>What was done, when, and to which client, if to one.</summary>
+    /// <summary>An injected fault, its time, and the client that it killed, if any.</summary>
     private sealed record Strike(string What, long AtNs, int? Victim);
 }

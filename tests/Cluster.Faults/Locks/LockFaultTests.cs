@@ -7,10 +7,9 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Faults.Locks;
 
 /// <summary>
-/// Silos and clients as processes, killed and paused at random; what the clients did is checked afterwards. The size is small unless the
-/// environment says otherwise, as <c>.ci/full</c> does: CLUSTER_LOCK_FAULTS_CLIENTS (16 for the full size) and CLUSTER_LOCK_FAULTS_SECONDS
-/// (60), and CLUSTER_FAULTS=full for both stores and every silo. CLUSTER_HISTORY=history.jsonl keeps the histories as history.locks.jsonl
-/// and the like.
+/// Kills and pauses silo and client processes at random, then checks the clients' history. The default run is small. <c>.ci/full</c> sets
+/// CLUSTER_LOCK_FAULTS_CLIENTS (16 at full size), CLUSTER_LOCK_FAULTS_SECONDS (60), and CLUSTER_FAULTS=full to cover both stores and every
+/// silo. CLUSTER_HISTORY=history.jsonl saves the histories under names such as history.locks.jsonl.
 /// </summary>
 [Collection(ThreeSilos.Name)]
 public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -66,7 +65,7 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
 
     private Task RunAsync(NodeCluster cluster, string word, Func<LockFaultRun, Task> strike) => RunAsync(cluster, word, output, strike);
 
-    /// <summary>Lets clients lock while something strikes, and checks their history.</summary>
+    /// <summary>Runs lock clients while faults are injected, and checks their history.</summary>
     internal static async Task RunAsync(NodeCluster cluster, string word, ITestOutputHelper output, Func<LockFaultRun, Task> strike)
     {
         using var resource = new FencedResourceServer();

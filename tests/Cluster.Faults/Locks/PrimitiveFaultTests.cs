@@ -8,7 +8,7 @@ namespace Cluster.Faults.Locks;
 [Collection(ThreeSilos.Name)]
 public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
-    /// <summary>Far more than anything here takes.</summary>
+    /// <summary>Far longer than any operation here should take.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
@@ -57,7 +57,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         }
     }
 
-    /// <summary>Latches of twelve, counted down by all clients; whoever counts last finds the latch open, and nobody before.</summary>
+    /// <summary>All clients count a latch down from twelve, repeatedly. It must open on the last count and no earlier.</summary>
     private sealed class Counting(ClusterClient[] clients)
     {
         public int Rounds { get; private set; }
@@ -84,7 +84,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         }
     }
 
-    /// <summary>Three who go from phase to phase together.</summary>
+    /// <summary>Three participants pass the phases of a barrier together.</summary>
     private sealed class Meeting(ClusterClient[] clients)
     {
         private readonly long[] _at = new long[3];
@@ -105,12 +105,12 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {
-                // over
+                // The test is over.
             }
         }));
     }
 
-    /// <summary>Two candidates who lead in turn.</summary>
+    /// <summary>Two candidates take turns as leader.</summary>
     private sealed class Campaign(ClusterClient[] clients)
     {
         private long _newest;
@@ -131,9 +131,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
         }));
     }
 
-    /// <summary>
-    /// Two owners who take two locks crosswise: one of them is refused, or none when they miss each other; and then both get on.
-    /// </summary>
+    /// <summary>Two owners take two locks in opposite order. Exactly one must be the deadlock victim, and both then continue.</summary>
     private sealed class Crossing(ClusterClient[] clients)
     {
         public int Rounds { get; private set; }

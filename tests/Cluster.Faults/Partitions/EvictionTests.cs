@@ -4,7 +4,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Partitions;
 
-/// <summary>A minority evicts no silo that may be alive. These are the clusters that must recover all the same.</summary>
+/// <summary>A minority never evicts a silo that may be alive. These clusters must recover despite that rule.</summary>
 public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
 {
     private static readonly string[] All = StandingSilos.Names;
@@ -66,7 +66,7 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
         await ReadsAsync();
     }
 
-    /// <summary>The first one to start cannot tell this from being restarted behind a cut, so it waits for a second.</summary>
+    /// <summary>The first silo cannot distinguish this from a restart inside a network partition, so it waits for a second.</summary>
     [LongestFact]
     public async Task AllSilos_RestartedAtOtherAddressesUnderTheSameClusterId_JoinWhenTwoAreThere()
     {
@@ -94,7 +94,7 @@ public sealed class EvictionTests(ITestOutputHelper output) : IAsyncDisposable
         await _cluster.DisconnectAsync();
     }
 
-    /// <summary>No peer hears that its connections end, and nobody answers at its address. It starts again at another one.</summary>
+    /// <summary>Kills a silo without its peers seeing the connections close. Its address goes silent, and it gets a new one.</summary>
     private async Task LoseMachineAsync(string silo)
     {
         await Network.ReaddressAsync(silo);

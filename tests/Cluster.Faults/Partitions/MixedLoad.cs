@@ -8,10 +8,10 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Partitions;
 
-/// <summary>Registers, locks and transactions at once, by clients that reach all silos, each with a history that is checked.</summary>
+/// <summary>Uses registers, locks and transactions concurrently from clients that reach all silos, and checks each history.</summary>
 internal sealed class MixedLoad : IAsyncDisposable
 {
-    /// <summary>So many registers, locks and accounts: enough to lie on all silos, and few enough that each is used often.</summary>
+    /// <summary>The number of keys of each kind: enough to cover all silos, and few enough that each is used often.</summary>
     public const int Keys = 12;
 
     private static int _banks;
@@ -47,7 +47,7 @@ internal sealed class MixedLoad : IAsyncDisposable
         return new MixedLoad(cluster, client, bank);
     }
 
-    /// <summary>Waits until each key of these kinds was used by an operation that began after a moment.</summary>
+    /// <summary>Waits until every key of these kinds has been used by an operation that began since the given time.</summary>
     public async Task WorksAsync(long since, params Kind[] kinds)
     {
         foreach (var kind in kinds)
@@ -75,17 +75,17 @@ internal sealed class MixedLoad : IAsyncDisposable
         Assert.Empty(BankHistoryChecker.Check(_bank.History.Entries, Keys, BankLoad.Opening));
     }
 
-    /// <summary>How many keys were used between two moments. Locks are known after <see cref="CheckAsync"/>.</summary>
+    /// <summary>Counts the keys used in a time range. For locks, call <see cref="CheckAsync"/> first.</summary>
     public int Used(Kind kind, long from, long to) => FirstUses(kind, from, to).Count;
 
-    /// <summary>For each kind, how long after a moment an operation succeeded, whenever that one began.</summary>
+    /// <summary>For each kind, the time until the next successful operation, regardless of when it began.</summary>
     public string DescribeFirstSuccess(long from) =>
         Describe(kind => Seconds(Uses(kind).Where(use => use.End >= from).Min(use => use.End) - from));
 
-    /// <summary>For each kind, how long after a moment all keys had been used. Keys are drawn at random, which takes time too.</summary>
+    /// <summary>For each kind, the time until all keys had been used. This includes the time to draw every key at random.</summary>
     public string DescribeFirstUses(long from) => Describe(kind => Seconds(FirstUses(kind, from, long.MaxValue).Max() - from));
 
-    /// <summary>For each kind, how many keys were used late in a span, and the longest that one of them went unused.</summary>
+    /// <summary>For each kind, the number of keys used in the second half of a time range, and their longest gap between uses.</summary>
     public string DescribeGaps(long from, long to) => Describe(kind =>
     {
         var gaps = Uses(kind).Where(use => use.Start >= from && use.End <= to)
@@ -113,7 +113,7 @@ internal sealed class MixedLoad : IAsyncDisposable
     private static string Describe(Func<Kind, string> figure) =>
         string.Join("; ", Enum.GetValues<Kind>().Select(kind => $"{kind} {figure(kind)}"));
 
-    /// <summary>By index, since the history grows meanwhile.</summary>
+    /// <summary>Enumerates by index, because workers append to the history concurrently.</summary>
     private IEnumerable<HistoryEntry> Transactions() =>
         Enumerable.Range(0, _bank.History.Entries.Count).Select(index => _bank.History.Entries[index]).OfType<HistoryEntry>();
 

@@ -4,10 +4,10 @@ using static Cluster.Faults.Partitions.MixedLoad;
 
 namespace Cluster.Faults.Partitions;
 
-/// <summary>Three of nine silos are cut off while registers, locks and transactions are in use. No history may break a promise.</summary>
+/// <summary>Cuts off three of nine silos under register, lock and transaction load, and checks the histories.</summary>
 public sealed class NineSiloPartitionTests(ITestOutputHelper output)
 {
-    /// <summary>The order in which these silos replicate to each other. <c>CopysetTests</c> holds it fixed.</summary>
+    /// <summary>The replication ring of these silos. <c>CopysetTests</c> pins this order.</summary>
     private static readonly string[] Ring = ["silo-1", "silo-2", "silo-6", "silo-4", "silo-9", "silo-3", "silo-7", "silo-5", "silo-8"];
 
     private static readonly Kind[] Everything = Enum.GetValues<Kind>();

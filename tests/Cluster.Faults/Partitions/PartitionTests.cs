@@ -7,8 +7,8 @@ using static Cluster.Faults.Partitions.SilosOnHosts;
 namespace Cluster.Faults.Partitions;
 
 /// <summary>
-/// The network between silos and stores is cut while registers, locks and transactions are in use. No history may break a promise, and
-/// all works again after the heal. Each test prints what worked during the cut and how long the heal took.
+/// Partitions silos and stores under register, lock and transaction load. All histories must pass their checkers, and everything must work
+/// after the partition heals. Each test prints what worked during the partition and how long recovery took.
 /// </summary>
 public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output) : IClassFixture<SilosOnHosts>, IAsyncDisposable
 {
@@ -92,7 +92,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
     public Task Minority_BehindAFirewallThatRejects_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
         "rejected", network => network.RejectAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 
-    /// <summary>Starts a silo again, as its supervisor would, and waits until Orleans has tried to vote against it.</summary>
+    /// <summary>Restarts a silo, as its supervisor would, and waits until Orleans has tried to vote against it.</summary>
     private static async Task RestartBehindTheCutAsync(Cut cut, string name, string voter)
     {
         var other = cut.Cluster.Node(voter);
@@ -128,7 +128,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
             settled => settled.Status == 200 && settled.Body.Contains($"The replicas on {silo} are down", StringComparison.Ordinal));
     }
 
-    /// <summary>Waits until the silo's health gives a reason. It must not be settled then, and Kubernetes must leave it alone.</summary>
+    /// <summary>Waits until the silo's health reports the reason. The silo must then be unsettled but pass Kubernetes' probes.</summary>
     private static async Task SaysAsync(NodeProcess silo, string reason)
     {
         await Eventually.GivesAsync(silo.ReadHealthAsync, health => health?.Reasons.Contains(reason, StringComparison.Ordinal) == true);
@@ -143,7 +143,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         return RegisterLoad.Now();
     }
 
-    /// <summary>Cuts, waits for what is to hold meanwhile, heals and checks. Returns how many registers were used during the cut.</summary>
+    /// <summary>Partitions, runs the assertions, heals and checks. Returns the number of registers used during the partition.</summary>
     private async Task<int> RunAsync(string word, Func<SiloNetwork, Task> cut, Func<Cut, Task> meanwhile)
     {
         var cluster = await hosts.StandAsync();

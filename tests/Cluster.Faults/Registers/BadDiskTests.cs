@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cluster.Faults.Registers;
 
-/// <summary>Silos as processes, on folders that are put back from a copy, are damaged, or are full.</summary>
+/// <summary>Runs silo processes on data folders that are restored from a copy, corrupted or full.</summary>
 public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Old = "the old value";
@@ -76,7 +76,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("it is an older copy", _cluster.Node("silo-2").Log, StringComparison.Ordinal);
     }
 
-    /// <summary>After a stop in order the copy is of an earlier epoch, and one of only two replicas.</summary>
+    /// <summary>After a graceful stop, the copy has an earlier epoch and is one of only two replicas.</summary>
     [LongestFact]
     public async Task OldCopy_FromBeforeAHandOver_NeverGivesAnOverwrittenValue()
     {
@@ -184,7 +184,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         await AssertReadAsync(Names, New);
     }
 
-    /// <summary>The full disk is that of the silo which looks after the configurations.</summary>
+    /// <summary>The full disk belongs to the silo that manages the configurations.</summary>
     [LongestFact]
     public async Task FullDisk_OfOneSilo_StopsNobodyElse_IsLoggedOnce_AndEndsWhenThereIsRoom()
     {
@@ -246,7 +246,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         else
             Kill("silo-3");
 
-        // A crash within a quarter of a second of the copy could leave the mark behind it.
+        // After a crash within 250 ms of the copy, the mark in grain storage could still be older than the copy.
         await Eventually.TrueAsync(async () =>
         {
             await WriteAsync(registers, Names, New);
@@ -272,7 +272,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         Directory.Move(_folder.File("copy"), FolderOf("silo-2"));
     }
 
-    /// <summary>Batches after the value's are removed, as if the silo had been killed a moment sooner.</summary>
+    /// <summary>Also erases the batches after the one with the value, as if the silo had been killed slightly earlier.</summary>
     private void FlipBitInLastBatch(string silo, string value)
     {
         var bytes = File.ReadAllBytes(LastSegmentOf(silo));
@@ -309,7 +309,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
         output.WriteLine($"  settled after {began.Elapsed.TotalSeconds:0.0} s");
     }
 
-    /// <summary>Starts the silos that are down, and reads with all three and without the one that never lost anything.</summary>
+    /// <summary>Restarts the stopped silos and reads twice: with all three, then without the one that lost no data.</summary>
     private async Task AssertRepairedAsync(string[] names)
     {
         await StartAsync([.. Three.Where(silo => _cluster.Node(silo).HasExited)]);
@@ -331,7 +331,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
             agreed => agreed == names.Length);
     }
 
-    /// <summary>Reads until each register has answered. No answer may be another value.</summary>
+    /// <summary>Retries until every register has been read. Fails if any read returns a different value.</summary>
     private async Task AssertReadAsync(string[] names, string value)
     {
         var began = Stopwatch.StartNew();

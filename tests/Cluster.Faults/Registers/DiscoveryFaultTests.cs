@@ -6,7 +6,7 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Registers;
 
-/// <summary>Watches of a prefix and leases, while silos and owners are killed as processes.</summary>
+/// <summary>Tests prefix watches and leases while silo and lease owner processes are killed.</summary>
 [Collection(ThreeSilos.Name)]
 public sealed class DiscoveryFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
@@ -141,7 +141,9 @@ public sealed class DiscoveryFaultTests(ThreeSilos silos, ITestOutputHelper outp
         },
         "the change is made");
 
-    /// <summary>Deletes a third of the registers and writes the others, by versions: a late try undoes no later round.</summary>
+    /// <summary>
+    /// Deletes a third of the registers and writes the rest. Version checks keep a late retry from undoing a later round.
+    /// </summary>
     private static async Task<Dictionary<string, int>> ChangeAsync(ClusterRegisters registers, int round)
     {
         var names = Enumerable.Range(0, 150).ToDictionary(number => $"found/{number}", number => (number + round) % 3 > 0);
@@ -157,7 +159,7 @@ public sealed class DiscoveryFaultTests(ThreeSilos silos, ITestOutputHelper outp
     }
 }
 
-/// <summary>What a watcher knows of the integers under a prefix. It fails on an event that is out of order.</summary>
+/// <summary>A watcher's view of the integer registers under a prefix. Fails on an out-of-order event.</summary>
 internal sealed class PrefixView : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, string> _values = new();

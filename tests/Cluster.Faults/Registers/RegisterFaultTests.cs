@@ -8,10 +8,9 @@ using Microsoft.Data.Sqlite;
 namespace Cluster.Faults.Registers;
 
 /// <summary>
-/// Silos as processes, killed and paused under load; the history of all operations is checked for linearizability.
-/// CLUSTER_REGISTER_FAULTS_OPERATIONS (40000 for the full size) has a tenth of so many operations answered between any two blows, and
-/// repeats the blows until all were. CLUSTER_HISTORY=history.jsonl keeps the histories as history.killed.jsonl, history.moved.jsonl and
-/// history.in-memory.jsonl.
+/// Kills and pauses silo processes under load, and checks the history for linearizability. Faults repeat until
+/// CLUSTER_REGISTER_FAULTS_OPERATIONS (40000 at full size) operations have completed, with a tenth of that number between two faults.
+/// CLUSTER_HISTORY=history.jsonl saves the histories as history.killed.jsonl, history.moved.jsonl and history.in-memory.jsonl.
 /// </summary>
 [Collection(ThreeSilos.Name)]
 public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -19,10 +18,10 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     private const int Registers = 12;
     private static readonly string[] Three = ThreeSilos.Names;
 
-    /// <summary>As many as get the full size done in reasonable time: each waits for its answer.</summary>
+    /// <summary>Each worker has one call in flight, so a full-size run needs more workers to finish in reasonable time.</summary>
     private static int Workers => Operations > 10_000 ? 64 : 16;
 
-    /// <summary>Long enough to leave the silos most of the processors, but for the full size, which is to get done.</summary>
+    /// <summary>Leaves most of the CPU to the silos. A full-size run pauses less, to finish in reasonable time.</summary>
     private static int Pause => Operations > 10_000 ? 12 : 30;
 
     private static int Operations =>
@@ -39,7 +38,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         await using var load = await LoadAsync(cluster, "killed");
         do
         {
-            // The one that looks after the configurations, and another.
+            // The silo that manages the configurations, and one that does not.
             foreach (var silo in FullSize.OneOrAll([cluster.Node("silo-1"), cluster.Node("silo-3")]))
             {
                 var struck = Strike($"kill -9 {silo.Name}");
@@ -81,7 +80,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         await Task.WhenAll(more.Select(cluster.StartAsync));
         await ResumedAsync(load, added);
 
-        // First one goes for good, without a word; with its replicas taken over, any other may go, too.
+        // One silo crashes permanently. Once its replicas are replaced, the cluster can lose any other silo.
         var killed = Strike("kill -9 silo-2 for good");
         cluster.Node("silo-2").Kill();
         await ResumedAsync(load, killed);
@@ -150,7 +149,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
             Strike($"kill -9 {name}");
             cluster.Node(name).Kill();
 
-            // Written only once the one before was told: a change that is passed over stands out.
+            // Each write waits until the watcher has received the previous one, so a skipped change is detected.
             for (var value = 0; value < 20; value++)
             {
                 var written = await WriteSurelyAsync(writer, last.Version, ++told);
@@ -167,7 +166,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     [LongestFact]
     public async Task Minority_CutOffInANetworkOfItsOwn_RefusesStrongOperations_GoesOnWithEventualOnes_AndConvergesAfterwards()
     {
-        // Membership is not to take the cut-off silo for dead: it still reads the table and would end itself.
+        // The isolated silo must not be declared dead: it can still read the membership table and would exit.
         await using var cluster = (await NodeCluster.OnHostsAsync(Three))
             .With("Cluster:Registers:Timeout", "00:00:02")
             .With("Cluster:Silo:MissedProbes", "10")
@@ -183,7 +182,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         await cluster.Network!.SplitAsync(["silo-1", "silo-2"], ["silo-3"]);
         await Eventually.TrueAsync(() => WriteAllAsync(majority, names, 2), "the majority goes on");
 
-        // Registers of their own: a write that was refused may yet arrive.
+        // Use separate registers, because a refused write may still take effect.
         await Task.WhenAll(names.Take(6).Select(name => minority.Get<int>($"{name}/refused")).SelectMany(register => new[]
         {
             Assert.ThrowsAsync<QuorumUnreachableException>(
@@ -192,7 +191,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
                 async () => await register.WriteAsync(9, cancellationToken: TestContext.Current.CancellationToken)),
         }));
 
-        // What the minority had before is served and written on without the others.
+        // The minority still serves eventual reads and writes on its own.
         Assert.True(await ReadAllAsync(minority, names, 1));
         var counter = minority.Counter("cut/counter");
         foreach (var name in names)
@@ -261,7 +260,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         }
     }
 
-    /// <summary>Waits until each register has three replicas that are up to date, so that any silo may go.</summary>
+    /// <summary>Waits until every register has three up-to-date replicas, so that the cluster can lose any silo.</summary>
     private static Task CaughtUpAsync(IEnumerable<NodeProcess> silos) => Task.WhenAll(
         silos.Select(
             silo => Eventually.TrueAsync(async () => await silo.ReadHealthAsync() is { Status: "Healthy" }, $"{silo.Name} has caught up")));
@@ -284,7 +283,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         (await registers.ReadManyAsync<int>(names, ConsistencyLevel.Eventual, cancellationToken: TestContext.Current.CancellationToken))
             .Values.All(read => read.Value == value);
 
-    /// <summary>Writes over a version, and finds out if nobody can say whether it was written.</summary>
+    /// <summary>Retries a compare-and-set until its outcome is known.</summary>
     private static async Task<RegisterVersion> WriteSurelyAsync(Register<int> register, RegisterVersion over, int value)
     {
         while (true)
@@ -297,14 +296,12 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
             }
             catch (ClusterException)
             {
-                // Written or not, the next try tells.
+                // The next attempt shows whether the write took effect.
             }
         }
     }
 
-    /// <summary>
-    /// Whether three silos answer for each register, and strong operations go on: then nothing depends on a silo that is gone.
-    /// </summary>
+    /// <summary>Whether every register has three live replicas and serves strong reads, so that none depends on a lost silo.</summary>
     private static async Task<bool> HaveThreeReplicasAsync(RegisterLoad load)
     {
         try
@@ -342,7 +339,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         return load;
     }
 
-    /// <summary>A silo that is paused with SQLite's write lock takes both stores with it, so that nobody can evict it.</summary>
+    /// <summary>A silo paused while holding SQLite's write lock would block both stores, so no peer could evict it.</summary>
     private static void PauseOutsideAWrite(NodeCluster cluster, NodeProcess silo)
     {
         if (!cluster.IsEmbedded)

@@ -7,8 +7,8 @@ using Cluster.TestKit.Histories;
 namespace Cluster.Faults.Registers;
 
 /// <summary>
-/// Workers that read, write, compare-and-set and delete registers one operation after the other, and write down what became of each. Every
-/// value is written once, so that what is read tells who wrote it; 0 stands for an absent register.
+/// Workers that each read, write and compare-and-set registers sequentially, and record the outcomes. Every value is unique, so a read
+/// identifies its write. The value 0 means an absent register.
 /// </summary>
 internal sealed class RegisterLoad : IAsyncDisposable
 {
@@ -23,12 +23,12 @@ internal sealed class RegisterLoad : IAsyncDisposable
     private long _values;
     private int _answered;
 
-    /// <param name="clients">Through whom the workers call, in turn.</param>
-    /// <param name="prefix">What the names of the registers begin with; nobody else has used such.</param>
-    /// <param name="registers">How many registers.</param>
-    /// <param name="workers">How many workers.</param>
-    /// <param name="durability">Of the registers.</param>
-    /// <param name="pause">How long a worker rests after an operation at most, in milliseconds.</param>
+    /// <param name="clients">The clients, assigned to workers round-robin.</param>
+    /// <param name="prefix">A register name prefix that no other test uses.</param>
+    /// <param name="registers">The number of registers.</param>
+    /// <param name="workers">The number of workers.</param>
+    /// <param name="durability">The durability of the registers.</param>
+    /// <param name="pause">A worker's maximum delay after an operation, in milliseconds.</param>
     public RegisterLoad(
         IReadOnlyList<ClusterRegisters> clients, string prefix, int registers, int workers, RegisterDurability durability, int pause)
     {
@@ -41,20 +41,20 @@ internal sealed class RegisterLoad : IAsyncDisposable
 
     public IReadOnlyList<string> Names => _names;
 
-    /// <summary>The registers, as one of the clients sees them.</summary>
+    /// <summary>The first client's register API.</summary>
     public ClusterRegisters Registers => _clients[0];
 
-    /// <summary>How many operations took effect, as far as is known.</summary>
+    /// <summary>The number of operations known to have succeeded.</summary>
     public int Answered => Volatile.Read(ref _answered);
 
-    /// <summary>How many operations surely had no effect, or nobody knows.</summary>
+    /// <summary>The number of operations that failed or have an unknown outcome.</summary>
     public int Failed { get; private set; }
 
     public IReadOnlyCollection<RegisterEvent> Events => _events;
 
     public static long Now() => (long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency));
 
-    /// <summary>The longest time until an operation on a register that began after a moment took effect, over all registers.</summary>
+    /// <summary>How long it took until every register had completed an operation begun since the given time, or null if not yet.</summary>
     public TimeSpan? ResumedAfter(long moment)
     {
         if (_names.Any(name => _latest.GetValueOrDefault(name) < moment))

@@ -16,7 +16,7 @@ public sealed partial class SagaFaultTests
         var (approved, canceled, waiting) = (await StartAsync("approved"), await StartAsync("canceled"), await StartAsync("waiting"));
         await ChildrenAsync([.. canceled, .. waiting]);
 
-        // The kill comes while reports, cancellations and starts are on their way.
+        // The silos are killed while reports, cancellations and starts are in flight.
         await Task.WhenAll((await ChildrenAsync(approved)).Select(ApproveAsync));
         await Task.WhenAll(canceled.Select(saga => IsAcceptedAsync(() => saga.CancelAsync("not wanted", cancellationToken: Token))));
         var starting = await StartAsync("starting");

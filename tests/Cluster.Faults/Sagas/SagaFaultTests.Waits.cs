@@ -25,7 +25,7 @@ public sealed partial class SagaFaultTests
         var dueTimes = await Task.WhenAll(cooling.Concat(cancelled).Select(saga => DueAsync(saga, "cooling-off")));
         await Task.WhenAll(terminated.Concat(patient).Select(saga => DueAsync(saga, "approval")));
 
-        // Signals race against time-outs, and both against the kill, which comes when a third of them has an answer.
+        // Signals race against timeouts. The silos are killed once a third of the signals have been answered.
         var racing = await StartAsync(client, "racing", number => TimeSpan.FromMilliseconds(number % 2 * 500 * number), TimeSpan.Zero);
         var races = racing.Select(async (saga, number) =>
         {
@@ -41,14 +41,14 @@ public sealed partial class SagaFaultTests
         await Task.WhenAll(cluster.Nodes.Select(node => cluster.StartAsync(node.Name)));
         var restarted = Stopwatch.StartNew();
 
-        // Only the tickets are read: a call of the sagas would wake them.
+        // Read only the tickets, because calling the sagas would wake them.
         await TicketsAreSentAsync(client, cooling);
         output.WriteLine($"The delays had ended {restarted.Elapsed.TotalSeconds:0.0} s after the silos were ready again.");
         var isAccepted = await Task.WhenAll(races);
         await terminating;
         Assert.Equal(dueTimes, await Task.WhenAll(cooling.Concat(cancelled).Select(saga => DueAsync(saga, "cooling-off"))));
 
-        // Their shards know these as asleep. They are woken, and then lose their silo.
+        // The shards record these sagas as asleep. The test then wakes the sagas and kills their silo.
         await silos.StandAsync();
         await Task.WhenAll(Enumerable.Range(0, SagaShards.Count).Select(n => client.Grains.GetGrain<ISagaShardGrain>(n).CheckAsync(Token)));
         await Task.WhenAll(cancelled.Select(saga => saga.CancelAsync("not wanted", cancellationToken: Token)));
@@ -83,7 +83,7 @@ public sealed partial class SagaFaultTests
         () => AnsweredAsync(async () => (await saga.GetStatusAsync(Token)).Steps.Single(one => one.Name == step).DueAt),
         due => due is not null);
 
-    /// <summary>Whether the saga took the signal.</summary>
+    /// <summary>Returns whether the saga accepted the signal.</summary>
     private static Task<bool> ApproveAsync(SagaHandle saga) =>
         IsAcceptedAsync(() => saga.SignalAsync("approval", new Approval(true, "Grace"), cancellationToken: Token));
 

@@ -7,8 +7,8 @@ using Trips;
 namespace Cluster.Faults.Sagas;
 
 /// <summary>
-/// Silos as processes, killed at random while trips are booked. Every saga ends, and what the participants hold is what the sagas that
-/// completed have taken. CLUSTER_SAGA_FAULTS_SECONDS (60 for the full size) says how long silos are killed.
+/// Kills silo processes at random while trips are booked. Every saga must finish, and the participants must reflect exactly the completed
+/// sagas. CLUSTER_SAGA_FAULTS_SECONDS (60 at full size) sets how long the kills continue.
 /// </summary>
 [Collection(ThreeSilos.Name)]
 public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -67,7 +67,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
     }
 
     /// <summary>
-    /// Starts trips one after the other; every third traveller cannot pay. What was started is given even when nobody said so in time.
+    /// Starts trips sequentially and returns their ids, including unacknowledged starts. Every third traveller cannot pay.
     /// </summary>
     private static async Task<IReadOnlyList<string>> BookAsync(ClusterClient client, int caller, CancellationToken enough)
     {
@@ -89,7 +89,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
             }
             catch (Exception e) when (e is ClusterException or OperationCanceledException)
             {
-                // It may have been accepted: the end tells.
+                // The start may have been accepted. EndAsync finds out.
             }
         }
 
@@ -109,7 +109,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
         }
     }
 
-    /// <summary>How a saga ended. One whose start nobody confirmed is started again, which starts nothing if it was accepted.</summary>
+    /// <summary>Waits for a saga's result. Repeats the start, which is idempotent, if the saga is not found.</summary>
     private static async Task<(SagaState State, Trip Trip)> EndAsync(ClusterClient client, string id)
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));

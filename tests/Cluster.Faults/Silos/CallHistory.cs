@@ -2,10 +2,7 @@ using System.Diagnostics;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>
-/// Callers that call again as soon as they are answered, but for a moment that leaves the silos some of the processor, and what became of
-/// each call.
-/// </summary>
+/// <summary>Runs callers in a loop and records the outcome of each call. A short delay leaves some CPU to the silos.</summary>
 internal sealed class CallHistory : IAsyncDisposable
 {
     private readonly long _start = Stopwatch.GetTimestamp();
@@ -13,7 +10,7 @@ internal sealed class CallHistory : IAsyncDisposable
     private readonly List<Call> _calls = [];
     private readonly Task[] _callers;
 
-    /// <summary>The starts of the answered calls of each caller, which rise: a caller calls again only when it is answered.</summary>
+    /// <summary>The start times of each caller's successful calls. They are sorted, because a caller makes one call at a time.</summary>
     private readonly List<TimeSpan>[] _answered;
 
     /// <summary>Starts one caller for each of the functions.</summary>
@@ -33,7 +30,7 @@ internal sealed class CallHistory : IAsyncDisposable
         }
     }
 
-    /// <summary>How many calls of each caller have been answered since a moment.</summary>
+    /// <summary>Counts a caller's successful calls that began since the given time.</summary>
     public int AnsweredSince(TimeSpan moment, int caller)
     {
         lock (_calls)
@@ -47,7 +44,7 @@ internal sealed class CallHistory : IAsyncDisposable
 
     public int Callers => _callers.Length;
 
-    /// <summary>The longest time in which a caller got no answer: from one of its answers to its next.</summary>
+    /// <summary>The longest gap between two successful calls of any one caller.</summary>
     public TimeSpan LongestOutage() => Enumerable.Range(0, Callers).Max(caller =>
     {
         var answers = Calls.Where(call => call.Caller == caller && call.Failure is null).Select(call => call.End).Prepend(TimeSpan.Zero)
@@ -79,6 +76,5 @@ internal sealed class CallHistory : IAsyncDisposable
         }
     }
 
-    /// <summary>A call from its start to its end.</summary>
     internal sealed record Call(int Caller, TimeSpan Start, TimeSpan End, Exception? Failure);
 }

@@ -51,7 +51,7 @@ public sealed class NodeTests
         await using var cluster = await NodeCluster.ShippedAsync();
         var silent = await cluster.StartAsync("silo-1");
 
-        // A silo that joins first makes sure that it reaches the others, so it goes on joining for as long as this one is silent.
+        // A joining silo first checks that it can reach the others, so it stays in that state while this one is paused.
         silent.Signal("STOP");
         var joining = cluster.Launch("silo-2");
         await Eventually.TrueAsync(() => joining.Log.Contains("Joining", StringComparison.Ordinal), "silo-2 joins");
@@ -103,7 +103,7 @@ public sealed class NodeTests
             .With("Cluster:Tls:TrustedIssuers", folder.File("ours/issuer.pem"));
         await cluster.StartAsync("silo-1");
 
-        // It trusts both issuers, as in a change of issuers whose steps were taken in the wrong order.
+        // The second silo trusts both issuers, as in an issuer rotation done in the wrong order.
         await File.WriteAllTextAsync(
             folder.File("both.pem"),
             await File.ReadAllTextAsync(folder.File("ours/issuer.pem"), TestContext.Current.CancellationToken)

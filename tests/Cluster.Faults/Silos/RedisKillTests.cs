@@ -60,7 +60,7 @@ public sealed class RedisKillTests
             node.Exit.Allow("The membership store has no row for this silo");
         }
 
-        // As whoever supervises them does.
+        // Restart the silos, as a supervisor would.
         await Task.WhenAll(cluster.StartAsync("silo-1"), cluster.StartAsync("silo-2"));
         var client = await cluster.ConnectAsync();
         await Eventually.TrueAsync(

@@ -3,13 +3,11 @@ using Cluster.TestKit.Silos;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>Kills silos under callers. What they measure is written to the test's output; docs/reference/guarantees.md quotes it.</summary>
+/// <summary>Kills silos under load. The timings go to the test output, and docs/reference/guarantees.md quotes them.</summary>
 [Collection(ThreeSilos.Name)]
 public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : IAsyncDisposable
 {
-    /// <summary>
-    /// The deadline of a call (<see cref="ClusterClientOptions.CallTimeout"/>), and much more than a busy machine takes to notice it.
-    /// </summary>
+    /// <summary>The call deadline (<see cref="ClusterClientOptions.CallTimeout"/>) plus a wide margin for a busy machine.</summary>
     private static readonly TimeSpan Bound = new ClusterClientOptions().CallTimeout + TimeSpan.FromSeconds(20);
 
     public ValueTask DisposeAsync() => silos.LeaveAsync();
@@ -29,7 +27,7 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
 
     private async Task KillEachInTurnAsync(NodeCluster cluster)
     {
-        // Whichever silo a call goes through and whichever its grain is on, one of three kills hits it. One kill hits a third of the calls.
+        // Killing all three silos in turn hits every gateway and every grain. A single kill hits a third of the calls.
         var nodes = FullSize.OneOrAll(cluster.Nodes);
         var client = await cluster.ConnectAsync();
         await using var history = new CallHistory(
@@ -37,7 +35,7 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
             () => client.Silos.ListAsync(),
             () => client.Data.ListAsync(),
 
-            // Grains of their own, spread over the silos: a third of them goes down with each.
+            // Separate grains, spread over the silos, so each kill takes down about a third of them.
             .. Enumerable.Range(0, 12).Select<int, Func<Task>>(number =>
                 () => client.Grains.GetGrain<IJobGrain>($"no-such-job-{number}").GetStatusAsync(TimeSpan.Zero, CancellationToken.None)),
         ]);
@@ -53,7 +51,7 @@ public sealed class SiloKillTests(ThreeSilos silos, ITestOutputHelper output) : 
                 $"{node.Name} is found dead");
             output.WriteLine($"{node.Name}: found dead {(history.Now - killed).TotalSeconds:0.00} s after kill -9");
 
-            // The list of gateways that a client starts with still names the silo.
+            // The new client's initial gateway list still contains the killed silo.
             await (await newcomer).Silos.ListAsync();
             output.WriteLine($"a client that started then was answered by {(history.Now - killed).TotalSeconds:0.00} s");
             await AllAnsweredAsync(history, calls: 20);

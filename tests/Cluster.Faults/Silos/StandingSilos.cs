@@ -3,8 +3,8 @@ using Cluster.TestKit.Silos;
 namespace Cluster.Faults.Silos;
 
 /// <summary>
-/// Three silos, shared by tests that leave nothing behind but dead or paused silos: starting three takes most of the time of a short test.
-/// Each test begins with <see cref="StandAsync"/> and ends with <see cref="LeaveAsync"/>.
+/// Three silos that tests share, because startup dominates a short test. A test may leave silos dead or paused, but must have no other side
+/// effects. Each test begins with <see cref="StandAsync"/> and ends with <see cref="LeaveAsync"/>.
 /// </summary>
 public abstract class StandingSilos : IAsyncLifetime
 {
@@ -20,7 +20,7 @@ public abstract class StandingSilos : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Returns when all three run and have caught up, so that any of them may go.</summary>
+    /// <summary>Returns when all three silos are running and have caught up, so that the cluster can lose any of them.</summary>
     internal async Task<NodeCluster> StandAsync()
     {
         _cluster ??= await CreateAsync();
@@ -30,7 +30,7 @@ public abstract class StandingSilos : IAsyncLifetime
             Names.Except(_cluster.Nodes.Where(silo => !silo.HasExited).Select(silo => silo.Name)).Select(_cluster.StartAsync));
         foreach (var name in Names)
         {
-            // One that was found dead while it was paused ends itself as soon as it knows.
+            // A silo that was evicted while paused exits as soon as it learns of the eviction.
             await Eventually.TrueAsync(
                 async () =>
                 {
@@ -43,7 +43,7 @@ public abstract class StandingSilos : IAsyncLifetime
         return _cluster;
     }
 
-    /// <summary>Ends the cuts and the clients of a test, and fails it if it broke a rule of <see cref="SiloChecks"/>.</summary>
+    /// <summary>Heals the network, disconnects the clients, and fails the test on a <see cref="SiloChecks"/> violation.</summary>
     internal async ValueTask LeaveAsync()
     {
         if (_cluster is null)

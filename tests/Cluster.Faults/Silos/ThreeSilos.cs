@@ -3,7 +3,7 @@ using Trips;
 
 namespace Cluster.Faults.Silos;
 
-/// <summary>Three nodes, with the trips' sagas.</summary>
+/// <summary>Three silos that load the trip sagas.</summary>
 [CollectionDefinition(Name)]
 public sealed class ThreeSilos : StandingSilos, ICollectionFixture<ThreeSilos>
 {

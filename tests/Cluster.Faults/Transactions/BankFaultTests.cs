@@ -7,10 +7,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// A bank on silos as processes that are killed at random: the total is conserved in every snapshot, no account is negative, histories of
-/// lists are strictly serializable, each transfer that commits sends its message and no other does, and soon after a kill nothing is
-/// undecided. CLUSTER_TRANSACTION_FAULTS_SECONDS (60 for the full size) is how long silos are killed. CLUSTER_HISTORY=history.jsonl keeps
-/// the histories as history.bank.jsonl and history.bank-postgres.jsonl.
+/// Kills a bank's silo processes at random. Every snapshot must have the same total and no negative balance, and list histories must be
+/// strictly serializable. A transfer must send its message if and only if it commits. No transaction may stay in doubt after a kill.
+/// CLUSTER_TRANSACTION_FAULTS_SECONDS (60 at full size) sets how long the kills continue. CLUSTER_HISTORY=history.jsonl saves the histories
+/// as history.bank.jsonl and history.bank-postgres.jsonl.
 /// </summary>
 [Collection(BankSilos.Name)]
 public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -24,7 +24,7 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
             ? int.Parse(value, CultureInfo.InvariantCulture)
             : 5);
 
-    /// <summary>A thousand at full size. Each audit reads all of them, which is most of what the silos do.</summary>
+    /// <summary>Each audit reads all accounts, which dominates the load on the silos.</summary>
     private static int Accounts => FullSize.IsWanted ? 1000 : 200;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
@@ -75,8 +75,7 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
                 await Task.Delay(Soon, Token);
                 await DecidedAsync(cluster, clients[1], running);
 
-                // Another may be killed only when this one's replicas count again: what is promised is that all goes on while a majority
-                // lives.
+                // Progress is guaranteed only with a quorum, so this silo's replicas must catch up before the next kill.
                 var restarted = await cluster.StartAsync(silo.Name);
                 await Eventually.TrueAsync(
                     async () => await restarted.ReadHealthAsync() is { Status: "Healthy" }, $"{silo.Name} has caught up");
@@ -115,7 +114,7 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
         Assert.Empty(BankHistoryChecker.Check(load.History.Entries, Accounts, BankLoad.Opening));
     }
 
-    /// <summary>What is prepared just now is no doubt; what still stands a moment later is.</summary>
+    /// <summary>Waits for in-doubt transactions to be decided. Only those still undecided at a second check count.</summary>
     private async Task DecidedAsync(NodeCluster cluster, ClusterClient client, Stopwatch running)
     {
         var undecided = await client.Transactions.UndecidedAsync(Soon, Token);

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cluster.Faults.Transactions;
 
-/// <summary>Accounts in a PostgreSQL database, which takes part in transactions beside grains.</summary>
+/// <summary>Accounts in a PostgreSQL database that participates in transactions along with grains.</summary>
 internal sealed class BankLedger(PostgresServer server) : IAsyncDisposable
 {
     public NpgsqlDataSource Source { get; } =
@@ -29,7 +29,7 @@ internal sealed class BankLedger(PostgresServer server) : IAsyncDisposable
         await command.ExecuteNonQueryAsync();
     }
 
-    /// <summary>All accounts, held until the transaction ends.</summary>
+    /// <summary>Reads all accounts and locks them until the transaction ends.</summary>
     public async Task<Dictionary<int, long>> ReadAsync(ClusterTransaction transaction)
     {
         var database = await transaction.EnlistAsync(Source, PostgresIsolation.ReadCommitted);
@@ -41,7 +41,7 @@ internal sealed class BankLedger(PostgresServer server) : IAsyncDisposable
         return balances;
     }
 
-    /// <summary>How many transactions are prepared now and not finished.</summary>
+    /// <summary>Counts the transactions that have been prepared for at least <paramref name="age"/>.</summary>
     public async Task<long> CountPreparedAsync(TimeSpan age)
     {
         await using var command = Source.CreateCommand(

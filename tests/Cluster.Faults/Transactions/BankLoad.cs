@@ -8,8 +8,8 @@ using Npgsql;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Clients of a bank: transfers, transactions that read and append to lists, and one who audits all accounts. What each saw and what became
-/// of it is an entry of the history. The last accounts are in a database, where there is one.
+/// A bank workload: transfers, list-append transactions, and an auditor that reads all accounts. The history records the steps and outcome
+/// of each transaction. If a database is given, it holds the last accounts.
 /// </summary>
 internal sealed class BankLoad : IAsyncDisposable
 {
@@ -29,12 +29,12 @@ internal sealed class BankLoad : IAsyncDisposable
     private int _elements;
     private long _longest;
 
-    /// <param name="clients">Through whom the workers call, in turn.</param>
-    /// <param name="bank">The bank's number: accounts, lists and notice boards of one are none of another's.</param>
-    /// <param name="accounts">How many accounts.</param>
-    /// <param name="workers">How many workers.</param>
-    /// <param name="ledger">The database.</param>
-    /// <param name="inLedger">How many accounts it has, which are the last.</param>
+    /// <param name="clients">The clients, assigned to workers round-robin.</param>
+    /// <param name="bank">The bank's number. Banks share no accounts, lists or notice boards.</param>
+    /// <param name="accounts">The number of accounts.</param>
+    /// <param name="workers">The number of workers.</param>
+    /// <param name="ledger">The database, if any.</param>
+    /// <param name="inLedger">How many of the last accounts are in the database.</param>
     public BankLoad(IReadOnlyList<ClusterClient> clients, int bank, int accounts, int workers, BankLedger? ledger = null, int inLedger = 0)
     {
         _bank = bank;
@@ -50,7 +50,7 @@ internal sealed class BankLoad : IAsyncDisposable
 
     public int Count(string what) => _counts.GetValueOrDefault(what);
 
-    /// <summary>The longest that a caller waited for a transfer or a transaction over lists since this was asked last.</summary>
+    /// <summary>Returns and resets the maximum latency of transfers and list transactions.</summary>
     public TimeSpan TakeLongest() => new(Interlocked.Exchange(ref _longest, 0));
 
     public static async Task OpenAsync(ClusterClient client, int bank, int accounts)
@@ -64,8 +64,8 @@ internal sealed class BankLoad : IAsyncDisposable
     }
 
     /// <summary>
-    /// What is wrong with the notices that transfers sent: each that committed is pinned up, and none that did not. Empty when all that is
-    /// to come has come.
+    /// Lists committed transfers without a notice, and notices of transfers that did not commit. The list should be empty once all notices
+    /// are delivered.
     /// </summary>
     public async Task<IReadOnlyList<string>> CheckNoticesAsync()
     {
@@ -98,7 +98,7 @@ internal sealed class BankLoad : IAsyncDisposable
         await Task.WhenAll(_workers);
     }
 
-    /// <summary>Reads all accounts at one moment.</summary>
+    /// <summary>Records a consistent snapshot of all accounts.</summary>
     public async Task SnapshotAsync(int caller, TimeSpan timeout)
     {
         var (client, start, options) = (_clients[0], Now(), new TransactionOptions { Timeout = timeout });
@@ -148,8 +148,7 @@ internal sealed class BankLoad : IAsyncDisposable
             for (var longest = Volatile.Read(ref _longest); took > longest; longest = Volatile.Read(ref _longest))
                 Interlocked.CompareExchange(ref _longest, took, longest);
 
-            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two
-            // of them.
+            // Leave most of the CPU to the silos. The test depends on the kills, not on throughput.
             await Task.Delay(random.Next(40));
         }
     }
@@ -160,7 +159,7 @@ internal sealed class BankLoad : IAsyncDisposable
         if (from == to)
             return;
 
-        // Accounts in the database last and in order: PostgreSQL's row locks and the locks of grains know nothing of each other.
+        // Update database accounts last and in order: no deadlock detector sees both PostgreSQL's row locks and grain locks.
         TransactionStep[] steps = [Step("add", from, -amount), Step("add", to, amount)];
         (int Account, long Amount)[] parts = from < to ? [(from, -amount), (to, amount)] : [(to, amount), (from, -amount)];
         var notice = random.Next(NoticeOneIn) == 0 ? $"transfer {worker}-{_notices.Count}-{Interlocked.Increment(ref _elements)}" : null;
@@ -186,7 +185,7 @@ internal sealed class BankLoad : IAsyncDisposable
         var steps = new List<TransactionStep>();
         await RunAsync("list transactions", worker, steps, () => client.Transactions.RunAsync(async _ =>
         {
-            // An attempt that is run again has had no effect, and its elements are not used again.
+            // On a retry, the previous attempt had no effect. Its elements are not reused.
             steps.Clear();
             foreach (var (list, appends) in plan)
             {
@@ -223,7 +222,7 @@ internal sealed class BankLoad : IAsyncDisposable
         }
         catch (NpgsqlException)
         {
-            // The database can't be reached: the code has failed, and nothing took effect.
+            // The database is unreachable, so the transaction body failed and nothing took effect.
             Record(worker, start, Outcome.Failed, steps);
             Count($"{what} without a database", 1);
             return Outcome.Failed;
@@ -256,7 +255,7 @@ internal sealed class BankLoad : IAsyncDisposable
                 Count("audits aborted", 1);
             }
 
-            // Beside a database an audit locks all accounts, and in the meantime nobody else gets on.
+            // With a database, an audit locks all accounts and blocks every transfer.
             await Task.Delay(_ledger is null ? 500 : 3000);
         }
     }

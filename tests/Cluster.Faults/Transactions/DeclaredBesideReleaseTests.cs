@@ -23,7 +23,7 @@ public sealed class DeclaredBesideReleaseTests
         await CommitAsync("declared transfers", 500);
         await Eventually.TrueAsync(async () => !await DeclaredLoad.IsBorrowingAsync(client), "the sequencer has returned the accounts");
 
-        // Its accounts move to the other silos, among them the old one.
+        // The killed silo's accounts move to the other silos, including the old one.
         cluster.Node("silo-1").Kill();
         load.IsDeclaredOnly = false;
         await CommitAsync("transfers", 100);

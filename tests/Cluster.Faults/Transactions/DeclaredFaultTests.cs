@@ -9,10 +9,9 @@ using Orleans.Runtime;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Declared transactions over few hot accounts, with ordinary ones over the same, on silos as processes that are killed at random, the
-/// sequencer's too, and every other time while accounts are borrowed: each is carried out once, snapshots have the same total, and the
-/// histories of both kinds together are strictly serializable. CLUSTER_DECLARED_FAULTS_SECONDS (60 for the full size) is how long silos are
-/// killed.
+/// Runs declared and ordinary transactions over a few hot accounts while silo processes are killed, including the sequencer's. Every second
+/// kill happens while accounts are borrowed. Each transaction must take effect once, snapshots must have the same total, and the combined
+/// history must be strictly serializable. CLUSTER_DECLARED_FAULTS_SECONDS (60 at full size) sets how long the kills continue.
 /// </summary>
 [Collection(BankSilos.Name)]
 public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output) : IAsyncDisposable
@@ -36,7 +35,7 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
         string[] kinds = ["declared transfers", "declared list transactions", "transfers", "list transactions"];
         await Eventually.TrueAsync(() => kinds.All(kind => load.Count(kind) > 20), "transactions of both kinds commit");
 
-        // The sequencer's first: it is the one on which all depends.
+        // Kill the sequencer's silo first, because all declared transactions depend on it.
         var (sequencer, running) = (await SequencersSiloAsync(cluster, clients[0]), Stopwatch.StartNew());
         var order = cluster.Nodes.Select(silo => silo.Name).OrderBy(name => name == sequencer ? 0 : 1).ToArray();
         for (var kills = 0; kills < FullSize.OneOrAll(order).Count() || running.Elapsed < Duration; kills++)
@@ -74,7 +73,7 @@ public sealed class DeclaredFaultTests(BankSilos silos, ITestOutputHelper output
             "nothing is left undecided");
     }
 
-    /// <summary>The balances; if they cannot be read, it is told what stands in the way.</summary>
+    /// <summary>Reads the balances. If the read aborts, prints the silos' health and the undecided transactions.</summary>
     private async Task<IReadOnlyList<long>> BalancesAsync(NodeCluster cluster, ClusterClient client)
     {
         try

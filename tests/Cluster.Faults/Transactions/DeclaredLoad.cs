@@ -7,8 +7,8 @@ using Cluster.Transactions;
 namespace Cluster.Faults.Transactions;
 
 /// <summary>
-/// Clients with declared transactions over few accounts and lists, some with ordinary ones over the same, and one who audits. What each
-/// account should hold is counted, so that a transfer that was carried out twice, or not though it was answered, shows.
+/// Runs declared and ordinary transactions over the same few accounts and lists, with an auditor. Tracks the expected balances to detect a
+/// transfer that was applied twice, or acknowledged and lost.
 /// </summary>
 internal sealed class DeclaredLoad : IAsyncDisposable
 {
@@ -33,7 +33,7 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         _workers = [.. Enumerable.Range(0, workers).Select(worker => Task.Run(() => WorkAsync(worker))), Task.Run(AuditAsync)];
     }
 
-    /// <summary>While it is true there are no ordinary transactions and no audits, so the sequencer borrows the accounts.</summary>
+    /// <summary>Suspends ordinary transactions and audits, so that the sequencer borrows the accounts.</summary>
     public bool IsDeclaredOnly { get; set; }
 
     public IReadOnlyCollection<ListAppendTransaction> History => _history;
@@ -53,14 +53,14 @@ internal sealed class DeclaredLoad : IAsyncDisposable
         _ => Task.WhenAll(Enumerable.Range(0, Accounts).Select(account => Account(client, account).BalanceAsync())),
         new TransactionOptions { Timeout = TimeSpan.FromMinutes(1) });
 
-    /// <summary>Whether a recent batch has committed without a word to an account that it names.</summary>
+    /// <summary>Whether a recent batch committed without calling one of its accounts.</summary>
     public static async Task<bool> IsBorrowingAsync(ClusterClient client) =>
         (await client.Transactions.ListAsync(TransactionState.Committed, 10)).Any(batch =>
             batch.Events.Any(seen => seen.Declared > 0)
             && batch.Participants.Any(participant => participant.Contains("declared/account", StringComparison.Ordinal)
                 && batch.Events.All(seen => seen.Participant != participant)));
 
-    /// <summary>Each account holds what the answered transfers make of it, but for those whose outcome is not known.</summary>
+    /// <summary>Lists the balances that do not match the acknowledged transfers, allowing for unknown outcomes.</summary>
     public IEnumerable<string> Compare(IReadOnlyList<long> balances)
     {
         for (var account = 0; account < Accounts; account++)
@@ -104,8 +104,7 @@ internal sealed class DeclaredLoad : IAsyncDisposable
             else
                 await AppendAsync(client, random, isDeclared);
 
-            // Leaves the silos most of the processors: what is shown depends on kills, not on how many transactions there are between two
-            // of them.
+            // Leave most of the CPU to the silos. The test depends on the kills, not on throughput.
             await Task.Delay(random.Next(40));
         }
     }
@@ -189,7 +188,7 @@ internal sealed class DeclaredLoad : IAsyncDisposable
     private async Task AppendAsync(ClusterClient client, (int List, bool Appends)[] steps, ListAppendTransaction entry) =>
         await client.Transactions.RunAsync(async _ =>
         {
-            // An attempt that is run again has had no effect, and its elements are not used again.
+            // On a retry, the previous attempt had no effect. Its elements are not reused.
             entry.Reads.Clear();
             entry.Appends.Clear();
             foreach (var (list, appends) in steps)

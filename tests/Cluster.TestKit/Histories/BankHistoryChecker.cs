@@ -1,23 +1,20 @@
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Checks a history of a bank: transfers that add to accounts, snapshots that read all of them, and transactions over lists. It knows
-/// nothing of how transactions work, only what a user may rely on:
+/// A black-box checker for a bank history of transfers, snapshots of all accounts, and list transactions. It checks that:
 /// <list type="number">
-/// <item>In every snapshot the total is what it was at the opening, and no account is negative.</item>
-/// <item>At the end each account holds its opening and all that was added to it by transfers that committed, each once, and nothing of
-/// those that surely did not. A transfer of unknown outcome may have taken effect on all of its accounts or on none.</item>
-/// <item>The transactions over lists are strictly serializable (<see cref="ListAppendChecker"/>).</item>
+/// <item>Every snapshot has the opening total and no negative balance.</item>
+/// <item>Each final balance is the opening balance plus every committed transfer, once, and no failed transfer. A transfer with an unknown
+/// outcome may have taken effect on all of its accounts or on none.</item>
+/// <item>The list transactions are strictly serializable (<see cref="ListAppendChecker"/>).</item>
 /// </list>
 /// </summary>
 internal static class BankHistoryChecker
 {
-    /// <summary>All that is wrong with the history; empty when nothing is.</summary>
-    /// <param name="history">
-    /// Transfers, snapshots and transactions over lists; the snapshot that begins last was made when nothing else was under way.
-    /// </param>
-    /// <param name="accounts">How many accounts there are.</param>
-    /// <param name="opening">What each was opened with.</param>
+    /// <summary>Returns all violations in the history.</summary>
+    /// <param name="history">All transactions. The last snapshot to begin must not overlap any other transaction.</param>
+    /// <param name="accounts">The number of accounts.</param>
+    /// <param name="opening">The opening balance of each account.</param>
     public static IReadOnlyList<string> Check(IReadOnlyList<HistoryEntry> history, int accounts, long opening)
     {
         var found = new List<string>();
@@ -64,7 +61,7 @@ internal static class BankHistoryChecker
             .Select(account => $"{account.Key} has {account.Value:+0;-0} that no transfer explains."));
     }
 
-    /// <summary>Transfers that have accounts in common, directly or through others.</summary>
+    /// <summary>Groups the transfers that share accounts, directly or transitively.</summary>
     private static IEnumerable<List<IReadOnlyList<TransactionStep>>> Groups(List<IReadOnlyList<TransactionStep>> transfers)
     {
         while (transfers.Count > 0)
@@ -84,7 +81,7 @@ internal static class BankHistoryChecker
         }
     }
 
-    /// <summary>Whether some of the transfers together, each whole, make just the differences.</summary>
+    /// <summary>Whether some subset of the transfers produces exactly these differences.</summary>
     private static bool CanExplain(Dictionary<string, long> differences, List<IReadOnlyList<TransactionStep>> transfers, int next)
     {
         if (next == transfers.Count)

@@ -10,7 +10,7 @@ internal sealed class History
 
     public IReadOnlyList<HistoryEntry> Entries => _entries;
 
-    /// <summary>Adds an operation. Safe for use by many threads at once.</summary>
+    /// <summary>Adds an operation. Thread-safe.</summary>
     public void Add(HistoryEntry entry)
     {
         lock (_gate)
@@ -32,7 +32,7 @@ internal sealed class History
     }
 
     /// <summary>
-    /// Adds the operations in a file; with <paramref name="mayBeTorn"/> its writer may have been killed in the middle of the last line.
+    /// Adds the operations from a file. <paramref name="mayBeTorn"/> ignores a partial last line left by a killed writer.
     /// </summary>
     public void Append(string path, bool mayBeTorn)
     {

@@ -18,11 +18,11 @@ internal sealed record HistoryEntry
     [JsonPropertyName("op")]
     public required string Op { get; init; }
 
-    /// <summary>What was to be written; what a compare-and-set expected, and what it was to write.</summary>
+    /// <summary>The value to write. For a compare-and-set, the expected value and then the new one.</summary>
     [JsonPropertyName("arg"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull), JsonConverter(typeof(ArgumentJson))]
     public IReadOnlyList<long>? Arg { get; init; }
 
-    /// <summary>What was read, or what a compare-and-set found; absent for an absent register.</summary>
+    /// <summary>The value that a read or compare-and-set observed, or null for an absent register.</summary>
     [JsonPropertyName("value"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Value { get; init; }
 
@@ -39,7 +39,7 @@ internal sealed record HistoryEntry
     [JsonPropertyName("permits"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Permits { get; init; }
 
-    /// <summary>What a transaction did, in order.</summary>
+    /// <summary>A transaction's steps, in order.</summary>
     [JsonPropertyName("ops"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<TransactionStep>? Ops { get; init; }
 

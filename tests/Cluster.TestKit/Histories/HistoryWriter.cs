@@ -2,16 +2,13 @@ using System.Text.Json;
 
 namespace Cluster.TestKit.Histories;
 
-/// <summary>
-/// Writes operations as they end, one line each, so that what a process did is known up to the moment it was killed. Only the last line may
-/// be torn.
-/// </summary>
+/// <summary>Flushes one line per completed operation, so the history survives a kill. Only the last line may be torn.</summary>
 internal sealed class HistoryWriter(string path) : IDisposable
 {
     private readonly StreamWriter _file = new(path, append: true) { AutoFlush = true };
     private readonly Lock _gate = new();
 
-    /// <summary>Adds an operation. Safe for use by many threads at once.</summary>
+    /// <summary>Adds an operation. Thread-safe.</summary>
     public void Add(HistoryEntry entry)
     {
         var line = JsonSerializer.Serialize(entry);

@@ -1,23 +1,22 @@
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Decides whether the history of registers is linearizable: whether its operations can be put in one order that respects real time and
-/// explains every result. Registers are checked one by one, since linearizability is local (Herlihy and Wing 1990).
+/// Checks that a register history is linearizable: some total order of its operations respects real time and explains every result.
+/// Registers are checked separately, because linearizability is local (Herlihy and Wing 1990).
 /// </summary>
 /// <remarks>
 /// <para>
-/// Takes n log n steps, since every value is written once, so that what an operation found tells who wrote it (Gibbons and Korach, Testing
-/// Shared Memories, 1997, section 4). A value's write and all that found it stand together in any order that explains the results, and a
-/// value that was put in place of another (by a swap or a compare-and-set) follows at once: such a chain of values is a block. Each block
-/// has one possible order within. Block A has to stand before B if an operation of A ended before one of B began, and there is an order of
-/// all blocks exactly if no two have to stand before each other.
+/// Runs in O(n log n), because values are unique and so each read identifies its write (Gibbons and Korach, Testing Shared Memories, 1997,
+/// section 4). In any valid order, a write and its reads are contiguous, and a swap or compare-and-set that replaced the value comes
+/// immediately after them. Such a chain of values is a block, whose internal order is fixed. Block A must precede B if an operation of A
+/// ended before one of B began. The blocks can be ordered if and only if no two must precede each other.
 /// </para>
-/// <para>Of operations without an outcome those take part whose value somebody met; the others may never take effect.</para>
+/// <para>An operation with an unknown outcome counts only if its value was observed. Otherwise it may never take effect.</para>
 /// </remarks>
 internal static class LinearizabilityChecker
 {
-    /// <summary>What can't be explained, with the operations concerned; null when every register's history is linearizable.</summary>
-    /// <exception cref="ArgumentException">A value was written twice, or the one of an absent register, 0, was.</exception>
+    /// <summary>Describes the first violation and its operations, or returns null if the history is linearizable.</summary>
+    /// <exception cref="ArgumentException">A value was written twice, or 0 (an absent register) was written.</exception>
     public static string? Check(IEnumerable<RegisterEvent> history)
     {
         foreach (var register in history.GroupBy(e => e.Register, StringComparer.Ordinal))
@@ -76,7 +75,7 @@ internal static class LinearizabilityChecker
             : null;
     }
 
-    /// <summary>All values by what they are, the absent register's among them, and which of them certainly were in the register.</summary>
+    /// <summary>Indexes all values, including the initial 0, and marks those that the register definitely held.</summary>
     private static Dictionary<long, Value> Values(IReadOnlyList<RegisterEvent> events)
     {
         var values = new Dictionary<long, Value> { [0] = new Value(null) { IsMet = true } };
@@ -103,9 +102,7 @@ internal static class LinearizabilityChecker
         return values;
     }
 
-    /// <summary>
-    /// The value in whose place an operation put its own, if it took effect; null where that may be any, or it only read.
-    /// </summary>
+    /// <summary>The value that an operation replaced if it took effect. Null if that could be any value, or if it only read.</summary>
     private static long? Replaces(RegisterEvent e) => e.Kind switch
     {
         RegisterEvent.Operation.Swap => e.Observed,
@@ -114,8 +111,8 @@ internal static class LinearizabilityChecker
     };
 
     /// <summary>
-    /// Two blocks each of which has to stand before the other, if there are such. That no longer circle needs a look follows from the block
-    /// whose last start is the latest: all of a circle precede it.
+    /// Finds two blocks that must each precede the other. Longer cycles need no check: every block in a cycle precedes the one with the
+    /// latest last start, so the cycle contains such a pair.
     /// </summary>
     private static (Block One, Block Two)? FirstConflict(List<Block> blocks)
     {
@@ -126,7 +123,7 @@ internal static class LinearizabilityChecker
         var ended = 0;
         foreach (var block in byStart)
         {
-            // Of all that have to stand before this one, does this have to stand before the one that began last?
+            // Among this block's predecessors, find the one that began last. If this block must also precede it, they conflict.
             for (; ended < byEnd.Length && byEnd[ended].FirstEnd < block.LastStart; ended++)
             {
                 if (latest is null || byEnd[ended].LastStart > latest.LastStart)
@@ -143,9 +140,7 @@ internal static class LinearizabilityChecker
         return null;
     }
 
-    /// <summary>
-    /// A value, by whom it was written (null: the absent register's), who found it and left it there, and what took its place at once.
-    /// </summary>
+    /// <summary>A value with its write (null for the initial value), its readers, and the value that directly replaced it.</summary>
     private sealed class Value(RegisterEvent? write)
     {
         public RegisterEvent? Write { get; } = write;
@@ -157,12 +152,12 @@ internal static class LinearizabilityChecker
         public bool IsMet { get; set; }
     }
 
-    /// <summary>Values that follow each other at once.</summary>
+    /// <summary>A chain of values, each of which directly replaced the previous one.</summary>
     private sealed class Block
     {
         public Block(Value first)
         {
-            // The absent register's value was there before everything.
+            // The initial value precedes every operation.
             if (first.Write is null)
                 FirstEnd = long.MinValue;
             RegisterEvent? last = null;
@@ -180,16 +175,16 @@ internal static class LinearizabilityChecker
         public IEnumerable<RegisterEvent> Operations =>
             Values.SelectMany(value => value.Write is { } write ? value.Readers.Prepend(write) : value.Readers);
 
-        /// <summary>When the first of its operations ended.</summary>
+        /// <summary>The earliest end time of the block's operations.</summary>
         public long FirstEnd { get; private set; } = long.MaxValue;
 
-        /// <summary>When the last of its operations began.</summary>
+        /// <summary>The latest start time of the block's operations.</summary>
         public long LastStart { get; private set; } = long.MinValue;
 
-        /// <summary>Two operations of which the one that has to come first began when the other had ended.</summary>
+        /// <summary>Two operations whose required order contradicts real time, if any.</summary>
         public RegisterEvent[]? Misplaced { get; private set; }
 
-        /// <summary>Operations of which any may come first, and all come after those that were placed before.</summary>
+        /// <summary>Appends operations that are unordered among themselves but follow all those placed earlier.</summary>
         private void Place(List<RegisterEvent> operations, ref RegisterEvent? last)
         {
             foreach (var operation in operations)

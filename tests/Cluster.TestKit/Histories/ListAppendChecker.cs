@@ -3,10 +3,9 @@ using System.Globalization;
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Decides whether a history of transactions over lists is strictly serializable, after the idea of Elle (Kingsbury and Alvaro, VLDB 2020):
-/// since every element is appended once and reads see whole lists, reads tell the order of all versions, and with it who depends on whom.
-/// The history is accepted if these dependencies and the order in real time have no cycle. Violations are named as by Adya (Weak
-/// Consistency, 1999).
+/// Checks that a list-append history is strictly serializable, following Elle (Kingsbury and Alvaro, VLDB 2020). Elements are unique and
+/// reads return whole lists, so reads reveal the version order and thus the dependencies between transactions. The history is valid if
+/// these dependencies and the real-time order form no cycle. Anomaly names follow Adya (Weak Consistency, 1999).
 /// </summary>
 internal sealed class ListAppendChecker
 {
@@ -21,16 +20,16 @@ internal sealed class ListAppendChecker
 
     private enum Dependency
     {
-        /// <summary>One wrote the next version after the other's.</summary>
+        /// <summary>The target wrote the version after the source's.</summary>
         WriteWrite,
 
-        /// <summary>One read what the other wrote.</summary>
+        /// <summary>The target read the source's write.</summary>
         WriteRead,
 
-        /// <summary>One read the version before the other's.</summary>
+        /// <summary>The source read the version before the target's.</summary>
         ReadWrite,
 
-        /// <summary>One was over before the other began.</summary>
+        /// <summary>The source ended before the target began.</summary>
         RealTime,
     }
 
@@ -97,7 +96,7 @@ internal sealed class ListAppendChecker
         return null;
     }
 
-    /// <summary>What a transaction appended to a key is in its versions in the transaction's order, and all of it or nothing.</summary>
+    /// <summary>A transaction's appends to a key must appear in order, and either all or none of them.</summary>
     private string? CheckAppends()
     {
         foreach (var (key, version) in _versions)
@@ -128,7 +127,7 @@ internal sealed class ListAppendChecker
                 AddRead(transaction, key, list);
         }
 
-        // From the weakest level to the strongest, so that a violation gets the worst name that it deserves.
+        // Check from the weakest isolation level to the strongest, to report the most severe anomaly.
         foreach (var realTime in new[] { false, true })
         {
             if (realTime)
@@ -148,7 +147,7 @@ internal sealed class ListAppendChecker
         for (var index = 1; index < version.Length; index++)
             Add(_writers[(key, version[index - 1])], _writers[(key, version[index])], Dependency.WriteWrite);
 
-        // An append that nobody saw comes after all that were seen.
+        // An unobserved append comes after all observed ones.
         if (version.Length == 0)
             return;
         var last = _writers[(key, version[^1])];
@@ -176,7 +175,7 @@ internal sealed class ListAppendChecker
             Add(reader, writer, Dependency.ReadWrite);
     }
 
-    /// <summary>Only between neighbours: from who ended before another began, unless a third lies between the two.</summary>
+    /// <summary>Adds an edge where one transaction ended before another began, omitting edges implied by transitivity.</summary>
     private void AddRealTime()
     {
         var byEnd = _transactions.Where(t => t is { IsCommitted: true, End: not null }).OrderBy(t => t.End).ToArray();
@@ -200,10 +199,7 @@ internal sealed class ListAppendChecker
             edges.Add((to, kind));
     }
 
-    /// <summary>
-    /// A cycle over edges of the permitted kinds: found by depth-first search, then shortened by a search in breadth from one of its
-    /// members.
-    /// </summary>
+    /// <summary>Finds a cycle of permitted edges by depth-first search, then shortens it by breadth-first search from one member.</summary>
     private List<(ListAppendTransaction From, Dependency Kind)>? CycleOf(Func<Dependency, bool> permitted)
     {
         var state = new Dictionary<ListAppendTransaction, bool>();

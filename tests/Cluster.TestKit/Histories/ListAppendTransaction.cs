@@ -7,13 +7,13 @@ internal sealed class ListAppendTransaction(int id, long start)
 
     public long Start => start;
 
-    /// <summary>When its client was told; null as long as it was not, or was told that nobody knows.</summary>
+    /// <summary>When the client learned the outcome. Null while the outcome is pending or unknown.</summary>
     public long? End { get; set; }
 
     /// <summary>Null when the outcome is not known.</summary>
     public bool? IsCommitted { get; set; }
 
-    /// <summary>Whole lists that were read from what others wrote, in the order of reading.</summary>
+    /// <summary>The whole lists read from other transactions' writes, in read order.</summary>
     public List<(string Key, int[] List)> Reads { get; } = [];
 
     /// <summary>Elements appended, in order. Each element is appended once in a whole history.</summary>

@@ -1,19 +1,18 @@
 namespace Cluster.TestKit.Histories;
 
 /// <summary>
-/// Checks a history of locks and of resources that they guard. It knows nothing of how locks work, only what a user may rely on:
+/// A black-box checker for a history of locks and the resources that they guard. It checks that:
 /// <list type="number">
 /// <item>No two exclusive grants of a name have the same token.</item>
-/// <item>A grant that was over before another was asked for has the smaller token.</item>
+/// <item>A grant that returned before another was requested has the smaller token.</item>
 /// <item>A fenced resource never accepts an older token after a newer one.</item>
-/// <item>Between a grant and the release that its holder called, no other client's exclusive grant of the name is asked for and
-/// returned.</item>
+/// <item>No other exclusive grant of a name returns between a grant and its holder's call to release.</item>
 /// </list>
-/// The last holds while clocks drift within the bound; names that were forced open are exempt from it and from the second.
+/// Rules 2 and 4 are checked only if clock drift is bounded and the lock was never forcibly released.
 /// </summary>
 internal static class LockHistoryChecker
 {
-    /// <summary>All that is wrong with the history; empty when nothing is.</summary>
+    /// <summary>Returns all violations in the history.</summary>
     public static IReadOnlyList<string> Check(IEnumerable<HistoryEntry> history, bool driftIsBounded = true)
     {
         var found = new List<string>();

@@ -1,14 +1,14 @@
 namespace Cluster.TestKit.Histories;
 
-/// <summary>What became of an operation.</summary>
+/// <summary>The outcome of an operation.</summary>
 internal enum Outcome
 {
-    /// <summary>It surely had no effect.</summary>
+    /// <summary>The operation definitely had no effect.</summary>
     Failed,
 
-    /// <summary>It took effect between start and end.</summary>
+    /// <summary>The operation took effect between its start and end.</summary>
     Ok,
 
-    /// <summary>It timed out or its client crashed: it may take effect at any later time, or never.</summary>
+    /// <summary>The operation timed out or its client crashed. It may take effect at any later time, or never.</summary>
     Unknown,
 }

@@ -1,16 +1,14 @@
 namespace Cluster.TestKit.Histories;
 
-/// <summary>
-/// One operation of one client on one register, as its client saw it. Values are numbers; 0 stands for an absent register.
-/// </summary>
-/// <param name="Client">Who called.</param>
+/// <summary>One register operation, as its client saw it. Values are integers, and 0 means an absent register.</summary>
+/// <param name="Client">The caller's number.</param>
 /// <param name="Register">The register's name.</param>
-/// <param name="Kind">What was asked.</param>
-/// <param name="Argument">What was to be written; unique in its history.</param>
-/// <param name="Expected">What a compare-and-set expected.</param>
-/// <param name="Observed">What a read, swap or compare-and-set found; null where that is not known.</param>
-/// <param name="Start">When it was called.</param>
-/// <param name="End">When it returned; null when it may take effect at any later time, or never.</param>
+/// <param name="Kind">The type of operation.</param>
+/// <param name="Argument">The value to write, unique within the history.</param>
+/// <param name="Expected">The value that a compare-and-set expected.</param>
+/// <param name="Observed">The value that a read, swap or compare-and-set found, or null if unknown.</param>
+/// <param name="Start">The time of the call.</param>
+/// <param name="End">The time of the response, or null if the operation may take effect at any later time, or never.</param>
 internal sealed record RegisterEvent(
     int Client, string Register, RegisterEvent.Operation Kind, long Argument, long Expected, long? Observed, long Start, long? End)
 {
@@ -19,15 +17,15 @@ internal sealed record RegisterEvent(
         Read,
         Write,
 
-        /// <summary>Writes, and returns what was there.</summary>
+        /// <summary>Writes and returns the previous value.</summary>
         Swap,
 
-        /// <summary>Writes if the expected value is there, and returns what was there.</summary>
+        /// <summary>Writes if the register holds the expected value, and returns the previous value.</summary>
         CompareAndSet,
     }
 
     /// <summary>
-    /// What the register holds after this operation if it held <paramref name="value"/>; null if the operation can't come there.
+    /// Applies this operation to <paramref name="value"/>. Returns the new value, or null if it observed a different one.
     /// </summary>
     public long? Apply(long value)
     {

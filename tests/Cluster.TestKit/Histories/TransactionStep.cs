@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.TestKit.Histories;
 
-/// <summary>What a transaction did with one key, as <c>["r","x",1]</c> is in a history.</summary>
+/// <summary>A transaction's operation on one key, serialized as in <c>["r","x",1]</c>.</summary>
 /// <param name="Kind">r (read), w (write), append, or add to a number.</param>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The number that was read, written, appended or added; null when a list was read.</param>

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace Cluster.TestKit.Histories;
 
-/// <summary>Writes a step as an array of three.</summary>
+/// <summary>Serializes a step as <c>[kind, key, value]</c>.</summary>
 internal sealed class TransactionStepJson : JsonConverter<TransactionStep>
 {
     public override TransactionStep Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)

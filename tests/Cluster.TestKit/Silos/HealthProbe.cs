@@ -7,7 +7,7 @@ using Orleans.Messaging;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>Reads registers through one silo, and reports if that fails for ten seconds in which the silo says it is healthy.</summary>
+/// <summary>Reads registers through one silo, and reports if reads fail for ten seconds while the silo claims to be healthy.</summary>
 internal sealed class HealthProbe(Uri url, IPEndPoint gateway, IReadOnlyDictionary<string, string?> settings)
 {
     /// <summary>A machine that stalls for ten seconds fails one call, not several in a row.</summary>
@@ -68,7 +68,7 @@ internal sealed class HealthProbe(Uri url, IPEndPoint gateway, IReadOnlyDictiona
         if (client is null)
             return;
 
-        // The only gateway is gone, so an orderly stop can fail. Leave the thread of the test that cancelled the probe.
+        // The only gateway is gone, so a graceful stop can fail. Task.Run gets off the test thread that cancelled the probe.
         using var timeout = new CancellationTokenSource(Interval);
         await Task.Run(() => client.StopAsync(timeout.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         client.Dispose();

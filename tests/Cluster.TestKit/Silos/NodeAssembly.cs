@@ -1,11 +1,11 @@
 namespace Cluster.TestKit.Silos;
 
-/// <summary>The silo executable, as built beside this assembly in the same configuration.</summary>
+/// <summary>The silo executable from the same build configuration as this assembly.</summary>
 internal static class NodeAssembly
 {
     public static string Path { get; } = Of("src", "Cluster.Node");
 
-    /// <summary>A program that was built beside this assembly in the same configuration.</summary>
+    /// <summary>Finds a project's assembly in the same build configuration as this one.</summary>
     public static string Of(string folder, string project)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);

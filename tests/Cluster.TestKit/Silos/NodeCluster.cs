@@ -7,7 +7,7 @@ using Orleans.Messaging;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>Silos as processes of their own, configured as an AppHost would, and clients in the test's process.</summary>
+/// <summary>Silo processes, configured as by an AppHost, with clients in the test process.</summary>
 internal sealed class NodeCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -26,10 +26,10 @@ internal sealed class NodeCluster : IAsyncDisposable
         _settings["Orleans:ServiceId"] = "test-service";
     }
 
-    /// <summary>The network whose namespaces silos are put into; null for this machine's own.</summary>
+    /// <summary>The network namespaces that the silos run in, or null for the host's network.</summary>
     public SiloNetwork? Network { get; private set; }
 
-    /// <summary>What a client process needs to know, too.</summary>
+    /// <summary>The settings shared by silos and client processes.</summary>
     public IReadOnlyDictionary<string, string?> Settings => _settings;
 
     public bool IsEmbedded => _settings["Orleans:Clustering:ProviderType"] == "Sqlite";
@@ -38,17 +38,17 @@ internal sealed class NodeCluster : IAsyncDisposable
 
     public NodeProcess Node(string name) => _nodes[name];
 
-    /// <summary>The silo that listens on a port for other silos.</summary>
+    /// <summary>Finds a silo by its silo-to-silo port.</summary>
     public NodeProcess NodeAt(int siloPort) => _nodes[_ports.Single(ports => ports.Value[0] == siloPort).Key];
 
-    /// <summary>Gives all silos and clients a setting.</summary>
+    /// <summary>Adds a setting for the silos and clients started from now on.</summary>
     public NodeCluster With(string key, string value)
     {
         _settings[key] = value;
         return this;
     }
 
-    /// <summary>The program that silos run, in place of the node.</summary>
+    /// <summary>Sets the program that new silos run instead of Cluster.Node.</summary>
     public NodeCluster Running(string program)
     {
         _program = program;
@@ -79,7 +79,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>The same with each silo and server in a network namespace of its own. Skips the test where that is impossible.</summary>
+    /// <summary>Like <see cref="ShippedAsync"/>, with a network namespace per silo and server. Skips the test if unsupported.</summary>
     public static async Task<NodeCluster> OnHostsAsync(IEnumerable<string> silos)
     {
         var (network, reason) =
@@ -97,9 +97,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a silo of this name, on the ports that it had before, and waits until it is ready: seconds of processor, which it may have to
-    /// share with the load of a whole test. One that gets none for so long while it joins that the others find it dead ends, and is started
-    /// again, as the AppHost would.
+    /// Starts the named silo on its previous ports and waits until it is ready. Startup takes seconds of CPU time, so the test's load can
+    /// starve a joining silo until it is evicted and exits. This method then restarts it, as the AppHost would.
     /// </summary>
     public async Task<NodeProcess> StartAsync(string name)
     {
@@ -123,7 +122,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Starts a silo of this name, on the ports that it had before, and does not wait for it.</summary>
+    /// <summary>Starts the named silo on its previous ports, without waiting for it.</summary>
     public NodeProcess Launch(string name)
     {
         if (_nodes.Remove(name, out var former))
@@ -147,8 +146,8 @@ internal sealed class NodeCluster : IAsyncDisposable
     }
 
     /// <summary>Connects a client.</summary>
-    /// <param name="only">The silo that it may connect to; null for any.</param>
-    /// <param name="configure">Adds what the client's host has besides.</param>
+    /// <param name="only">The only silo to use as a gateway, or null for any.</param>
+    /// <param name="configure">Further configures the client's host.</param>
     public async Task<ClusterClient> ConnectAsync(string? only = null, Action<HostApplicationBuilder>? configure = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
@@ -168,7 +167,7 @@ internal sealed class NodeCluster : IAsyncDisposable
         return host.Services.GetRequiredService<ClusterClient>();
     }
 
-    /// <summary>Ends all clients.</summary>
+    /// <summary>Stops all clients.</summary>
     public async ValueTask DisconnectAsync()
     {
         foreach (var client in _clients)

@@ -27,7 +27,7 @@ internal sealed class NodeProcess : IDisposable
 
     public SiloExit Exit { get; }
 
-    /// <summary>What it has printed so far.</summary>
+    /// <summary>The silo's output so far.</summary>
     public string Log
     {
         get
@@ -47,7 +47,7 @@ internal sealed class NodeProcess : IDisposable
         string name, IReadOnlyDictionary<string, string?> settings, string url, string logFile, SiloChecks checks,
         string? networkNamespace = null, string? program = null)
     {
-        // ip turns into the program itself: its process id is the silo's.
+        // ip execs the program, so its process id is the silo's.
         var assembly = program ?? NodeAssembly();
         string[] command = networkNamespace is null ? ["dotnet", assembly] : ["ip", "netns", "exec", networkNamespace, "dotnet", assembly];
         var start = new ProcessStartInfo(command[0], command[1..])
@@ -72,8 +72,8 @@ internal sealed class NodeProcess : IDisposable
     }
 
     /// <summary>
-    /// Healthy, Degraded or Unhealthy as <c>/health</c> has it, with the reasons of the entries that are not healthy; null while nobody
-    /// answers.
+    /// Returns the status from <c>/health</c> (Healthy, Degraded or Unhealthy) and the descriptions of the checks that are not healthy.
+    /// Returns null if the silo does not respond.
     /// </summary>
     public async Task<(string Status, string Reasons)?> ReadHealthAsync()
     {
@@ -92,10 +92,10 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
-    /// <summary>The status code of a path such as <c>/settled</c>; 0 while nobody answers.</summary>
+    /// <summary>Returns the status code of a path such as <c>/settled</c>, or 0 if the silo does not respond.</summary>
     public async Task<int> ProbeAsync(string path) => (await GetAsync(path)).Status;
 
-    /// <summary>The same with the body.</summary>
+    /// <summary>Like <see cref="ProbeAsync"/>, but also returns the body.</summary>
     public async Task<(int Status, string Body)> GetAsync(string path)
     {
         try
@@ -109,14 +109,14 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
-    /// <summary>As <c>kill -9</c>.</summary>
+    /// <summary>Sends SIGKILL.</summary>
     public void Kill()
     {
         Exit.Request();
         _process.Kill();
     }
 
-    /// <summary>Sends a signal by its name, as STOP and CONT. A paused silo may be evicted.</summary>
+    /// <summary>Sends a signal by name, such as STOP or CONT. A paused silo may be evicted.</summary>
     public void Signal(string signal)
     {
         if (signal == "STOP")
@@ -126,7 +126,7 @@ internal sealed class NodeProcess : IDisposable
         kill.WaitForExit();
     }
 
-    /// <summary>As <c>kill -TERM</c>; waits for the end.</summary>
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
     public async Task StopAsync()
     {
         Exit.Request();
@@ -148,10 +148,10 @@ internal sealed class NodeProcess : IDisposable
         _process.Dispose();
     }
 
-    /// <summary>The node as it was built beside these tests, in the same configuration.</summary>
+    /// <summary>The path of Cluster.Node in the same build configuration as these tests.</summary>
     public static string NodeAssembly() => AssemblyOf("src", "Cluster.Node");
 
-    /// <summary>A program that was built beside these tests.</summary>
+    /// <summary>The path of a project's assembly in the same build configuration as these tests.</summary>
     public static string AssemblyOf(string folder, string project)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);

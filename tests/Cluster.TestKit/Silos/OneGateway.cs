@@ -3,7 +3,7 @@ using Orleans.Messaging;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>Lets a client connect to one silo alone.</summary>
+/// <summary>Restricts a client to one silo's gateway.</summary>
 internal sealed class OneGateway(IPEndPoint gateway) : IGatewayListProvider
 {
     public TimeSpan MaxStaleness => TimeSpan.FromMinutes(1);

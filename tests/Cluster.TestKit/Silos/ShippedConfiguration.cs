@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>What a deployed cluster runs with: TLS, Redis and PostgreSQL. Where a server is not installed, only TLS is set.</summary>
+/// <summary>The production configuration: TLS, Redis and PostgreSQL. If either server is not installed, only TLS is set.</summary>
 internal sealed class ShippedConfiguration : IAsyncDisposable
 {
     /// <summary>The servers' hosts in a <see cref="SiloNetwork"/>.</summary>
@@ -19,7 +19,7 @@ internal sealed class ShippedConfiguration : IAsyncDisposable
     {
     }
 
-    /// <summary>The settings of a client. A silo has <see cref="SiloCertificate"/> in place of the client's.</summary>
+    /// <summary>The client settings. A silo uses <see cref="SiloCertificate"/> instead of the client certificate.</summary>
     public Dictionary<string, string> Settings { get; } = [];
 
     public string SiloCertificate => _folder.File("silo.pem");

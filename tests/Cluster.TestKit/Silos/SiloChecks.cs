@@ -5,7 +5,7 @@ using System.Net;
 namespace Cluster.TestKit.Silos;
 
 /// <summary>
-/// The rules of every fault test: a silo ends only when the test asks for it, and is not healthy while calls through it keep failing.
+/// The invariants of every fault test: a silo exits only on request, and does not report healthy while calls through it keep failing.
 /// </summary>
 internal sealed class SiloChecks
 {
@@ -13,7 +13,7 @@ internal sealed class SiloChecks
     private readonly ConcurrentQueue<SiloExit> _exits = new();
     private readonly ConcurrentQueue<Task> _probes = new();
 
-    /// <summary>Checks how a silo ends. Call it before the process's output is read.</summary>
+    /// <summary>Watches for an unexpected exit. Call it before reading the process's output.</summary>
     public SiloExit WatchExit(string name, Process process)
     {
         var exit = new SiloExit(name, process);
@@ -21,7 +21,7 @@ internal sealed class SiloChecks
         return exit;
     }
 
-    /// <summary>Compares a silo's health with calls through its gateway, until it ends.</summary>
+    /// <summary>Compares a silo's reported health with calls through its gateway, until the silo exits.</summary>
     public void WatchHealth(string silo, Uri url, int gatewayPort, IReadOnlyDictionary<string, string?> settings, CancellationToken end) =>
         _probes.Enqueue(Task.Run(async () =>
         {
@@ -29,7 +29,7 @@ internal sealed class SiloChecks
             await probe.RunAsync(violation => _violations.Enqueue($"{silo} {violation}"), end);
         }, CancellationToken.None));
 
-    /// <summary>Waits for the probes, once all silos have ended.</summary>
+    /// <summary>Waits for the probes to finish. Call it after all silos have exited.</summary>
     public Task DrainAsync() => Task.WhenAll(_probes);
 
     /// <summary>Fails the test if a rule was broken since the last call.</summary>

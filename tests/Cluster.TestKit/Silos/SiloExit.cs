@@ -3,10 +3,10 @@ using System.Diagnostics;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>Judges the end of a silo's process. Dispose of it after the process has ended, and before the process object.</summary>
+/// <summary>Checks that a silo's exit was expected. Dispose of it after the exit, and before the process object.</summary>
 internal sealed class SiloExit : IDisposable
 {
-    /// <summary>What Orleans prints when a silo learns of its eviction.</summary>
+    /// <summary>The message that Orleans logs when a silo learns of its eviction.</summary>
     public const string Evicted = "I have been told I am dead";
 
     private readonly Process _process;
@@ -26,10 +26,10 @@ internal sealed class SiloExit : IDisposable
 
     public string Name { get; }
 
-    /// <summary>Cancelled when the test ends the silo, or finds that it has ended.</summary>
+    /// <summary>Cancelled when the test kills or stops the silo, or finds that it has exited.</summary>
     public CancellationToken Ended { get; }
 
-    /// <summary>Records that the test is about to kill or stop the silo. That does not excuse a silo that has ended already.</summary>
+    /// <summary>Records that the test is about to kill or stop the silo. An earlier exit still counts as unexpected.</summary>
     public void Request()
     {
         Judge();
@@ -37,10 +37,10 @@ internal sealed class SiloExit : IDisposable
         _ended.Cancel();
     }
 
-    /// <summary>Lets the silo end by itself, if it prints this reason.</summary>
+    /// <summary>Allows the silo to exit on its own if it logs this reason.</summary>
     public void Allow(string reason) => _allowed.Add(reason);
 
-    /// <summary>Describes an end that the test did not ask for, once.</summary>
+    /// <summary>Returns and clears the description of an unexpected exit, if any.</summary>
     public string? TakeViolation()
     {
         Judge();

@@ -5,8 +5,8 @@ using System.Globalization;
 namespace Cluster.TestKit.Silos;
 
 /// <summary>
-/// A network namespace for each host (a silo or a store), all on one bridge. Rules of nftables inside the namespaces cut hosts off from
-/// each other, while clients on this machine reach them all. Needs Linux, iproute2, nftables and the right to administer networks.
+/// A network namespace for each host (a silo or a store), all on one bridge. nftables rules inside the namespaces isolate hosts from each
+/// other, while clients on this machine reach them all. Needs Linux, iproute2, nftables and network admin privileges.
 /// </summary>
 internal sealed class SiloNetwork : IDisposable
 {
@@ -30,7 +30,7 @@ internal sealed class SiloNetwork : IDisposable
 
     private string Bridge => _prefix + "b";
 
-    /// <summary>Makes a network, or says why there can be none here.</summary>
+    /// <summary>Creates a network, or returns the reason why this machine cannot.</summary>
     public static async Task<(SiloNetwork? Network, string Reason)> TryCreateAsync(IEnumerable<string> hosts)
     {
         var network = new SiloNetwork();
@@ -50,21 +50,19 @@ internal sealed class SiloNetwork : IDisposable
 
     public string NamespaceOf(string host) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}n{Index(host)}");
 
-    /// <summary>From now on nothing gets through between hosts of different sides.</summary>
+    /// <summary>Drops all packets between hosts on different sides.</summary>
     public Task SplitAsync(params string[][] sides) => SplitAsync(sides, "drop");
 
-    /// <summary>The same by a firewall that answers each packet with "port unreachable", so that connections are refused.</summary>
+    /// <summary>Rejects all packets between the sides with "port unreachable", so that connections are refused.</summary>
     public Task RejectAsync(params string[][] sides) => SplitAsync(sides, "reject");
 
-    /// <summary>
-    /// Drops packets in one direction. They are dropped where they arrive: a rule at the sender would give its socket an error.
-    /// </summary>
+    /// <summary>Drops packets in one direction, at the receiver. A rule at the sender would cause a socket error there.</summary>
     public Task DropAsync(IEnumerable<string> from, string to) => CutAsync(from, to, "drop");
 
-    /// <summary>Ends all cuts.</summary>
+    /// <summary>Heals all network partitions.</summary>
     public Task HealAsync() => Task.WhenAll(_hosts.Select(host => FilterAsync(host, $"flush chain {Chain}")));
 
-    /// <summary>Gives a host a new address, as a pod gets that is made anew. Nobody answers at the old one.</summary>
+    /// <summary>Gives a host a new address, like a recreated pod. The old address stops responding.</summary>
     public async Task ReaddressAsync(string host)
     {
         _addresses[host] = string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{++_lastAddress}");

@@ -34,7 +34,7 @@ internal sealed class SiloProcess : IDisposable
 
     public bool HasExited => _process.HasExited;
 
-    /// <summary>What it has written so far, for the message of a test that fails.</summary>
+    /// <summary>The silo's output so far, for failure messages.</summary>
     public string Output => string.Join('\n', _output);
 
     public static SiloProcess Start(
@@ -64,14 +64,14 @@ internal sealed class SiloProcess : IDisposable
     public static Dictionary<string, string?> SettingsOf(IReadOnlyDictionary<string, string> environment) =>
         environment.ToDictionary(setting => setting.Key.Replace("__", ":", StringComparison.Ordinal), string? (setting) => setting.Value);
 
-    /// <summary>Waits until the silo says that it is ready.</summary>
+    /// <summary>Waits until the silo reports that it is ready.</summary>
     public async Task WaitUntilHealthyAsync(HttpClient http, CancellationToken cancellationToken)
     {
         while (true)
         {
             if (HasExited)
             {
-                await _process.WaitForExitAsync(cancellationToken); // Until all its output is there.
+                await _process.WaitForExitAsync(cancellationToken); // Drains the output.
                 throw new InvalidOperationException($"{Name} ended with exit code {_process.ExitCode}:\n{Output}");
             }
 
@@ -83,18 +83,18 @@ internal sealed class SiloProcess : IDisposable
             }
             catch (HttpRequestException)
             {
-                // It does not listen yet.
+                // The silo is not listening yet.
             }
             catch (TaskCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // It listens, and is too busy to answer within the client's time-out.
+                // The silo is listening, but too busy to respond within the client's timeout.
             }
 
             await Task.Delay(100, cancellationToken);
         }
     }
 
-    /// <summary>As kill -9 does: no farewell, nothing flushed. Returns when the process is gone.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public void Kill()
     {
         _exit?.Request();
@@ -102,7 +102,7 @@ internal sealed class SiloProcess : IDisposable
         _process.WaitForExit();
     }
 
-    /// <summary>As SIGTERM does: the silo drains and ends. Returns at once.</summary>
+    /// <summary>Sends SIGTERM, so that the silo drains and exits. Does not wait for the exit.</summary>
     public void Stop()
     {
         _exit?.Request();

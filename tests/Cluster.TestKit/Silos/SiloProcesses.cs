@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cluster.TestKit.Silos;
 
-/// <summary>A cluster of silo processes in a folder of its own, by default over one SQLite file, and clients of it.</summary>
+/// <summary>Silo processes and their clients, with a temporary folder. By default the silos share one SQLite file.</summary>
 internal sealed class SiloProcesses : IAsyncDisposable
 {
     private readonly string _nodeAssembly;
@@ -41,7 +41,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
 
     public IReadOnlyList<SiloProcess> Silos => _silos;
 
-    /// <summary>The configuration of its silos, for one more in another process.</summary>
+    /// <summary>The silos' configuration, for starting an additional silo in another process.</summary>
     public IReadOnlyDictionary<string, string?> Settings => SiloProcess.SettingsOf(_environment);
 
     public string Folder => _folder.FullName;
@@ -49,11 +49,11 @@ internal sealed class SiloProcesses : IAsyncDisposable
     public string JobAssemblies => Directory.CreateDirectory(Path.Combine(Folder, "jobs")).FullName;
 
     /// <summary>Starts silos and returns once all of them are ready.</summary>
-    /// <param name="nodeAssembly">Cluster.Node.dll.</param>
-    /// <param name="count">How many silos.</param>
-    /// <param name="cancellationToken">Stops the waiting.</param>
-    /// <param name="settings">Environment variables that the silos are given besides.</param>
-    /// <param name="fill">Puts into their folder what they are to find there.</param>
+    /// <param name="nodeAssembly">The path of Cluster.Node.dll.</param>
+    /// <param name="count">The number of silos.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <param name="settings">Additional environment variables for the silos.</param>
+    /// <param name="fill">Populates the silos' folder before they start.</param>
     public static async Task<SiloProcesses> StartAsync(
         string nodeAssembly, int count, CancellationToken cancellationToken, IReadOnlyDictionary<string, string>? settings = null,
         Action<string>? fill = null)
@@ -112,7 +112,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await Task.WhenAll(added.Select(silo => silo.WaitUntilHealthyAsync(_http, cancellationToken)));
     }
 
-    /// <summary>Starts a new silo for each that has ended.</summary>
+    /// <summary>Replaces each silo that has exited with a new one.</summary>
     public async Task ReplaceDeadAsync(CancellationToken cancellationToken)
     {
         var dead = _silos.Where(silo => silo.HasExited).ToList();
@@ -121,7 +121,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await AddAsync(dead.Count, cancellationToken);
     }
 
-    /// <summary>Starts a silo that has ended again, under its name, and returns once it is ready.</summary>
+    /// <summary>Restarts a silo under the same name, and returns once it is ready.</summary>
     public async Task RestartAsync(int index, CancellationToken cancellationToken)
     {
         _silos[index].Dispose();
@@ -129,7 +129,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await _silos[index].WaitUntilHealthyAsync(_http, cancellationToken);
     }
 
-    /// <summary>Kills all silos and starts as many anew, as another cluster over the same data.</summary>
+    /// <summary>Kills all silos and starts the same number again, with a new cluster id and the same data.</summary>
     public async Task RestartAllAsync(CancellationToken cancellationToken)
     {
         var count = _silos.Count;
@@ -141,7 +141,7 @@ internal sealed class SiloProcesses : IAsyncDisposable
         await AddAsync(count, cancellationToken);
     }
 
-    /// <summary>A client that connects as a user's program does.</summary>
+    /// <summary>Connects a client the way a user's program does.</summary>
     public async Task<ClusterClient> ConnectAsync(CancellationToken cancellationToken)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -180,12 +180,12 @@ internal sealed class SiloProcesses : IAsyncDisposable
 
     private static string NewClusterId() => $"cluster-{Guid.NewGuid().ToString("N")[..8]}";
 
-    /// <summary>Ends all clients.</summary>
+    /// <summary>Stops all clients.</summary>
     public async Task DisconnectAsync()
     {
         foreach (var client in _clients)
         {
-            // A client whose silos are all gone cannot say farewell.
+            // A client cannot disconnect gracefully once all its silos are gone.
             using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
             try
             {

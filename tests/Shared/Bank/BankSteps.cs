@@ -4,7 +4,7 @@ namespace Cluster.Bank;
 
 /// <summary>Reads lists, and appends to some of them.</summary>
 /// <param name="Lists">The lists.</param>
-/// <param name="Elements">What is appended to each; 0 for nothing.</param>
+/// <param name="Elements">The element to append to each list, or 0 for none.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Bank.BankSteps")]
 internal sealed record BankSteps([property: Id(0)] IBankAccount[] Lists, [property: Id(1)] int[] Elements) : IDeclaredTransaction<int[][]>
 {

@@ -15,7 +15,7 @@ internal sealed record BankTransfer([property: Id(0)] IBankAccount From, [proper
 
     public long Run(DeclaredStates states)
     {
-        // The deposit first, so that there is something to undo.
+        // Deposit first, so that a failed transfer has something to roll back.
         states.Update(Target, balance => balance + Amount);
         var left = states.Update(Source, balance => balance - Amount);
         return left >= 0 ? left : throw new InvalidOperationException("Insufficient funds.");

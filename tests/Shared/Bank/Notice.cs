@@ -1,16 +1,16 @@
 namespace Cluster.Bank;
 
-/// <summary>Tells of a transfer.</summary>
+/// <summary>The outbox message that announces a transfer.</summary>
 [GenerateSerializer, Alias("Cluster.Bank.Notice")]
 internal sealed record Notice
 {
-    /// <summary>How many boards a bank has.</summary>
+    /// <summary>The number of boards per bank.</summary>
     public const int Boards = 32;
 
-    /// <summary>On which board it is pinned.</summary>
+    /// <summary>The board that stores this notice.</summary>
     [Id(0)]
     public int Board { get; init; }
 
-    /// <summary>The register with a board's notices: the key of each, and how often it was handed over.</summary>
+    /// <summary>The name of a board's register, which maps each notice's key to its delivery count.</summary>
     public static string NameOf(int board) => $"bank/notices/{board}";
 }

@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 
 namespace Cluster.Learning.Training;
 
-/// <summary>Runs a training over blocks in this process.</summary>
+/// <summary>Trains a model on blocks in this process.</summary>
 internal static class LocalTraining
 {
     /// <summary>Runs passes until the model is trained.</summary>
