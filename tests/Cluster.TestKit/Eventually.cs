@@ -13,7 +13,7 @@ public static class Eventually
         using var limit = new CancellationTokenSource(Limit);
         while (!await condition())
         {
-            Assert.False(limit.IsCancellationRequested, $"Within {Limit} it did not come true that {what()}.");
+            Assert.False(limit.IsCancellationRequested, $"Timed out after {Limit} waiting until {what()}.");
             await Task.Delay(TimeSpan.FromMilliseconds(20));
         }
     }
@@ -27,7 +27,7 @@ public static class Eventually
             var found = await find();
             if (isRight(found))
                 return found;
-            Assert.False(limit.IsCancellationRequested, $"Within {Limit} it did not come to what was waited for; last was {found}.");
+            Assert.False(limit.IsCancellationRequested, $"Timed out after {Limit} waiting for a matching value; the last was {found}.");
             await Task.Delay(TimeSpan.FromMilliseconds(20));
         }
     }

@@ -16,7 +16,7 @@ public sealed class ContainerTests
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
 
     [Fact]
-    public async Task SilosInContainers_KilledUpdatedAndScaled_LoseNothingThatAClientWasTold()
+    public async Task SilosInContainers_KilledUpdatedAndScaled_LoseNoAcknowledgedWrite()
     {
         FullSize.SkipUnlessWanted("Building the images and running eight containers takes minutes.");
         var whyNot = await Podman.WhyNotAsync();

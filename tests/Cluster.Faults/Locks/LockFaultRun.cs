@@ -131,12 +131,12 @@ internal sealed class LockFaultRun(
         {
             text.Append(what);
             if (victim is { } client)
-                Tell("of a name that it held", HeldBy(client, at, history, grants));
+                AppendGaps("of a name that it held", HeldBy(client, at, history, grants));
             else
-                Tell("of a name", grants.Where(g => g.EndNs > at - 1_000_000_000 && g.EndNs <= at).Select(g => g.Key).Distinct());
+                AppendGaps("of a name", grants.Where(g => g.EndNs > at - 1_000_000_000 && g.EndNs <= at).Select(g => g.Key).Distinct());
             text.AppendLine();
 
-            void Tell(string ofWhat, IEnumerable<string?> concerned)
+            void AppendGaps(string ofWhat, IEnumerable<string?> concerned)
             {
                 var gaps = concerned.Select(name => grants.FirstOrDefault(g => g.Key == name && g.EndNs > at)?.EndNs - at).OfType<long>()
                     .Order().ToList();

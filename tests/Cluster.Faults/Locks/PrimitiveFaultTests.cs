@@ -14,7 +14,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
     public ValueTask DisposeAsync() => silos.LeaveAsync();
 
     [LongestFact]
-    public async Task EachSiloKilledInTurn_NothingThatWasAcknowledgedIsForgotten_AndEverybodyGetsOn()
+    public async Task EachSiloKilledInTurn_NothingAcknowledgedIsLost_AndAllClientsProgress()
     {
         var cluster = await silos.StandAsync();
         var clients = new[] { await cluster.ConnectAsync(), await cluster.ConnectAsync(), await cluster.ConnectAsync() };
@@ -53,7 +53,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                     return counting.Rounds > before.Item1 && meeting.Phases > before.Item2 + 2 && campaign.Terms > before.Item3 + 2
                         && crossing.Rounds > before.Item4;
                 },
-                $"all get on {when}");
+                $"all clients make progress {when}");
         }
     }
 
@@ -100,7 +100,7 @@ public sealed class PrimitiveFaultTests(ThreeSilos silos, ITestOutputHelper outp
                 {
                     _at[client.Index] = me.Phase + 1;
                     var next = await me.SignalAndWaitAsync(MaxWait, stop);
-                    Assert.All(_at, at => Assert.True(at >= next, "Nobody gets past a phase before all have reached its end."));
+                    Assert.All(_at, at => Assert.True(at >= next, "A participant passed the barrier before all had arrived."));
                 }
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)

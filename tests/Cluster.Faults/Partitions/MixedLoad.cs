@@ -64,7 +64,7 @@ internal sealed class MixedLoad : IAsyncDisposable
         _lockHistory = _locks.Stop();
         await Task.WhenAll(_registers.StopAsync(), _bank.StopAsync());
         await Eventually.TrueAsync(async () => (await _client.Transactions.UndecidedAsync(TimeSpan.Zero)).Count == 0, "all is decided");
-        await Eventually.TrueAsync(async () => (await _bank.CheckNoticesAsync()).Count == 0, "the notices of all transfers are pinned up");
+        await Eventually.TrueAsync(async () => (await _bank.CheckNoticesAsync()).Count == 0, "the notices of all transfers are delivered");
         await _bank.SnapshotAsync(caller: 4, TimeSpan.FromMinutes(1));
         KeptHistory.Save(_registers.ToHistory(), $"{word}-registers");
         KeptHistory.Save(_lockHistory, $"{word}-locks");

@@ -34,7 +34,7 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         });
 
     [LongestFact]
-    public Task OneSilo_ThatHearsItsPeersButIsNotHeard_IsEvicted_AndAllGoesOn() => RunAsync(
+    public Task OneSilo_ThatReceivesButCannotSend_IsEvicted_AndAllGoesOn() => RunAsync(
         "one-way",
         network => Task.WhenAll(network.DropAsync(["silo-3"], to: "silo-1"), network.DropAsync(["silo-3"], to: "silo-2")),
         cut => EvictedAsync(cut, "silo-3"));
@@ -85,11 +85,11 @@ public sealed class PartitionTests(SilosOnHosts hosts, ITestOutputHelper output)
         });
 
     [LongestFact]
-    public Task Minority_WithBothStores_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
+    public Task Minority_WithBothStores_EvictsNoSilo_AndTheMajorityGoesOn() => RunAsync(
         "minority", network => network.SplitAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 
     [LongestFact]
-    public Task Minority_BehindAFirewallThatRejects_EvictsNobody_AndTheMajorityGoesOn() => RunAsync(
+    public Task Minority_BehindAFirewallThatRejects_EvictsNoSilo_AndTheMajorityGoesOn() => RunAsync(
         "rejected", network => network.RejectAsync(["silo-1", Redis, Postgres], ["silo-2", "silo-3"]), SparesTheMajorityAsync);
 
     /// <summary>Restarts a silo, as its supervisor would, and waits until Orleans has tried to vote against it.</summary>

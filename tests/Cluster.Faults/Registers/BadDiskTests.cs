@@ -186,7 +186,7 @@ public sealed class BadDiskTests(ITestOutputHelper output) : IAsyncLifetime
 
     /// <summary>The full disk belongs to the silo that manages the configurations.</summary>
     [LongestFact]
-    public async Task FullDisk_OfOneSilo_StopsNobodyElse_IsLoggedOnce_AndEndsWhenThereIsRoom()
+    public async Task FullDisk_OfOneSilo_StopsNoOtherSilo_IsLoggedOnce_AndEndsWhenThereIsRoom()
     {
         (_small, var reason) = SmallDisk.TryMount(FolderOf("silo-1"), megabytes: 16);
         Assert.SkipWhen(_small is null, reason);

@@ -143,7 +143,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
         await using var changes = watcher.WatchAsync(cancellationToken: TestContext.Current.CancellationToken)
             .GetAsyncEnumerator(TestContext.Current.CancellationToken);
         Assert.True(await changes.MoveNextAsync());
-        var (last, told) = (changes.Current, 1);
+        var (last, sequence) = (changes.Current, 1);
         foreach (var name in FullSize.OneOrAll(Three))
         {
             Strike($"kill -9 {name}");
@@ -152,9 +152,9 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
             // Each write waits until the watcher has received the previous one, so a skipped change is detected.
             for (var value = 0; value < 20; value++)
             {
-                var written = await WriteSurelyAsync(writer, last.Version, ++told);
+                var written = await WriteSurelyAsync(writer, last.Version, ++sequence);
                 Assert.True(await changes.MoveNextAsync());
-                Assert.Equal((written, told), (changes.Current.Version, changes.Current.Value));
+                Assert.Equal((written, sequence), (changes.Current.Version, changes.Current.Value));
                 Assert.Equal(1, changes.Current.Version.ChangesSince(last.Version));
                 last = changes.Current;
             }

@@ -112,19 +112,19 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
     /// <summary>Waits for a saga's result. Repeats the start, which is idempotent, if the saga is not found.</summary>
     private static async Task<(SagaState State, Trip Trip)> EndAsync(ClusterClient client, string id)
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
         SagaStatus? last = null;
         Exception? failure = null;
         while (true)
         {
             try
             {
-                await foreach (var status in client.Sagas.Get(id).WatchAsync(patience.Token))
+                await foreach (var status in client.Sagas.Get(id).WatchAsync(timeout.Token))
                     last = status;
-                var result = await client.Sagas.Get(id).WaitAsync<Trip>(patience.Token);
+                var result = await client.Sagas.Get(id).WaitAsync<Trip>(timeout.Token);
                 return (result.State, result.Value);
             }
-            catch (OperationCanceledException) when (patience.IsCancellationRequested)
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested)
             {
                 Assert.Fail(
                     $"The saga {id} has not ended. {failure?.GetType().Name} {failure?.Message} {last} "
@@ -139,9 +139,9 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
                     Destination = $"place-{(int.Parse(caller, CultureInfo.InvariantCulture) + number) % Destinations}",
                     Budget = number % 3 == 2 ? 100 : 1000,
                 };
-                await RepeatAsync(() => client.Sagas.StartAsync("TripSaga", id, trip, patience.Token), patience.Token);
+                await RepeatAsync(() => client.Sagas.StartAsync("TripSaga", id, trip, timeout.Token), timeout.Token);
             }
-            catch (ClusterException e) when (!patience.IsCancellationRequested)
+            catch (ClusterException e) when (!timeout.IsCancellationRequested)
             {
                 failure = e;
                 await Task.Delay(TimeSpan.FromMilliseconds(200), CancellationToken.None);

@@ -21,7 +21,7 @@ public sealed class NodeTests
     }
 
     [LongFact]
-    public async Task Node_ThatNobodyWatches_CollectsNoCounters()
+    public async Task Node_ThatIsNotMonitored_CollectsNoCounters()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "It reads the names of threads from /proc.");
         await using var cluster = NodeCluster.Embedded();

@@ -105,7 +105,7 @@ public sealed class BankFaultTests(BankSilos silos, ITestOutputHelper output) : 
         }
         Assert.True(load.Count("audits") > 0, "No audit was made.");
         await Eventually.TrueAsync(
-            async () => (await load.CheckNoticesAsync()).Count == 0, "all notices of committed transfers are pinned up");
+            async () => (await load.CheckNoticesAsync()).Count == 0, "all notices of committed transfers are delivered");
         Assert.Empty(await load.CheckNoticesAsync());
         output.WriteLine(load.Summary);
         await load.SnapshotAsync(Workers, TimeSpan.FromMinutes(1));

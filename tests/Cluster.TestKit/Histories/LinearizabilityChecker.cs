@@ -39,7 +39,7 @@ internal static class LinearizabilityChecker
             if (e.Observed is not { } observed)
                 continue;
             if (!values.TryGetValue(observed, out var found))
-                return ($"nobody wrote {observed}", [e]);
+                return ($"no operation wrote {observed}", [e]);
             if (Replaces(e) is null)
                 found.Readers.Add(e);
         }
@@ -49,7 +49,7 @@ internal static class LinearizabilityChecker
             if (Replaces(value.Write!) is not { } replaced)
                 continue;
             if (!values.TryGetValue(replaced, out var before))
-                return ($"nobody wrote {replaced}", [value.Write!]);
+                return ($"no operation wrote {replaced}", [value.Write!]);
             if (before.Next is { } other)
                 return ($"{replaced} was replaced twice", [other.Write!, value.Write!]);
             before.Next = value;

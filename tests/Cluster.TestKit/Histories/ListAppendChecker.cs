@@ -82,7 +82,7 @@ internal sealed class ListAppendChecker
                 foreach (var element in list)
                 {
                     if (!_writers.TryGetValue((key, element), out var writer))
-                        return $"Garbage read: nobody appended {element} to {key}, which {transaction} read.";
+                        return $"Garbage read: no transaction appended {element} to {key}, which {transaction} read.";
                     if (writer.IsCommitted == false)
                         return $"G1a, aborted read: {transaction} read {element} of {writer}.";
                 }

@@ -118,7 +118,7 @@ internal sealed class NodeCluster : IAsyncDisposable
                 health = await node.ReadHealthAsync();
                 return health is { Status: "Healthy" or "Degraded" };
             },
-            () => $"{name} is ready; its health is {health?.ToString() ?? "not told"}, and it said:\n{node.Log}");
+            () => $"{name} is ready; its health is {health?.ToString() ?? "unknown"}, and it said:\n{node.Log}");
         return node;
     }
 

@@ -186,10 +186,10 @@ internal sealed class SiloProcesses : IAsyncDisposable
         foreach (var client in _clients)
         {
             // A client cannot disconnect gracefully once all its silos are gone.
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
             try
             {
-                await client.StopAsync(patience.Token);
+                await client.StopAsync(timeout.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or Orleans.Runtime.OrleansException or TimeoutException)
             {
