@@ -83,7 +83,7 @@ public sealed class BackupContentTests
     }
 
     [Fact]
-    public void Tokens_OfARestoreIntoANewCluster_AreAboveThoseOfAnEarlierRecoveryOrRestore()
+    public void Tokens_OfARestoreIntoAFreshCluster_AreAboveThoseOfAnEarlierRecoveryOrRestore()
     {
         BackupContent.LockShard[] backup = [new(0, """{"Epoch":5}""")];
         var (year, day, minutes) = (TimeSpan.FromDays(365), TimeSpan.FromDays(1), TimeSpan.FromMinutes(20));
@@ -113,7 +113,7 @@ public sealed class BackupContentTests
     }
 
     [Fact]
-    public void Recovery_TellsOfShardsWithoutAReplica_AndDoesNotChooseBetweenClusters()
+    public void Recovery_ReportsShardsWithoutAReplica_AndDoesNotChooseBetweenClusters()
     {
         var map = Map(Members);
         map = map with { Shards = [map.Shards[0] with { Members = [Members[1], Members[2], new("d", 4)] }, .. map.Shards.Skip(1)] };

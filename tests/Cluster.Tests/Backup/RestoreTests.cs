@@ -57,9 +57,9 @@ public sealed class RestoreTests : IDisposable
         var (version, token) = (await WriteTenTimesAsync(running), await TakeTokenAsync(running));
         for (var round = 0; round < 2; round++)
         {
-            var heard = Number(running, "strong").WatchAsync(version, Token).FirstAsync(Token);
+            var firstChange = Number(running, "strong").WatchAsync(version, Token).FirstAsync(Token);
             await cluster.RestoreAsync(Backup, replace: true);
-            Assert.Equal(1, (await heard).Value);
+            Assert.Equal(1, (await firstChange).Value);
             await AssertFilledAsync(cluster.Client);
             await AssertAboveAsync(running);
         }

@@ -41,7 +41,7 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("logs silo --tail", "--tail needs N")]
     [InlineData("register set note back at noon", "Unexpected argument 'at' for 'cluster register set'")]
     [InlineData("env --shell tcsh", "--shell tcsh is not one of fish, posix, powershell")]
-    public async Task Usage_Wrong_IsToldWithExitCode2(string line, string expected)
+    public async Task Usage_Wrong_IsReportedWithExitCode2(string line, string expected)
     {
         var run = await CliRun.RunAsync(_folder.Path, line.Split(' '));
 
@@ -117,7 +117,7 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("lock list")]
     [InlineData("lock run a -- b")]
     [InlineData("wordcount .")]
-    public async Task Cluster_Absent_IsToldWithExitCode3(string line)
+    public async Task Cluster_Absent_IsReportedWithExitCode3(string line)
     {
         var run = await CliRun.RunAsync(
             _folder.Path, line.Split(' '), (location, _, _) => throw new InvalidOperationException($"must not connect to {location}"));
@@ -129,7 +129,7 @@ public sealed class CommandLineTests : IDisposable
     }
 
     [Fact]
-    public async Task Data_NamesNoDataFolder_IsToldWithExitCode3()
+    public async Task Data_NamesNoDataFolder_IsReportedWithExitCode3()
     {
         var run = await CliRun.RunAsync(_folder.Path, ["status", "--data", "elsewhere"]);
 
@@ -141,7 +141,7 @@ public sealed class CommandLineTests : IDisposable
     [Theory]
     [InlineData("status")]
     [InlineData("up")]
-    public async Task Data_NamesAFile_IsToldWithExitCode2(string command)
+    public async Task Data_NamesAFile_IsReportedWithExitCode2(string command)
     {
         _folder.Write("notes.txt");
         _folder.Write("My.AppHost.csproj", "Cluster.LocalHosting");

@@ -159,7 +159,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Jobs_Listed_ShowANewJobAndItsDetails()
+    public async Task Jobs_Listed_ShowTheNewJobAndItsDetails()
     {
         var started = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--no-wait");
         var id = started.Output.Trim();
@@ -179,7 +179,7 @@ public sealed class JobCommandTests(DataCluster cluster) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Jobs_Rerun_RunTheSameAsANewJob()
+    public async Task Jobs_Rerun_RunTheSameAsAnotherJob()
     {
         var first = await RunAsync("wordcount", Golden.PathOf("edge-whitespace.txt"), "--words", "unicode", "--json");
 

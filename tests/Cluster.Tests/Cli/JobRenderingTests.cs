@@ -98,7 +98,7 @@ public sealed class JobRenderingTests
     }
 
     [Fact]
-    public void Show_OfAFailedJob_TellsItsErrorAndWhereItsPartitionsRan()
+    public void Show_OfAFailedJob_ReportsItsErrorAndWhereItsPartitionsRan()
     {
         var output = new StringWriter();
 

@@ -85,7 +85,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     {
         SkipWithoutShell();
         var running = RunAsync("lock", "run", "broken", "--kill-after", "60", "--", "sh", "-c",
-            "trap 'touch told; exit 3' TERM; touch started; while :; do sleep 0.05; done");
+            "trap 'touch signaled; exit 3' TERM; touch started; while :; do sleep 0.05; done");
         await FileAsync("started");
 
         var broken = await RunAsync("lock", "break", "broken", "--reason", "a test", "--yes", "--json");
@@ -95,11 +95,11 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
         Assert.Equal(ExitCode.LockLost, run.ExitCode);
         Assert.Contains("was lost", run.Error);
         Assert.Contains("exit code 3", run.Error);
-        Assert.True(File.Exists(InFolder("told")));
+        Assert.True(File.Exists(InFolder("signaled")));
     }
 
     [LongFact]
-    public async Task Run_WhoseCommandDoesNotHearOfTheLoss_KillsItWithWhatItStarted()
+    public async Task Run_WhoseCommandIgnoresTheLoss_KillsItWithWhatItStarted()
     {
         SkipWithoutShell();
         var running = RunAsync(
@@ -120,7 +120,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     [LongTheory]
     [InlineData("no-such-command-anywhere", ExitCode.CommandNotFound)]
     [InlineData("./plain", ExitCode.CommandNotRunnable)]
-    public async Task Run_OfWhatCannotBeRun_LetsGoOfTheLock(string command, int exitCode)
+    public async Task Run_OfWhatCannotBeRun_ReleasesTheLock(string command, int exitCode)
     {
         SkipWithoutShell();
         await File.WriteAllTextAsync(InFolder("plain"), "not a program", Token);
@@ -201,7 +201,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [LongFact]
-    public async Task Show_OfALockThatNobodyUses_SaysSo()
+    public async Task Show_OfAnUnusedLock_SaysSo()
     {
         var plain = await RunAsync("lock", "show", "unheard-of");
         var json = await RunAsync("lock", "show", "unheard-of", "--semaphore", "--json");
@@ -262,7 +262,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [LongFact]
-    public async Task Break_WhereNobodyCanBeAsked_NeedsYes()
+    public async Task Break_WhenNotInteractive_NeedsYes()
     {
         await using var held = await cluster.NewClient().AcquireAsync("unasked", Token);
 
@@ -274,7 +274,7 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [LongFact]
-    public async Task Break_OfALockThatNobodyHolds_IsExitCode1()
+    public async Task Break_OfAFreeLock_IsExitCode1()
     {
         var run = await RunAsync("lock", "break", "free", "--reason", "a test", "--yes", "--json");
 
@@ -286,10 +286,10 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
 
     private static async Task UntilAsync(Func<bool> condition)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(LockCluster.MaxWait);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        deadline.CancelAfter(LockCluster.MaxWait);
         while (!condition())
-            await Task.Delay(20, patience.Token);
+            await Task.Delay(20, deadline.Token);
     }
 
     private string InFolder(string file) => Path.Combine(_appHost.Folder, file);
@@ -299,10 +299,10 @@ public sealed class LockCommandTests(LockCluster cluster) : IClassFixture<LockCl
     private async Task WaitersAsync(string name, int count)
     {
         var locks = cluster.NewClient();
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        patience.CancelAfter(LockCluster.MaxWait);
-        while ((await locks.DescribeAsync(name, cancellationToken: patience.Token))?.Waiters.Count != count)
-            await Task.Delay(20, patience.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(Token);
+        deadline.CancelAfter(LockCluster.MaxWait);
+        while ((await locks.DescribeAsync(name, cancellationToken: deadline.Token))?.Waiters.Count != count)
+            await Task.Delay(20, deadline.Token);
     }
 
     private Task<CliRun> RunAsync(params string[] args) => CliRun.RunAsync(_appHost.Folder, args, ConnectAsync);

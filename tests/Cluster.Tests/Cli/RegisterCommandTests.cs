@@ -133,7 +133,7 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     }
 
     [Fact]
-    public async Task Durability_TellsTheRegistersOfOneNameApart()
+    public async Task Durability_DistinguishesRegistersOfOneName()
     {
         await RunAsync("register", "set", "cli/where", "in memory", "--durability", "replicated");
 
@@ -197,7 +197,7 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixtur
     }
 
     [Fact]
-    public async Task ListAndShow_OfARegister_TellItsReplicas()
+    public async Task ListAndShow_OfARegister_ReportItsReplicas()
     {
         await RunAsync("register", "set", "cli/listed/1", "x");
         var listed = await Eventually.GivesAsync(

@@ -18,7 +18,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
     [LongFact]
-    public async Task Start_ThenShowListAndWatch_TellOfIt()
+    public async Task Start_ThenShowListAndWatch_ReportTheSaga()
     {
         var start = await RunAsync("saga", "start", "scripted", "cli-1", "--state", """{"script":"cli-1"}""", "--wait");
         var again = await RunAsync("saga", "start", "scripted", "cli-1", "--state", """{"script":"cli-1"}""");
@@ -140,7 +140,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     [LongFact]
     public async Task WhatIsWrong_IsSaid()
     {
-        var unknown = await RunAsync("saga", "show", "cli-nobody");
+        var unknown = await RunAsync("saga", "show", "cli-missing");
         var kind = await RunAsync("saga", "start", "nobody", "cli-3");
         var state = await RunAsync("saga", "start", "scripted", "cli-4", "--state", "{");
 
@@ -151,7 +151,7 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
         Assert.Equal(ExitCode.Failed, unknown.ExitCode);
         Assert.Contains("'cluster saga list'", unknown.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("ListAsync", unknown.Error, StringComparison.Ordinal);
-        Assert.Contains("cli-nobody", unknown.Error, StringComparison.Ordinal);
+        Assert.Contains("cli-missing", unknown.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, kind.ExitCode);
         Assert.Contains("'scripted'", kind.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Usage, state.ExitCode);

@@ -21,7 +21,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
     [LongFact]
-    public async Task ListShowResolve_OfACommittedTransaction_TellWhatHappened()
+    public async Task ListShowResolve_OfACommittedTransaction_ReportWhatHappened()
     {
         var name = await cluster.Client.Transactions.RunAsync(
             async transaction =>
@@ -35,7 +35,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
         await Eventually.TrueAsync(
             async () => (await cluster.Client.Transactions.DescribeAsync(name, Token))!.Events
                 .Any(one => one is { Participant: null, Kind: TransactionEventKind.Committed }),
-            "the client has told of it");
+            "the client has reported it");
 
         var list = await RunAsync("tx", "list", "--state", "committed");
         var listed = (await RunAsync("tx", "list", "--json")).Document.EnumerateArray()
@@ -68,7 +68,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
             Patient,
             Token);
         await Eventually.TrueAsync(
-            async () => await cluster.Client.Transactions.DescribeAsync(name, Token) is not null, "the client has told of it");
+            async () => await cluster.Client.Transactions.DescribeAsync(name, Token) is not null, "the client has reported it");
 
         var found = await RunAsync("tx", "list", "--search", "CLI/[to", "--kind", "register", "--since", "1h");
         var none = await RunAsync("tx", "list", "--search", "cli/[to", "--kind", "lock");
@@ -80,18 +80,18 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
     [LongFact]
     public async Task Resolve_OfOneThatStillRuns_SaysThatNothingIsToBeDone()
     {
-        var (isHeld, letGo) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
+        var (isHeld, mayFinish) = (new TaskCompletionSource<string>(), new TaskCompletionSource());
         var running = cluster.Client.Transactions.RunAsync(
             async transaction =>
             {
                 await Account("cli/runs").AddAsync(1);
                 isHeld.TrySetResult(transaction.Name);
-                await letGo.Task;
+                await mayFinish.Task;
             },
             Patient,
             Token);
         var resolve = await RunAsync("tx", "resolve", await isHeld.Task);
-        letGo.SetResult();
+        mayFinish.SetResult();
         await running;
 
         Assert.Equal(ExitCode.Failed, resolve.ExitCode);
@@ -99,7 +99,7 @@ public sealed class TransactionCommandTests(RegisterCluster cluster) : IClassFix
     }
 
     [LongFact]
-    public async Task Commands_OfATransactionThatNobodyRemembers_SaySo()
+    public async Task Commands_OfAnUnknownTransaction_SaySo()
     {
         var show = await RunAsync("tx", "show", "none");
         var resolve = await RunAsync("tx", "resolve", "none");

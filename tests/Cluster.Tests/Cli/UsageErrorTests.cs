@@ -21,7 +21,7 @@ public sealed class UsageErrorTests : IDisposable
     [InlineData("wordcount . --tpo 3", "There is no option --tpo", "Did you mean '--top'?")]
     [InlineData("lock run nightly --timout 0 -- true", "There is no option --timout", "Did you mean '--timeout'?")]
     [InlineData("lock show --colour", "There is no option --colour", "Put -- before")]
-    public async Task Word_Misspelt_IsToldWithTheOneThatIsMeant(string line, string expected, string question)
+    public async Task Word_Misspelt_SuggestsTheClosestMatch(string line, string expected, string question)
     {
         var run = await CliRun.RunAsync(_folder.Path, line.Split(' '));
 
@@ -51,7 +51,7 @@ public sealed class UsageErrorTests : IDisposable
     [Theory]
     [InlineData("siol", "'silo'")]
     [InlineData("rediss", "'redis'")]
-    public async Task Resource_Misspelt_IsToldWithTheOneThatIsMeant(string name, string meant)
+    public async Task Resource_Misspelt_SuggestsTheClosestMatch(string name, string meant)
     {
         await using var appHost = await FakeAppHost.StartAsync();
         (appHost.Refusal, appHost.RefusalStatus) = ("There is no such resource.", 404);

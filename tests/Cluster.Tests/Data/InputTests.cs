@@ -188,7 +188,7 @@ public sealed class InputTests : IDisposable
     [InlineData("new\ntwo\nthree\n")]
     [InlineData("one\n2\nthree\nfour\n")]
     [InlineData("one\n")]
-    public void File_WrittenAnewSinceThePlan_IsRefused(string content)
+    public void File_RewrittenSinceThePlan_IsRefused(string content)
     {
         var path = Write("log", "one\ntwo\n");
         var planned = Inspected(path);

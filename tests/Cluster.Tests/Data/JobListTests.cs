@@ -77,7 +77,7 @@ public sealed class JobListTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
-    public async Task Job_Checked_IsToldWhatWouldMakeItFail_WithTheOptionThatItIsAbout()
+    public async Task Job_Checked_ReportsEachProblemWithItsOption()
     {
         var good = new WordCountOptions { Paths = [Write("a.txt"), _folder, Path.Combine(_folder, "*.txt")] };
         var own =

@@ -286,7 +286,7 @@ public sealed class JobTests(DataCluster cluster) : IDisposable
     }
 
     [Fact]
-    public async Task Job_ThatNobodyStarted_IsNotFound()
+    public async Task Job_ThatWasNeverStarted_IsNotFound()
     {
         var error = await Assert.ThrowsAsync<JobNotFoundException>(() => cluster.Data.Get("nobody").GetStatusAsync(Ended));
 

@@ -10,7 +10,7 @@ public sealed class ClusterLearningTests(SharedLearningCluster shared)
     private ClusterLearning Learning => shared.Cluster.Client.Learning;
 
     [Fact]
-    public async Task Table_TellsItsColumns()
+    public async Task Table_ReportsItsColumns()
     {
         var table = await Learning.ReadAsync(LearningCluster.File("penguins.csv"), cancellationToken: Token);
 

@@ -63,10 +63,10 @@ public sealed class LargeModelTests(SmallMessageCluster small) : IDisposable
 
         journal.Note(new NotedStep(0, 1, new Trained<FittedImputer>(new FittedImputer(values))));
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var next = new Journal(silos[1], task);
         while (next.Find(0) is null)
-            await next.RestoreAsync().WaitAsync(patience.Token);
+            await next.RestoreAsync().WaitAsync(deadline.Token);
         Assert.Equal(values, ((Trained<FittedImputer>)next.Find(0)!.Step).Model.Values);
     }
 

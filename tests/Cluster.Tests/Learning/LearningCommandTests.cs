@@ -61,7 +61,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     [Fact]
-    public async Task Report_TellsWhatWasDone()
+    public async Task Report_ReportsWhatWasDone()
     {
         var run = await RunAsync(
             "learning", "fit", LearningCluster.File("penguins.csv"), "--target", "species", "--model", "logistic", "--scale",
@@ -132,7 +132,7 @@ public sealed class LearningCommandTests(SharedLearningCluster shared) : IAsyncL
     }
 
     [Fact]
-    public async Task Predict_EqualsSignsInNamesAndValues_AreToldApart_AndAnUnknownCategoryIsReported()
+    public async Task Predict_EqualsSignsInNamesAndValues_AreDistinguished_AndAnUnknownCategoryIsReported()
     {
         using var folder = new TemporaryFolder();
         var rows = Enumerable.Range(0, 12).Select(row => row % 2 == 0 ? "<=50K,1,basic\n" : ">50K,1,gold\n");

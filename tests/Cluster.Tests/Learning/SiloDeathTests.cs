@@ -31,7 +31,7 @@ public sealed class SiloDeathTests
     [LongestTheory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Model_WhenASiloDiesDuringTheTraining_HasTheSameBits_AndDoesNotBeginAnew(bool isDriver)
+    public async Task Model_WhenASiloDiesDuringTheTraining_HasTheSameBits_AndDoesNotRestart(bool isDriver)
     {
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var killed = false;

@@ -71,7 +71,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
     [InlineData("01067,20095,80331", "01067,20095")]
     [InlineData("01067,20095,80331", "1067,20095")]
     [InlineData("True,False,maybe", "true,false")]
-    public async Task Categories_ThatLookOtherwiseInANewTable_AreFound(string trained, string asked)
+    public async Task Categories_ThatLookDifferentInAnotherTable_AreFound(string trained, string asked)
     {
         var table = await ReadAsync("train.csv", ["kind,rent", .. trained.Split(',').Select((kind, i) => $"{kind},{500 + (400 * i)}")]);
 
@@ -82,7 +82,7 @@ public sealed class TableReadingTests(SharedLearningCluster shared) : IDisposabl
     }
 
     [LongFact]
-    public async Task Numbers_WithLeadingZerosInANewTable_AreNumbers()
+    public async Task Numbers_WithLeadingZerosInAnotherTable_AreNumbers()
     {
         var model = await Linear.FitAsync(await ReadAsync("train.csv", "month,y", "1,10", "2,20", "12,120"), "y", null, Token);
 

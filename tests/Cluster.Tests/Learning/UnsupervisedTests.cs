@@ -109,7 +109,7 @@ public sealed class UnsupervisedTests(SharedLearningCluster shared) : IDisposabl
     [InlineData(true, 5)]
     [InlineData(true, 100)]
     [InlineData(false, 5)]
-    public async Task Model_WhenASiloDies_HasTheSameBits_AndDoesNotBeginAnew(bool isDriver, int clusters)
+    public async Task Model_WhenASiloDies_HasTheSameBits_AndDoesNotRestart(bool isDriver, int clusters)
     {
         await using var cluster = await LearningCluster.StartAsync(3, losesASilo: true);
         var (rounds, killing) = (new List<int>(), default(Task));

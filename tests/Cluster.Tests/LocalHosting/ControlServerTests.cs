@@ -71,19 +71,19 @@ public sealed class ControlServerTests
     }
 
     [LongFact]
-    public async Task Watch_WhileAResourceChanges_TellsEachState()
+    public async Task Watch_WhileAResourceChanges_ReportsEachState()
     {
         await using var running = await RunningEngine.PrepareAsync();
         await using var watch = running.Client.WatchAsync(Cancelled).GetAsyncEnumerator(Cancelled);
 
         // A watch may skip transient states. Each of these states lasts until the test changes it.
-        await ToldAsync(running.Status("silo-1").State);
+        await ExpectStateAsync(running.Status("silo-1").State);
         await running.Engine.StartAsync();
-        await ToldAsync(ResourceState.Running);
+        await ExpectStateAsync(ResourceState.Running);
         await running.Client.StopAsync("silo-1", Cancelled);
-        await ToldAsync(ResourceState.Exited);
+        await ExpectStateAsync(ResourceState.Exited);
 
-        async Task ToldAsync(ResourceState state)
+        async Task ExpectStateAsync(ResourceState state)
         {
             do
                 Assert.True(await watch.MoveNextAsync(), $"The watch ended before silo-1 was {state}.");

@@ -11,7 +11,7 @@ public sealed class LocalEngineTests
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [LongFact]
-    public async Task Start_ACluster_FollowsItsOrderAndTellsWhatServesIt()
+    public async Task Start_ACluster_FollowsItsOrderAndReportsWhatServesIt()
     {
         await using var running = await RunningEngine.StartAsync("--silos", "2", "--no-tour=false");
 

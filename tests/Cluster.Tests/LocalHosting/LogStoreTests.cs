@@ -102,7 +102,7 @@ public sealed class LogStoreTests : IDisposable
     }
 
     [Fact]
-    public void Append_UpToTheLimitOfAFile_BeginsANewOne()
+    public void Append_UpToTheLimitOfAFile_StartsAnotherFile()
     {
         var line = new string('x', 1024 * 1024);
         for (var i = 0; i < 20; i++)

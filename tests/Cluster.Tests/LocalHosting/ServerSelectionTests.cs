@@ -126,7 +126,7 @@ public sealed class ServerSelectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Folder_WhoseStoreWasDeleted_BeginsAnew()
+    public async Task Folder_WhoseStoreWasDeleted_StartsEmpty()
     {
         await BeginAsync(new() { Embedded = true });
 

@@ -13,7 +13,7 @@ public sealed class SupervisorTests : IAsyncDisposable
     private readonly StatusBoard _board = new();
     private readonly RunRecord _record;
     private readonly LogStore _logs;
-    private readonly CancellationTokenSource _impatience = new();
+    private readonly CancellationTokenSource _forceStop = new();
     private readonly List<Supervisor> _supervisors = [];
 
     public SupervisorTests()
@@ -24,13 +24,13 @@ public sealed class SupervisorTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _impatience.CancelAsync();
+        await _forceStop.CancelAsync();
         foreach (var supervisor in _supervisors)
             await supervisor.DisposeAsync();
 
         _logs.Dispose();
         _folder.Dispose();
-        _impatience.Dispose();
+        _forceStop.Dispose();
     }
 
     [Fact]
@@ -236,7 +236,7 @@ public sealed class SupervisorTests : IAsyncDisposable
 
     private Supervisor Supervise(ScriptDriver driver, Func<string?>? awaited = null)
     {
-        var context = new SupervisionContext(new ProcessLauncher(_record), _logs, _board, _time, _impatience.Token);
+        var context = new SupervisionContext(new ProcessLauncher(_record), _logs, _board, _time, _forceStop.Token);
         var supervisor = new Supervisor("thing", "thing", driver, awaited ?? (() => null), context);
         _supervisors.Add(supervisor);
         return supervisor;

@@ -7,7 +7,7 @@ public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockClu
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task AcquireAllAsync_TakesThemInOrderOfNames_EachOnce_AndLetsGoOfAll()
+    public async Task AcquireAllAsync_TakesThemInOrderOfNames_EachOnce_AndReleasesAll()
     {
         var (client, other) = (cluster.NewClient(), cluster.NewClient());
         await using (var held = await client.AcquireAllAsync(["all/c", "all/a", "all/b", "all/a"], cancellationToken: Token))

@@ -10,7 +10,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task SignalAndWaitAsync_OverManyPhases_NobodyIsAheadOfAnybody()
+    public async Task SignalAndWaitAsync_OverManyPhases_KeepsParticipantsInStep()
     {
         const int Count = 4;
         const int Phases = 5;
@@ -171,7 +171,7 @@ public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluste
     }
 
     [Fact]
-    public void Record_LostParticipantWhoseLossIsToldTwice_BreaksOnce()
+    public void Record_LostParticipantWhoseLossIsReportedTwice_BreaksOnce()
     {
         var (a, b) = (Guid.NewGuid(), Guid.NewGuid());
         var (barrier, _) = new BarrierRecord().Join(a, "client-a", 2);

@@ -115,7 +115,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [Fact]
-    public async Task ClientThatFallsSilent_LosesItsLockAfterTheLease_AndIsTold()
+    public async Task ClientThatFallsSilent_LosesItsLockAfterTheLease_AndIsNotified()
     {
         var (silent, other) = (cluster.NewClient(), cluster.NewClient());
         var held = await silent.AcquireAsync("silent", Token);
@@ -257,7 +257,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
         var lost = new TaskCompletionSource();
         using var registration = held.Lost.Register(lost.SetResult);
         using var failing = held.Lost.Register(() => throw new InvalidOperationException("A callback must not end the process."));
-        Assert.Null(await other.BreakAsync("nobody holds this", "no reason", cancellationToken: Token));
+        Assert.Null(await other.BreakAsync("never acquired", "no reason", cancellationToken: Token));
 
         var record = await other.BreakAsync("broken", "the holder hangs", by: "admin", cancellationToken: Token);
 
@@ -271,7 +271,7 @@ public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCl
     }
 
     [Fact]
-    public async Task ListAsync_TellsHoldersAndWaitersInOrder()
+    public async Task ListAsync_ReportsHoldersAndWaitersInOrder()
     {
         var (a, b, c) = (cluster.NewClient(), cluster.NewClient(), cluster.NewClient());
         await using var held = await a.AcquireAsync("list/1", Token);

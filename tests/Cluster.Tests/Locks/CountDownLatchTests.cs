@@ -39,7 +39,7 @@ public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<Loc
     }
 
     [Fact]
-    public async Task TrySetCountAsync_AtZero_BeginsANewRound_AndWhoWaitedForTheLastIsLetThrough()
+    public async Task TrySetCountAsync_AtZero_StartsTheNextRound_AndReleasesEarlierWaiters()
     {
         var latch = cluster.NewClient().CountDownLatch("rounds");
         await latch.WaitAsync(TimeSpan.FromSeconds(30), Token); // A latch that was never set is open.

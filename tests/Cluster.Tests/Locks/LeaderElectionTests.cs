@@ -8,15 +8,15 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task CampaignAsync_CandidatesLeadOneAfterAnother_WithRisingTerms_AndObserversHearOfIt()
+    public async Task CampaignAsync_CandidatesLeadOneAfterAnother_WithRisingTerms_AndObserversAreNotified()
     {
         var election = cluster.NewClient().LeaderElection("in turn");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var heard = Observe(cluster.NewClient().LeaderElection("in turn"), stop.Token);
-        Assert.Null(await NextAsync(heard));
+        var observed = Observe(cluster.NewClient().LeaderElection("in turn"), stop.Token);
+        Assert.Null(await NextAsync(observed));
 
         var first = await election.CampaignAsync("first", Token);
-        Assert.Equal(new Leader("first", (await election.GetLeaderAsync(Token))!.Client, first.Term), await NextAsync(heard));
+        Assert.Equal(new Leader("first", (await election.GetLeaderAsync(Token))!.Client, first.Term), await NextAsync(observed));
         var second = cluster.NewClient().LeaderElection("in turn").CampaignAsync("second", Token);
         Assert.Null(await election.TryCampaignAsync(TimeSpan.FromMilliseconds(50), "hasty", Token));
         Assert.True(first.IsLeader);
@@ -25,16 +25,16 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         var leads = await second.WaitAsync(LockCluster.MaxWait, Token);
         Assert.False(first.IsLeader);
         Assert.True(leads.Term > first.Term);
-        Assert.Equal(("second", leads.Term), (await NextLeaderAsync(heard)) is { } seen ? (seen.Candidate, seen.Term) : default);
+        Assert.Equal(("second", leads.Term), (await NextLeaderAsync(observed)) is { } seen ? (seen.Candidate, seen.Term) : default);
 
         await leads.DisposeAsync();
-        Assert.Null(await NextAsync(heard));
+        Assert.Null(await NextAsync(observed));
         Assert.Null(await election.GetLeaderAsync(Token));
         await stop.CancelAsync();
     }
 
     [Fact]
-    public async Task LeaderThatFallsSilent_IsReplacedAfterItsLease_AndIsTold()
+    public async Task LeaderThatFallsSilent_IsReplacedAfterItsLease_AndIsNotified()
     {
         var silent = cluster.NewClient();
         var lost = await silent.LeaderElection("silent").CampaignAsync("silent", Token);
@@ -78,7 +78,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
     public async Task ObserveAsync_ManyTerms_SeesThemRise_AndTheLast()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Token);
-        var heard = Observe(cluster.NewClient().LeaderElection("many"), stop.Token);
+        var observed = Observe(cluster.NewClient().LeaderElection("many"), stop.Token);
         var clients = new[] { cluster.NewClient(), cluster.NewClient() };
         for (var i = 0; i < 40; i++)
             await (await clients[i % 2].LeaderElection("many").CampaignAsync($"candidate {i}", Token)).ResignAsync();
@@ -87,7 +87,7 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
         var newest = 0L;
         while (newest < last.Term)
         {
-            var leader = (await NextLeaderAsync(heard))!;
+            var leader = (await NextLeaderAsync(observed))!;
             Assert.True(leader.Term > newest);
             newest = leader.Term;
         }
@@ -97,33 +97,33 @@ public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<Loc
 
     private static ChannelReader<Leader?> Observe(ClusterLeaderElection election, CancellationToken stop)
     {
-        var heard = Channel.CreateUnbounded<Leader?>();
+        var observed = Channel.CreateUnbounded<Leader?>();
         _ = Task.Run(
             async () =>
             {
                 try
                 {
                     await foreach (var leader in election.ObserveAsync(stop))
-                        heard.Writer.TryWrite(leader);
+                        observed.Writer.TryWrite(leader);
                 }
                 catch (Exception e)
                 {
-                    heard.Writer.TryComplete(e);
+                    observed.Writer.TryComplete(e);
                 }
             },
             CancellationToken.None);
-        return heard.Reader;
+        return observed.Reader;
     }
 
-    private static async Task<Leader?> NextAsync(ChannelReader<Leader?> heard) =>
-        await heard.ReadAsync(Token).AsTask().WaitAsync(LockCluster.MaxWait, Token);
+    private static async Task<Leader?> NextAsync(ChannelReader<Leader?> observed) =>
+        await observed.ReadAsync(Token).AsTask().WaitAsync(LockCluster.MaxWait, Token);
 
     /// <summary>Skips the leaderless state that an observer may see between two leaders.</summary>
-    private static async Task<Leader?> NextLeaderAsync(ChannelReader<Leader?> heard)
+    private static async Task<Leader?> NextLeaderAsync(ChannelReader<Leader?> observed)
     {
         while (true)
         {
-            if (await NextAsync(heard) is { } leader)
+            if (await NextAsync(observed) is { } leader)
                 return leader;
         }
     }

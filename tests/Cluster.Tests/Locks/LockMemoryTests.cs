@@ -46,7 +46,7 @@ public sealed class LockMemoryTests(ITestOutputHelper output) : ILockShardHost
 
         var all = Settled() - before;
 
-        output.WriteLine($"{all / 1024} KB for {Names} names that nobody holds");
+        output.WriteLine($"{all / 1024} KB for {Names} names without a holder");
         Assert.Empty(shard.Locks());
         Assert.True(all < 30 << 20, $"{all} bytes for a million idle names: 30 and more for each.");
         GC.KeepAlive(shard);

@@ -7,7 +7,7 @@ public sealed class LockOwnerTests(LockCluster cluster) : IClassFixture<LockClus
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task ReentrantOwner_TakesAgainWhatItHolds_AndLetsGoWithTheLastHandle()
+    public async Task ReentrantOwner_ReacquiresItsLock_AndReleasesWithTheLastHandle()
     {
         var (client, other) = (cluster.NewClient(), cluster.NewClient());
         using var owner = LockOwner.Begin("again", isReentrant: true);
@@ -43,7 +43,7 @@ public sealed class LockOwnerTests(LockCluster cluster) : IClassFixture<LockClus
     }
 
     [Fact]
-    public async Task ReentrantHandles_WhenTheLockIsForcedOpen_AreAllLost_AndTheLockIsAskedForAnew()
+    public async Task ReentrantHandles_WhenTheLockIsForcedOpen_AreAllLost_AndTheLockIsRequestedAgain()
     {
         var (client, other) = (cluster.NewClient(), cluster.NewClient());
         using var owner = LockOwner.Begin(isReentrant: true);

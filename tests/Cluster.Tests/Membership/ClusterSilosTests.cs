@@ -61,7 +61,7 @@ public sealed class ClusterSilosTests : IAsyncLifetime
     }
 
     [LongFact]
-    public async Task SiloWatch_WhenASiloLeaves_TellsOfItOnceByName()
+    public async Task SiloWatch_WhenASiloLeaves_ReportsItOnceByName()
     {
         var staying = await _cluster.StartSiloAsync("silo-1");
         var watch = staying.Services.GetRequiredService<SiloWatch>();
@@ -73,16 +73,16 @@ public sealed class ClusterSilosTests : IAsyncLifetime
                 lock (deaths)
                     deaths.Add(change);
 
-                throw new InvalidOperationException("A listener that fails must not keep the others from being told.");
+                throw new InvalidOperationException("A listener that fails must not keep the others from being notified.");
             }
         };
-        var heardByTheNext = 0;
-        watch.Changed += change => heardByTheNext += change.IsDeath ? 1 : 0;
+        var seenByNextListener = 0;
+        watch.Changed += change => seenByNextListener += change.IsDeath ? 1 : 0;
 
         await _cluster.StopAsync(await _cluster.StartSiloAsync("silo-2"));
         await _cluster.StopAsync(await _cluster.StartSiloAsync("silo-3"));
 
-        await Eventually.TrueAsync(() => Volatile.Read(ref heardByTheNext) == 2, "both deaths were told");
+        await Eventually.TrueAsync(() => Volatile.Read(ref seenByNextListener) == 2, "both deaths were reported");
         Assert.Equal(["silo-2", "silo-3"], deaths.Select(change => change.Name));
         Assert.Equal(["silo-1"], watch.Active.Select(member => member.Name));
     }

@@ -92,7 +92,7 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task Version_TellsHowManyWritesLieSinceAnEarlierOne()
+    public async Task Version_CountsTheWritesSinceAnEarlierOne()
     {
         var register = Registers.Get<int>("counted versions");
         var first = await register.WriteAsync(1, cancellationToken: Token);
@@ -214,7 +214,7 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
         await Eventually.TrueAsync(() => Seen(seen).Count == 1, "the watch has begun");
         for (var number = 1; number <= 50; number++)
             await cluster.Other.Registers.Get<int>("watched").WriteAsync(number, cancellationToken: Token);
-        await Eventually.TrueAsync(() => Seen(seen)[^1].Value == 50, "the last change is told");
+        await Eventually.TrueAsync(() => Seen(seen)[^1].Value == 50, "the last change is reported");
         await enough.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watching);
 

@@ -11,8 +11,8 @@ public sealed class DurationHistogramTests
         {
             var histogram = Of(microseconds);
             var median = microseconds.Order().ElementAt((int)Math.Ceiling(microseconds.Length * 0.5) - 1);
-            var told = histogram.Quantile(0.5)!.Value.TotalMicroseconds;
-            Assert.InRange(told, median * 0.999, (median * 1.4143) + 1);
+            var estimate = histogram.Quantile(0.5)!.Value.TotalMicroseconds;
+            Assert.InRange(estimate, median * 0.999, (median * 1.4143) + 1);
         });
 
     [Fact]

@@ -58,7 +58,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task Promise_ThatNobodyMeets_IsEndedAllTheSame()
+    public async Task Promise_ThatNoOperationEncounters_IsStillResolved()
     {
         var (_, work) = Begin();
         work.Write("unmet", Registers.Bytes(2), null);
@@ -137,7 +137,7 @@ public sealed class PromiseTests(RegisterCluster cluster)
         work.Write("weakly", Registers.Bytes(2), null);
         Assert.Equal(TransactionVote.Yes, await work.PrepareAsync("", Token));
         await Eventually.TrueAsync(
-            async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Exists, "a replica has heard of it");
+            async () => (await register.ReadAsync(ConsistencyLevel.Eventual, Token)).Exists, "a replica has received the write");
 
         var weak = await register.ReadAsync(ConsistencyLevel.Eventual, Token);
         Assert.Equal((1, written.Version), (weak.Value, weak.Version));

@@ -23,7 +23,7 @@ public sealed class RegisterSpaceTests : IAsyncDisposable
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [LongestFact]
-    public async Task DeletedAndExpired_AreRemovedFromMemoryAndDisk_AndNobodyPassesOverThem()
+    public async Task DeletedAndExpired_AreRemovedFromMemoryAndDisk_AndVersionsKeepRising()
     {
         var silos = await Task.WhenAll(Enumerable.Range(1, 3).Select(number => Start($"silo-{number}")));
         var client = await _cluster.StartClientAsync(settings: _settings);
@@ -54,11 +54,11 @@ public sealed class RegisterSpaceTests : IAsyncDisposable
 
         Assert.Equal(2, attempts);
         Assert.Null(await client.Registers.DescribeAsync(deleted.Name, cancellationToken: Token));
-        var told = await deleted.WatchAsync(old.Version, Token).FirstAsync(Token);
-        Assert.True(!told.Exists && told.Version > deletion.Version);
+        var seen = await deleted.WatchAsync(old.Version, Token).FirstAsync(Token);
+        Assert.True(!seen.Exists && seen.Version > deletion.Version);
         Assert.False((await weakDeleted.ReadAsync(session, Token)).Exists);
         Assert.False((await deleted.CompareAndSetAsync(old.Version, 5, cancellationToken: Token)).Succeeded);
-        Assert.True((await deleted.CompareAndSetAsync(RegisterVersion.None, 5, cancellationToken: Token)).Current.Version > told.Version);
+        Assert.True((await deleted.CompareAndSetAsync(RegisterVersion.None, 5, cancellationToken: Token)).Current.Version > seen.Version);
         Assert.True((await kept.CompareAndSetAsync(first.Version, 6, cancellationToken: Token)).Succeeded);
         await Eventually.TrueAsync(() => Array.TrueForAll(silos, silo => Storage(silo).BytesOnDisk < 3 << 20), "the logs are shortened");
 

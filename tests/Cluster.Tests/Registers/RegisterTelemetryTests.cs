@@ -46,7 +46,7 @@ public sealed class RegisterTelemetryTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task Operations_Measured_TellTheirLevelAndOutcome()
+    public async Task Operations_Measured_ReportTheirLevelAndOutcome()
     {
         var measured = new ConcurrentQueue<(string Instrument, string Level, string? Outcome)>();
         using var listener = new MeterListener

@@ -67,7 +67,7 @@ public sealed class RegisterTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task CompareAndSetAsync_OverTheExpectedVersion_Succeeds_AndOverAnotherTellsWhatIsThere()
+    public async Task CompareAndSetAsync_OverTheExpectedVersion_Succeeds_AndOverAnotherReportsWhatIsThere()
     {
         var register = Registers.Get<int>("swapped");
         var created = await register.CompareAndSetAsync(RegisterVersion.None, 1, cancellationToken: Token);

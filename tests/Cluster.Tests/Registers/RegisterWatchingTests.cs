@@ -93,7 +93,7 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task DescribeAsync_OfADeletedRegister_TellsItsDeletion_AndOfAnUnknownOneNothing()
+    public async Task DescribeAsync_OfADeletedRegister_ReportsItsDeletion_AndOfAnUnknownOneNothing()
     {
         await Registers.Get<string>("gone").WriteAsync("x", cancellationToken: Token);
         var deleted = await Registers.Get<string>("gone").DeleteAsync(cancellationToken: Token);
@@ -101,7 +101,7 @@ public sealed class RegisterWatchingTests(RegisterCluster cluster)
             () => Registers.DescribeAsync("gone", cancellationToken: Token), found => found is { Agrees: true, Exists: false });
 
         Assert.Equal(deleted.Version, status!.Version);
-        Assert.Null(await Registers.DescribeAsync("never heard of", cancellationToken: Token));
+        Assert.Null(await Registers.DescribeAsync("never created", cancellationToken: Token));
         Assert.Null(await Registers.DescribeAsync("gone", RegisterType.Map, Token));
     }
 

@@ -68,7 +68,7 @@ public sealed class ReplicatedRegisterTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task DescribeAsync_TellsItFromTheDurableOneOfItsName()
+    public async Task DescribeAsync_DistinguishesItFromTheDurableOneOfItsName()
     {
         await Registers.Get<int>("described").WriteAsync(1, cancellationToken: Token);
         Assert.Null(await Registers.DescribeAsync("described", RegisterType.Replicated, Token));

@@ -158,13 +158,13 @@ public sealed class UploadTests : IDisposable
     [LongTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Client_OfASiloWithoutTheUploadGrain_UsesTheFolder(bool besideANewSilo)
+    public async Task Client_OfASiloWithoutTheUploadGrain_UsesTheFolder(bool withCurrentSilo)
     {
         await using var cluster = new EmbeddedCluster();
         Dictionary<string, string?> settings = new() { [Folder] = AppContext.BaseDirectory };
         var old = await cluster.StartSiloAsync(
             "old", silo => silo.Services.PostConfigure<GrainTypeOptions>(types => types.Classes.Remove(typeof(UploadGrain))), settings);
-        if (besideANewSilo)
+        if (withCurrentSilo)
             await KnowEachOtherAsync(old, await cluster.StartSiloAsync("new", settings: settings));
         var client = await cluster.StartClientAsync();
 

@@ -157,14 +157,14 @@ public sealed class TextTests(SharedLearningCluster shared) : IDisposable
                 kill = three.Silos.KillSiloAsync(three.Silos.Silos.First(silo => silo == driver == isDriver), Token);
         });
 
-        foreach (var (pipeline, told) in new[] { (Bayes, null), (logistic, progress) })
+        foreach (var (pipeline, observer) in new[] { (Bayes, null), (logistic, progress) })
         {
             var expected = await FitAsync(one, null);
             Assert.Equal(expected, await FitAsync(shared.Cluster, null));
-            Assert.Equal(expected, await FitAsync(three, told));
+            Assert.Equal(expected, await FitAsync(three, observer));
 
-            async Task<byte[]> FitAsync(LearningCluster on, SynchronousProgress? tell) =>
-                (await pipeline.FitAsync(await on.Client.Learning.ReadAsync(Books, null, Token), "book", tell, Token)).Bytes;
+            async Task<byte[]> FitAsync(LearningCluster on, SynchronousProgress? onProgress) =>
+                (await pipeline.FitAsync(await on.Client.Learning.ReadAsync(Books, null, Token), "book", onProgress, Token)).Bytes;
         }
 
         Assert.NotNull(kill);

@@ -8,7 +8,7 @@ namespace Cluster.Tests.Locks.Deadlocks;
 public sealed class DeadlockFinderTests
 {
     [Fact]
-    public void Look_WhileOwnersGoOn_FindsNobodyWhoIsNotDeadlocked()
+    public void Look_WhileOwnersGoOn_FindsOnlyRealDeadlocks()
     {
         var found = 0;
         var circlesThatNeverWere = 0;
@@ -42,7 +42,7 @@ public sealed class DeadlockFinderTests
             }
         }, iter: 3_000, threads: 1);
 
-        Assert.True(found > 0, "Nobody was found: nothing was tested.");
+        Assert.True(found > 0, "No deadlock was found: nothing was tested.");
         Assert.True(circlesThatNeverWere > 0, "No collection misled: looking twice was not tested.");
     }
 

@@ -10,7 +10,7 @@ public sealed class WaitGraphTests
     private static readonly Guid Client = Guid.NewGuid();
 
     [Fact]
-    public void Deadlocked_AnyQueues_AreThoseWhoWaitWhenAllOthersHaveLetGo()
+    public void Deadlocked_AnyQueues_AreTheOwnersStillWaitingAfterAllOthersRelease()
     {
         var deadlocks = 0;
         OwnersAndLocks.Steps.Array[1, 40].Sample(steps =>
@@ -26,11 +26,11 @@ public sealed class WaitGraphTests
             Assert.Equal(OwnersAndLocks.DeadlockedAfter(steps).Order(), found.Order());
             deadlocks += found.Count;
         }, iter: 5_000, threads: 1);
-        Assert.True(deadlocks > 0, "Nobody was deadlocked: nothing was tested.");
+        Assert.True(deadlocks > 0, "No deadlock occurred: nothing was tested.");
     }
 
     [Fact]
-    public void BreakAll_AnyQueues_PicksTheDeadlocked_AndLeavesNobodyDeadlocked() => OwnersAndLocks.Steps.Array[1, 40].Sample(steps =>
+    public void BreakAll_AnyQueues_PicksTheDeadlocked_AndLeavesNoDeadlock() => OwnersAndLocks.Steps.Array[1, 40].Sample(steps =>
     {
         var world = new OwnersAndLocks();
         foreach (var step in steps)
@@ -79,7 +79,7 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void BreakAll_ACircleThroughSomebodyWhoOnlyWaits_DoesNotPunishThatOne()
+    public void BreakAll_CycleThroughAnOwnerThatOnlyWaits_PicksAnotherVictim()
     {
         // Owner 3 wants to read a, but is queued behind owner 2, which wants to write and holds nothing.
         var graph = GraphOf(
@@ -95,7 +95,7 @@ public sealed class WaitGraphTests
     }
 
     [Fact]
-    public void Deadlocked_HolderWithoutAnOwner_IsTakenToLetGo() => Assert.Null(GraphOf(
+    public void Deadlocked_HolderWithoutAnOwner_IsAssumedToRelease() => Assert.Null(GraphOf(
     [
         Contended(0, "a", [Claim(0, null)], [Claim(2, "2")]),
         Contended(1, "b", [Claim(2, "2")], [Claim(0, null)]),

@@ -50,7 +50,7 @@ public sealed class FencedFileTests : IDisposable
     }
 
     [Fact]
-    public async Task WriteAsync_ManyAtOnce_TheNewestTokenHasTheLastWord_AndNobodyReadsAPart()
+    public async Task WriteAsync_ManyAtOnce_TheNewestTokenWins_AndNoReadIsPartial()
     {
         using var done = new CancellationTokenSource();
         await new FencedFile(Path).WriteAsync(new string('a', 20_000), 1, Token);

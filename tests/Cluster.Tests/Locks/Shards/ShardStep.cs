@@ -6,7 +6,7 @@ internal sealed record ShardStep(ShardStepKind Kind, int Which, int Name, bool I
     public override string ToString() => Kind switch
     {
         ShardStepKind.Ask => $"client {Which} asks for {(IsExclusive ? "x" : "s")} of {Name}",
-        ShardStepKind.Release => $"claim {Which} is let go of",
+        ShardStepKind.Release => $"claim {Which} is released",
         ShardStepKind.Silence or ShardStepKind.Wake => $"{Kind} of client {Which}",
         _ => $"{Kind}",
     };

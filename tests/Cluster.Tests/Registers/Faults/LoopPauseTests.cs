@@ -16,7 +16,7 @@ public sealed class LoopPauseTests
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task NotTold_LastsTheLongestTime()
+    public async Task NotSignaled_LastsTheLongestTime()
     {
         var waiting = _pause.WaitAsync(Longest, Cancelled);
         Pass(Interval);
@@ -29,7 +29,7 @@ public sealed class LoopPauseTests
     }
 
     [Fact]
-    public async Task ToldWhileItWaits_EndsAtOnce()
+    public async Task SignaledWhileWaiting_EndsAtOnce()
     {
         var waiting = _pause.WaitAsync(Longest, Cancelled);
         Pass(Interval * 2);
@@ -40,7 +40,7 @@ public sealed class LoopPauseTests
     }
 
     [Fact]
-    public async Task ToldBefore_LastsThePaceAndNoLonger()
+    public async Task SignaledBefore_LastsTheIntervalAndNoLonger()
     {
         _pause.Signal();
         var waiting = _pause.WaitAsync(Longest, Cancelled);
@@ -53,7 +53,7 @@ public sealed class LoopPauseTests
     }
 
     [Fact]
-    public async Task ToldOnce_EndsOnePause()
+    public async Task SignaledOnce_EndsOnePause()
     {
         _pause.Signal();
         var first = _pause.WaitAsync(Longest, Cancelled);
@@ -80,12 +80,12 @@ public sealed class LoopPauseTests
 
     /// <summary>No interleaving of signal and wait may lose a signal. A lost signal would block the loop for a minute.</summary>
     [Fact]
-    public async Task ToldByManyThreads_NothingIsLost()
+    public async Task SignaledByManyThreads_NothingIsLost()
     {
         const int Items = 2_000;
         var pause = new LoopPause(TimeSpan.FromTicks(1), TimeProvider.System);
         var (left, taken) = (0, 0);
-        var telling = Task.Run(() => Parallel.For(0, Items, _ =>
+        var signaling = Task.Run(() => Parallel.For(0, Items, _ =>
         {
             Interlocked.Increment(ref left);
             pause.Signal();
@@ -96,7 +96,7 @@ public sealed class LoopPauseTests
             taken += Interlocked.Exchange(ref left, 0);
         }
 
-        await telling;
+        await signaling;
         Assert.Equal(Items, taken);
     }
 

@@ -75,20 +75,20 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
     }
 
     [LongFact]
-    public void Patience_WithASiloThatIsSilentForLong_GrowsAndLeavesTimeForAnotherQuestion()
+    public void AdaptiveTimeout_WithASiloThatIsSilentForLong_GrowsAndLeavesTimeForAnotherQuestion()
     {
-        var (second, patience) = (TimeSpan.FromSeconds(1), new AdaptiveTimeout(TimeSpan.FromSeconds(1)));
+        var (second, adaptive) = (TimeSpan.FromSeconds(1), new AdaptiveTimeout(TimeSpan.FromSeconds(1)));
         var waits = Enumerable.Range(0, 5).Select(_ =>
         {
-            var wait = patience.Within(left: 60 * second);
-            patience.RecordTimeout();
+            var wait = adaptive.Within(left: 60 * second);
+            adaptive.RecordTimeout();
             return wait / second;
         }).ToList();
 
         Assert.Equal([1, 2, 4, 8, 8], waits);
-        Assert.Equal([4, 1, 1, 1], new[] { 5, 2, 1, 0 }.Select(left => patience.Within(left * second) / second));
-        patience.RecordResponse();
-        Assert.Equal(second, patience.Within(60 * second));
+        Assert.Equal([4, 1, 1, 1], new[] { 5, 2, 1, 0 }.Select(left => adaptive.Within(left * second) / second));
+        adaptive.RecordResponse();
+        Assert.Equal(second, adaptive.Within(60 * second));
     }
 
     [LongTheory]
@@ -158,7 +158,7 @@ public sealed class StalledSiloTests(RegisterCluster cluster)
 
     /// <summary>The client sent the operation by another route, and queries that next. "Unknown" would end the operation.</summary>
     [LongFact]
-    public async Task CollectAsync_OfWhatNobodyHereHasHeardOf_SaysSo_WhateverSiloIsItsHome()
+    public async Task CollectAsync_OfAnOperationNeverReceived_SaysSo_WhateverSiloIsItsHome()
     {
         var keys = Enumerable.Range(0, 30)
             .Select(number => new RegisterOpKey(new RegisterOpId(Guid.NewGuid(), number), $"stalled/{number}", RegisterDurability.Durable))

@@ -43,7 +43,7 @@ public sealed class MapSettlementTests
     }
 
     [Fact]
-    public void WithoutARecord_RegistersOfSilosThatHaveNoCopy_AreNotBegunAnew()
+    public void WithoutARecord_RegistersOfSilosThatHaveNoCopy_AreNotReset()
     {
         var old = Holding("silo-1", _map) with { Map = null, Revision = 0 };
         var verdict = Settle(null, [Empty("silo-0"), old], []);
@@ -84,7 +84,7 @@ public sealed class MapSettlementTests
     }
 
     [Fact]
-    public void MapWithRegisters_IsNotStoppedByAStrayDisk_ButByAMajority_UntilSomebodyDecides()
+    public void MapWithRegisters_IsNotStoppedByAStrayDisk_ButByAMajority_UntilAnOperatorDecides()
     {
         var used = Serving(Then.AddDays(1), "silo-0");
         var user = Holding("silo-0", used);

@@ -24,7 +24,7 @@ public sealed class RegisterPlannerTests
     }
 
     [Fact]
-    public void IsLost_IsSaidOnlyOnceAMajorityIsThereAnew()
+    public void IsLost_OnlyAfterAMajorityHasRestarted()
     {
         var members = Planner(Silo(1, 10), Silo(2, 20), Silo(3, 30)).Plan(InMemory, [])!;
 

@@ -95,7 +95,7 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
-    public void Write_InAShardThatBeganAnew_HasAVersionAboveAllThatWereLost()
+    public void Write_InAShardThatRestartedEmpty_HasAVersionAboveAllThatWereLost()
     {
         var proposer = _harness.AddProposer();
         var lost = proposer.Write([1]);
@@ -189,7 +189,7 @@ public sealed class RegisterProposerTests
     }
 
     [Fact]
-    public void CompareAndSet_OverAnotherVersion_ChangesNothingAndTellsTheCurrentOne()
+    public void CompareAndSet_OverAnotherVersion_ChangesNothingAndReportsTheCurrentOne()
     {
         var (proposer, stale) = (_harness.AddProposer(), _harness.AddProposer());
         var first = proposer.Write([1]);

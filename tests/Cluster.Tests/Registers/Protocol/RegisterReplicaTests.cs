@@ -107,7 +107,7 @@ public sealed class RegisterReplicaTests
     }
 
     [Fact]
-    public void Newcomer_VotesAfterAQuorumOfTheOldConfigurationHasToldAll()
+    public void Newcomer_VotesAfterAQuorumOfTheOldConfigurationHasSentEverything()
     {
         var first = ReplicaConfiguration.First(Members).Activate();
         var old = Members.Take(2).Select(member => Serving([], member)).ToArray();

@@ -83,7 +83,7 @@ public sealed class RepairTests
     }
 
     [Fact]
-    public void ReadRepair_TellsWhoLagsBehindTheMergedState()
+    public void ReadRepair_FindsReplicasBehindTheMergedState()
     {
         var repair = new ReadRepair<GrowOnlyCounter>(GrowOnlyCounter.Empty);
         var one = GrowOnlyCounter.Empty.Add(1, 5);
