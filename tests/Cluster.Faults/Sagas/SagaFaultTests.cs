@@ -67,7 +67,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
     }
 
     /// <summary>
-    /// Starts trips sequentially and returns their ids, including unacknowledged starts. Every third traveller cannot pay.
+    /// Starts trips sequentially and repeats each start until it is acknowledged. Every third traveller cannot pay.
     /// </summary>
     private static async Task<IReadOnlyList<string>> BookAsync(ClusterClient client, int caller, CancellationToken enough)
     {
@@ -81,16 +81,10 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
                 Budget = i % 3 == 2 ? 100 : 1000,
             };
             var id = $"trip-{trip.Traveller}";
+            using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+            await RepeatAsync(() => client.Sagas.StartAsync("TripSaga", id, trip, timeout.Token), timeout.Token);
             started.Add(id);
-            try
-            {
-                await client.Sagas.StartAsync("TripSaga", id, trip, enough);
-                await Task.Delay(TimeSpan.FromMilliseconds(100), enough);
-            }
-            catch (Exception e) when (e is ClusterException or OperationCanceledException)
-            {
-                // The start may have been accepted. EndAsync finds out.
-            }
+            await Task.Delay(TimeSpan.FromMilliseconds(100), Token);
         }
 
         return started;
@@ -109,7 +103,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
         }
     }
 
-    /// <summary>Waits for a saga's result. Repeats the start, which is idempotent, if the saga is not found.</summary>
+    /// <summary>Waits for a saga's result. Its start was acknowledged, so it must exist.</summary>
     private static async Task<(SagaState State, Trip Trip)> EndAsync(ClusterClient client, string id)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
@@ -130,18 +124,7 @@ public sealed partial class SagaFaultTests(ThreeSilos silos, ITestOutputHelper o
                     $"The saga {id} has not ended. {failure?.GetType().Name} {failure?.Message} {last} "
                     + $"{string.Join(", ", last?.Steps.Select(step => step.ToString()) ?? [])}");
             }
-            catch (SagaNotFoundException)
-            {
-                var (caller, number) = (id.Split('-')[1], int.Parse(id.Split('-')[2], CultureInfo.InvariantCulture));
-                var trip = new Trip
-                {
-                    Traveller = $"{caller}-{number}",
-                    Destination = $"place-{(int.Parse(caller, CultureInfo.InvariantCulture) + number) % Destinations}",
-                    Budget = number % 3 == 2 ? 100 : 1000,
-                };
-                await RepeatAsync(() => client.Sagas.StartAsync("TripSaga", id, trip, timeout.Token), timeout.Token);
-            }
-            catch (ClusterException e) when (!timeout.IsCancellationRequested)
+            catch (ClusterException e) when (e is not SagaNotFoundException && !timeout.IsCancellationRequested)
             {
                 failure = e;
                 await Task.Delay(TimeSpan.FromMilliseconds(200), CancellationToken.None);
