@@ -101,7 +101,7 @@ internal static class LocksCommand
                 ("shared", new($"{all}, {names}", callers, (_, random) => $"shared/{random.Next(Names)}")),
                 (
                     "own",
-                    new($"{all}, {names}, nobody ever waits", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}")),
+                    new($"{all}, {names}, uncontended", callers, (caller, random) => $"own/{caller}/{random.Next(Names / callers)}")),
                 ("one", new($"{all}, 1 name", callers, (_, _) => "one")),
                 ("alone", new($"1 caller, {names}", 1, (_, random) => $"alone/{random.Next(Names)}")),
             })

@@ -39,7 +39,7 @@ public sealed class LockFaultTests(ThreeSilos silos, ITestOutputHelper output) :
     }
 
     [LongestFact]
-    public async Task EachSiloKilledInTurn_WithAllClientsAlive_NoLockIsLost()
+    public async Task EachSiloKilledInTurn_WithAllClientsAlive_GrantsResume()
     {
         var cluster = await silos.StandAsync();
         await RunAsync(cluster, "locks-silos", async run =>

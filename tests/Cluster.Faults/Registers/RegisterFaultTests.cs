@@ -101,7 +101,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     }
 
     [Fact]
-    public async Task RegistersInMemory_SilosKilledOneByOne_HistoryIsLinearizable_AndAllAtOnce_BeginAnew()
+    public async Task RegistersInMemory_SilosKilledOneByOne_HistoryIsLinearizable_AndAllAtOnce_StartEmpty()
     {
         FullSize.SkipUnlessWanted("Durable registers are shown to keep their promises under the same blows.");
         var cluster = await silos.StandAsync();
@@ -134,7 +134,7 @@ public sealed class RegisterFaultTests(ThreeSilos silos, ITestOutputHelper outpu
     }
 
     [LongFact]
-    public async Task Watcher_WithSilosKilledOneAfterTheOther_IsToldOfEveryChangeThatItWaitsFor()
+    public async Task Watcher_WithSilosKilledOneAfterTheOther_ReceivesEveryChange()
     {
         var cluster = await silos.StandAsync();
         var (writer, watcher) =

@@ -55,7 +55,7 @@ public sealed partial class ReadmeProgramTests : IAsyncLifetime
         try
         {
             // The output must contain no log lines.
-            Assert.Equal("Nobody else is in here.", (await PackedLibraries.DotnetAsync(elsewhere, variables, client)).Trim());
+            Assert.Equal("Only one process runs this at a time.", (await PackedLibraries.DotnetAsync(elsewhere, variables, client)).Trim());
             Assert.Contains("Silos of this cluster: 2", await PackedLibraries.DotnetAsync(elsewhere, variables, member));
         }
         finally

@@ -24,10 +24,15 @@ public sealed partial class WordingTests
         (Word("nobody|somebody"), "the name of the actor"),
     ];
 
-    [Fact]
-    public void Source_UsesTheTermsOfTheField()
+    [Theory]
+    [InlineData("src")]
+    [InlineData("tests")]
+    [InlineData("samples")]
+    [InlineData("benchmarks")]
+    public void Source_UsesTheTermsOfTheField(string folder)
     {
-        var files = LayoutTests.Walk(Path.Combine(Repository.Root, "src"))
+        var files = LayoutTests.Walk(Path.Combine(Repository.Root, folder))
+            .Where(file => !ExemptFiles().IsMatch(file))
             .Where(file => Path.GetExtension(file) is ".cs" or ".razor" or ".js" && !file.EndsWith(".min.js", StringComparison.Ordinal))
             .ToList();
         var findings = string.Join('\n', files.SelectMany(
@@ -43,6 +48,7 @@ public sealed partial class WordingTests
     [InlineData("// The holder lets go, and begins anew.", 2)]
     [InlineData("bool IsHeldUp => TellOthers();", 2)]
     [InlineData("namespace Heartbeat; // At most one recommended InDoubtPatience.", 0)]
+    [InlineData("void ReadByANewBuild<TOld>();", 0)]
     public void Check_FindsWordsInProseAndNames(string text, int expected) => Assert.Equal(expected, Check(text).Count());
 
     private static IEnumerable<string> Check(string source)
@@ -55,13 +61,18 @@ public sealed partial class WordingTests
 
     /// <summary>Matches whole words in prose, and the parts of a name in camel case.</summary>
     private static Regex Word(string words) =>
-        new($"(?:(?<![A-Za-z])|(?=[A-Z]))(?i:{words.Replace(" ", " ?", StringComparison.Ordinal)})(?![a-z])", RegexOptions.Compiled);
+        new(
+            $"(?:(?<![A-Za-z])|(?=[A-Z]))(?![A-Z][A-Z][a-z])(?i:{words.Replace(" ", " ?", StringComparison.Ordinal)})(?![a-z])",
+            RegexOptions.Compiled);
 
-    /// <summary>Released names of the API, the wire, stored data and log events, and the Unix account.</summary>
+    [GeneratedRegex(@"Cluster\.Released|WordingTests\.cs")]
+    private static partial Regex ExemptFiles();
+
+    /// <summary>Released names of the API, the wire, stored data and log events; the Unix account; a message of Orleans.</summary>
     [GeneratedRegex(
         """
         InDoubtPatience | Most(Steps|Frequent|Words) | mostRounds | "patience" | patience\ (=\ null|\?\?)
-        | Alias\("[^"]*"\) | TellWanted | MendSaga | NotTold | "nobody" | >nobody< | postgres\ or\ nobody
+        | Alias\("[^"]*"\) | TellWanted | MendSaga | NotTold | "nobody" | >nobody< | postgres\ or\ nobody | told\ I\ am\ dead
         """,
         RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex FixedNames();

@@ -17,7 +17,7 @@ public sealed class LockMoveTests(ITestOutputHelper output) : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [LongFact]
-    public async Task ShardHandedOver_HolderKeepsItsLock_WaitersTheirOrder_AndNobodyWaitsForALease()
+    public async Task ShardHandedOver_HolderKeepsItsLock_WaitersTheirOrder_WithoutWaitingForALease()
     {
         var (holder, first, second) = (_cluster.NewClient(), _cluster.NewClient(), _cluster.NewClient());
         var held = await holder.AcquireAsync("moving", Token);

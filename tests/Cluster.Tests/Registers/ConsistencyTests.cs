@@ -196,7 +196,7 @@ public sealed class ConsistencyTests(RegisterCluster cluster)
     }
 
     [Fact]
-    public async Task WatchAsync_WhileOthersWrite_TellsTheNewestInOrder()
+    public async Task WatchAsync_WhileOthersWrite_ReportsTheNewestInOrder()
     {
         var register = Registers.Get<int>("watched");
         var seen = new List<RegisterValue<int>>();
