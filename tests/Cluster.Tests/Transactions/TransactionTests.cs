@@ -86,15 +86,17 @@ public sealed class TransactionTests(RegisterCluster cluster)
             Assert.Equal(7, await Account("own").BalanceAsync());
             wrote.TrySetResult();
             await goOn.Task;
+            await Account("own").AddAsync(1);
         });
         await wrote.Task;
         var before = Transactions.ReadAsync(_ => Account("own").BalanceAsync(), Patient with { LockAfterAttempts = int.MaxValue }, Token);
+        await Task.WhenAny(before, Task.Delay(200, Token));
         goOn.SetResult();
         await running;
 
-        // The snapshot read races with the commit, so it may see the balance from before or after it.
-        Assert.Contains(await before, new long[] { 0, 7 });
-        Assert.Equal(7, await Transactions.ReadAsync(_ => Account("own").BalanceAsync(), Patient, Token));
+        // The snapshot read may see the balance from before or after the commit, but never the uncommitted 7.
+        Assert.Contains(await before, new long[] { 0, 8 });
+        Assert.Equal(8, await Transactions.ReadAsync(_ => Account("own").BalanceAsync(), Patient, Token));
     }
 
     [Fact]
