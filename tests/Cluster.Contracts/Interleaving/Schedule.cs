@@ -61,7 +61,7 @@ internal static class Schedule
                 if (fate < killsPerHundred && running.Count > 1)
                     strand.Kill();
                 else
-                    strand.GoOn(dice);
+                    strand.Resume(dice);
                 check(fate);
                 ThrowIfFailed(strands);
             }
@@ -72,7 +72,7 @@ internal static class Schedule
                     throw new InvalidOperationException("The step limit was exceeded: a strand makes no progress.");
                 foreach (var strand in strands.Where(strand => !strand.HasEnded))
                 {
-                    strand.GoOn(99);
+                    strand.Resume(99);
                     check(99);
                 }
 

@@ -6,11 +6,12 @@ namespace Cluster.Contracts.Interleaving;
 [SuppressMessage(
     "Design",
     "CA1001:Types that own disposable fields should be disposable",
-    Justification = "The semaphores have no handles; thousands are made and dropped.")]
+    Justification = "The events have no handles; thousands are made and dropped.")]
 internal sealed class Strand
 {
-    private readonly SemaphoreSlim _goOn = new(0);
-    private readonly SemaphoreSlim _stopped = new(0);
+    // A spinning thread yields its processor. On a busy machine, every step would then cost a time slice.
+    private readonly ManualResetEventSlim _resumed = new(false, spinCount: 0);
+    private readonly ManualResetEventSlim _stopped = new(false, spinCount: 0);
     private readonly Thread _thread;
     private int _dice;
 
@@ -18,7 +19,7 @@ internal sealed class Strand
     {
         _thread = new Thread(() => Run(code), 256 * 1024) { IsBackground = true };
         _thread.Start();
-        _stopped.Wait();
+        WaitAndReset(_stopped);
     }
 
     public bool IsKilled { get; private set; }
@@ -30,16 +31,16 @@ internal sealed class Strand
     /// <summary>Yields to the scheduler. Call it before each side effect. Returns the schedule's random number for this step.</summary>
     public int Step()
     {
-        _stopped.Release();
-        _goOn.Wait();
+        _stopped.Set();
+        WaitAndReset(_resumed);
         return IsKilled ? throw new KilledException() : _dice;
     }
 
-    public void GoOn(int dice)
+    public void Resume(int dice)
     {
         _dice = dice;
-        _goOn.Release();
-        _stopped.Wait();
+        _resumed.Set();
+        WaitAndReset(_stopped);
     }
 
     /// <summary>Simulates kill -9: the strand has no further side effects, even from <c>finally</c> blocks.</summary>
@@ -47,7 +48,13 @@ internal sealed class Strand
     {
         IsKilled = true;
         while (!HasEnded)
-            GoOn(0);
+            Resume(0);
+    }
+
+    private static void WaitAndReset(ManualResetEventSlim signal)
+    {
+        signal.Wait();
+        signal.Reset();
     }
 
     private void Run(Action<Strand> code)
@@ -66,7 +73,7 @@ internal sealed class Strand
         }
 
         HasEnded = true;
-        _stopped.Release();
+        _stopped.Set();
     }
 
     private sealed class KilledException : Exception;
