@@ -17,5 +17,10 @@ internal sealed class OrderByName : ITestCaseOrderer, ITestCollectionOrderer
 
     public IReadOnlyCollection<TTestCollection> OrderTestCollections<TTestCollection>(IReadOnlyCollection<TTestCollection> testCollections)
         where TTestCollection : ITestCollection =>
-            [.. testCollections.OrderBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal)];
+        [
+            // Collections of several classes take longest. If they started last, they would run alone at the end.
+            .. testCollections
+                .OrderBy(collection => collection.TestCollectionClassName is null)
+                .ThenBy(collection => collection.TestCollectionDisplayName, StringComparer.Ordinal),
+        ];
 }

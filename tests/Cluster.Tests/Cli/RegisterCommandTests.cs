@@ -5,7 +5,8 @@ using Cluster.Tests.Registers;
 namespace Cluster.Tests.Cli;
 
 /// <summary>The register commands against three silos in this process.</summary>
-public sealed class RegisterCommandTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>, IAsyncLifetime
+[Collection(SharedRegisters.Name)]
+public sealed class RegisterCommandTests(RegisterCluster cluster) : IAsyncLifetime
 {
     private FakeAppHost _appHost = null!;
 

@@ -2,7 +2,8 @@ using Cluster.Locks;
 
 namespace Cluster.Tests.Locks;
 
-public sealed class AcquireAllTests(LockCluster cluster) : IClassFixture<LockCluster>
+[Collection(nameof(SharedLocks))]
+public sealed class AcquireAllTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -5,7 +5,8 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks;
 
-public sealed class BarrierTests(LockCluster cluster) : IClassFixture<LockCluster>
+[Collection(nameof(SharedLocks))]
+public sealed class BarrierTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

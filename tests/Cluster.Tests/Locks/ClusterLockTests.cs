@@ -2,7 +2,8 @@ using Cluster.Locks;
 
 namespace Cluster.Tests.Locks;
 
-public sealed class ClusterLockTests(LockCluster cluster) : IClassFixture<LockCluster>
+[Collection(nameof(SharedLocks))]
+public sealed class ClusterLockTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -4,7 +4,8 @@ using CsCheck;
 
 namespace Cluster.Tests.Locks;
 
-public sealed class CountDownLatchTests(LockCluster cluster) : IClassFixture<LockCluster>
+[Collection(nameof(SharedLocks))]
+public sealed class CountDownLatchTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -3,7 +3,8 @@ using Cluster.Locks;
 
 namespace Cluster.Tests.Locks;
 
-public sealed class LeaderElectionTests(LockCluster cluster) : IClassFixture<LockCluster>
+[Collection(nameof(SharedLocks))]
+public sealed class LeaderElectionTests(LockCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -81,3 +81,7 @@ public sealed class LockCluster : IAsyncLifetime
         _clock.Dispose();
     }
 }
+
+/// <summary>A shared cluster for tests that stop no silo. They run sequentially, each with its own lock names.</summary>
+[CollectionDefinition(nameof(SharedLocks))]
+public sealed class SharedLocks : ICollectionFixture<LockCluster>;

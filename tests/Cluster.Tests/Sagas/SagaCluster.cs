@@ -39,3 +39,7 @@ public sealed class SagaCluster : IAsyncLifetime
         silo.Services.GetRequiredService<RegisterConfigurations>().Latest is { } map
             && map.Shards.All(shard => shard is { IsActive: true, Members.Count: 3 });
 }
+
+/// <summary>A shared cluster for tests that stop no silo. They run sequentially, each with its own saga IDs.</summary>
+[CollectionDefinition(nameof(SharedSagas))]
+public sealed class SharedSagas : ICollectionFixture<SagaCluster>;

@@ -4,7 +4,8 @@ using Cluster.Sagas;
 namespace Cluster.Tests.Sagas;
 
 /// <summary>Tests a saga's step history on three silos.</summary>
-public sealed class SagaHistoryTests(SagaCluster cluster) : IClassFixture<SagaCluster>
+[Collection(nameof(SharedSagas))]
+public sealed class SagaHistoryTests(SagaCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -4,7 +4,8 @@ using Cluster.Sagas;
 namespace Cluster.Tests.Sagas;
 
 /// <summary>Tests the public saga API on three silos.</summary>
-public sealed partial class SagaTests(SagaCluster cluster) : IClassFixture<SagaCluster>
+[Collection(nameof(SharedSagas))]
+public sealed partial class SagaTests(SagaCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

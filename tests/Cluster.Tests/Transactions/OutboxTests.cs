@@ -10,7 +10,8 @@ namespace Cluster.Tests.Transactions;
 /// Tests outbox messages, which are sent when their transaction commits, on three silos. After a two-second stall, all three silos deliver
 /// a message, so duplicates are possible.
 /// </summary>
-public sealed class OutboxTests(SagaCluster cluster) : IClassFixture<SagaCluster>
+[Collection(nameof(SharedSagas))]
+public sealed class OutboxTests(SagaCluster cluster)
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
 

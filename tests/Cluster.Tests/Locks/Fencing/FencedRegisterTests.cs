@@ -6,7 +6,8 @@ using Cluster.Tests.Registers;
 namespace Cluster.Tests.Locks.Fencing;
 
 /// <summary>Tests that registers reject stale fencing tokens, with three silos and two clients.</summary>
-public sealed class FencedRegisterTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>
+[Collection(SharedRegisters.Name)]
+public sealed class FencedRegisterTests(RegisterCluster cluster)
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 

@@ -9,7 +9,8 @@ using Npgsql;
 namespace Cluster.Tests.Transactions.Postgres;
 
 /// <summary>Tests each step of a transaction's database branch, and recovery when the branch is interrupted.</summary>
-public sealed class PostgresBranchTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>, IAsyncLifetime
+[Collection(SharedTransactions.Name)]
+public sealed class PostgresBranchTests(RegisterCluster cluster) : IAsyncLifetime
 {
     private static long _numbers;
     private PostgresServer? _server;

@@ -7,7 +7,8 @@ using Npgsql;
 namespace Cluster.Tests.Transactions.Postgres;
 
 /// <summary>A database in transactions with grains and registers, over three silos and a PostgreSQL server.</summary>
-public sealed class PostgresTransactionTests(RegisterCluster cluster) : IClassFixture<RegisterCluster>, IAsyncLifetime
+[Collection(SharedTransactions.Name)]
+public sealed class PostgresTransactionTests(RegisterCluster cluster) : IAsyncLifetime
 {
     private static readonly TransactionOptions Patient = new() { Timeout = TimeSpan.FromMinutes(1) };
     private PostgresServer? _server;
