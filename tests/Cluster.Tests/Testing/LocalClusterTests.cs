@@ -77,7 +77,7 @@ public sealed class LocalClusterTests
         await cluster.Client.Registers.Get<int>("kept").WriteAsync(7, cancellationToken: Token);
         await Assert.ThrowsAsync<ArgumentException>(() => cluster.StartSiloAsync("silo-1", Token));
         var unknown = await Assert.ThrowsAsync<ArgumentException>(() => cluster.KillSiloAsync("silo-2"));
-        Assert.Contains("These are: silo-1.", unknown.Message, StringComparison.Ordinal);
+        Assert.Contains("Running silos: silo-1.", unknown.Message, StringComparison.Ordinal);
 
         await cluster.KillSiloAsync("silo-1");
         await cluster.StartSiloAsync("silo-1", Token);
