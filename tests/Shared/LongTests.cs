@@ -24,7 +24,7 @@ internal sealed class LongTheoryAttribute : TheoryAttribute
         : base(sourceFilePath, sourceLineNumber) => Skip = LongFactAttribute.WhySkipped;
 }
 
-/// <summary>A test that <c>.ci/run</c> skips too, to end within half an hour on two cores. <c>.ci/full</c> finds it by its trait.</summary>
+/// <summary>A test that <c>.ci/run</c> skips too. <c>.ci/full</c> finds it by its trait.</summary>
 internal sealed class LongestFactAttribute : FactAttribute, ITraitAttribute
 {
     public LongestFactAttribute([CallerFilePath] string? sourceFilePath = null, [CallerLineNumber] int sourceLineNumber = -1)
