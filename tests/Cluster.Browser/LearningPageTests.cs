@@ -30,6 +30,7 @@ public sealed class LearningPageTests(RunningCluster cluster, Chromium chromium)
         await training.GetByLabel("Publish as").FillAsync("penguins");
         await training.GetByRole(AriaRole.Button, new() { Name = "Publish" }).ClickAsync();
         await Expect(training).ToContainTextAsync("Published version 1 of penguins");
+        (await cluster.Http.PostAsJsonAsync("api/sql", new { query = "DROP TABLE birds", write = true }, Cancel)).EnsureSuccessStatusCode();
 
         var models = tab.Region("Models");
         await models.GetByText("penguins").First.ClickAsync();

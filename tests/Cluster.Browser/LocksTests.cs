@@ -78,21 +78,35 @@ public sealed class LocksTests(RunningCluster cluster, Chromium chromium) : IAsy
         await cluster.HealthyAsync();
         using var host = await cluster.ConnectAsync();
         var locks = host.Services.GetRequiredService<ClusterClient>().Locks;
-        var held = await Task.WhenAll(Enumerable.Range(0, 1100).Select(i => locks.AcquireAsync($"many/{i:0000}", Cancel).AsTask()));
+        var held = new LockHandle?[1100];
         await using var tab = await chromium.OpenAsync(cluster.Url);
         await tab.GoAsync("/locks");
 
-        await Expect(tab.Page.GetByText("Showing the first 1,000; there may be more")).ToBeVisibleAsync();
+        await ExpectAsync(1, tab.Page.GetByText("Showing the first 1,000; there may be more").CountAsync);
         await tab.Page.GetByLabel("Name, process or owner").FillAsync("Y/1099");
-        await Expect(tab.Page.Locator("[data-lock]")).ToHaveCountAsync(1);
-        await Expect(tab.Page.Locator("[data-lock='many/1099']")).ToBeVisibleAsync();
+        await ExpectAsync(1, tab.Page.Locator("[data-lock='many/1099']:only-child").CountAsync);
         await tab.Page.GetByLabel("Name, process or owner").FillAsync("many/");
-        await Expect(tab.Page.GetByText("Showing the first 1,000 of 1,100")).ToBeVisibleAsync();
-        var found = await cluster.Http.GetFromJsonAsync<JsonElement>("api/locks?search=NY%2F10&semaphore=false&contended=false", Cancel);
-
-        // A starved test process can miss a lease.
-        Assert.InRange(found.GetArrayLength(), Math.Max(1, held[1000..].Count(handle => handle.IsHeld)), 100);
+        await ExpectAsync(1, tab.Page.GetByText("Showing the first 1,000 of 1,100").CountAsync);
+        const string Search = "api/locks?search=NY%2F10&semaphore=false&contended=false";
+        await ExpectAsync(100, async () => (await cluster.Http.GetFromJsonAsync<JsonElement>(Search, Cancel)).GetArrayLength());
         await host.StopAsync(Cancel);
+
+        // On a busy machine, a lease can expire before it is renewed. Each poll first acquires the locks that are not held.
+        Task ExpectAsync(int expected, Func<Task<int>> count) => Polling.UntilAsync(
+            async () =>
+            {
+                await Task.WhenAll(Enumerable.Range(0, held.Length).Where(i => held[i] is not { IsHeld: true }).Select(AcquireAsync));
+                return await count();
+            },
+            actual => actual == expected,
+            $"a count of {expected}");
+
+        async Task AcquireAsync(int i)
+        {
+            if (held[i] is { } lost)
+                await lost.DisposeAsync();
+            held[i] = await locks.AcquireAsync($"many/{i:0000}", Cancel);
+        }
     }
 
     [Fact]
