@@ -79,6 +79,27 @@ public sealed partial class SignInTests(LoneDashboard dashboard, Chromium chromi
     }
 
     [LongFact]
+    public async Task Cookie_WorksAtAnotherDashboard_OnlyWithTheSameSessionKey()
+    {
+        const string Key = "Cluster__Dashboard__SessionKey";
+        await using var first = new LoneDashboard { Variables = { [Key] = new('a', 32) } };
+        await using var second = new LoneDashboard { Variables = { [Key] = new('a', 32) } };
+        await Task.WhenAll(first.InitializeAsync().AsTask(), second.InitializeAsync().AsTask());
+
+        // A cookie goes to every port of its host.
+        using var browser = await SignInAsync(first, LoneDashboard.Token);
+        Assert.Equal(HttpStatusCode.OK, (await browser.GetAsync($"{second.Url}/api/health", Cancel)).StatusCode);
+
+        second.Variables[Key] = new('b', 32);
+        await second.InitializeAsync();
+        Assert.Equal(HttpStatusCode.Unauthorized, (await browser.GetAsync($"{second.Url}/api/health", Cancel)).StatusCode);
+
+        second.Variables[Key] = "short";
+        var refused = await Assert.ThrowsAnyAsync<Exception>(() => second.InitializeAsync().AsTask());
+        Assert.Contains("SessionKey must have at least 32 characters", refused.Message, StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task SignOut_OnAPhone_SignsOutEveryTab()
     {
         await using var tab = await chromium.OpenAsync(dashboard.Url, width: 390);

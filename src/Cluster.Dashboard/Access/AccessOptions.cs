@@ -21,6 +21,12 @@ internal sealed class AccessOptions
     public OidcOptions? Oidc { get; set; }
 
     /// <summary>
+    /// A random secret of at least 32 characters that protects cookies. Dashboards with the same key accept each other's sign-ins. If it is
+    /// unset, the dashboard generates keys and stores them in its data folder.
+    /// </summary>
+    public string? SessionKey { get; set; }
+
+    /// <summary>
     /// The maximum size of an uploaded file, in bytes. The dashboard holds the file in memory. The default is a quarter of the available
     /// memory, and at most 1 GiB.
     /// </summary>
@@ -67,6 +73,7 @@ internal static class AccessRoles
 internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
 {
     private const int MinTokenLength = 16;
+    private const int MinSessionKeyLength = 32;
 
     public ValidateOptionsResult Validate(string? name, AccessOptions options)
     {
@@ -76,6 +83,14 @@ internal sealed class AccessOptionsValidator : IValidateOptions<AccessOptions>
             problems.Add(
                 $"{AccessOptions.Section}:Token must have at least {MinTokenLength} characters; "
                 + $"omit it to accept local requests only.");
+        }
+
+        if (options.SessionKey is { } secret
+            && (secret.Length < MinSessionKeyLength || secret == options.Token || options.Users.Values.Any(user => user.Token == secret)))
+        {
+            problems.Add(
+                $"{AccessOptions.Section}:SessionKey must have at least {MinSessionKeyLength} characters and differ from every token. "
+                + "Generate one with: openssl rand -hex 32");
         }
 
         if (options.MaxUploadBytes is < 1 or > int.MaxValue)

@@ -41,7 +41,11 @@ internal static class AccessServiceCollectionExtensions
         services.AddAuthorizationBuilder().AddPolicy(AccessScheme.Policy, mayOperate).SetFallbackPolicy(mayOperate);
 
         var keys = services.AddDataProtection().SetApplicationName("Cluster.Dashboard");
-        if (configuration["CLUSTER_DATA"] is { Length: > 0 } folder)
+        if (configuration[$"{AccessOptions.Section}:{nameof(AccessOptions.SessionKey)}"] is { } secret)
+        {
+            keys.DisableAutomaticKeyGeneration().AddKeyManagementOptions(options => options.XmlRepository = new SessionKeyRing(secret));
+        }
+        else if (configuration["CLUSTER_DATA"] is { Length: > 0 } folder)
         {
             // Keys are stored with the cluster's data, so that open pages and sign-ins survive a dashboard restart.
             keys.PersistKeysToFileSystem(Directory.CreateDirectory(Path.Combine(folder, "dashboard")));
