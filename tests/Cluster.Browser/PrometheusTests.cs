@@ -16,7 +16,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     public async Task Alerts_AreValid_AndFireWhenTheyShould()
     {
         await PromtoolAsync(null, "check", "rules", "alerts.yaml");
-        await PromtoolAsync(null, "test", "rules", "alerts.test.yaml");
+        await PromtoolAsync(null, "test", "rules", "alerts.test.yaml", "../helm/files/kubernetes-alerts.test.yaml");
     }
 
     [Fact]

@@ -10,8 +10,8 @@ public sealed class ManifestTests
 {
     private static readonly string Folder = Path.Combine(Repository.Root, "deploy", "kubernetes");
 
-    /// <summary>The custom resources of cert-manager and KEDA have no API classes.</summary>
-    private static readonly string[] Foreign = ["certificates.yaml", "scaling.yaml"];
+    /// <summary>The custom resources of cert-manager, KEDA and the Prometheus operator have no API classes.</summary>
+    private static readonly string[] Foreign = ["certificates.yaml", "scaling.yaml", "monitoring.yaml"];
 
     public static TheoryData<string> Files() =>
     [
@@ -45,7 +45,7 @@ public sealed class ManifestTests
     {
         var silo = Load(File.ReadAllText(Path.Combine(Folder, "silo.yaml"))).OfType<V1StatefulSet>().Single().Spec.Template.Spec;
         var certificates = File.ReadAllText(Path.Combine(Folder, "cert-manager", "certificates.yaml"));
-        var docs = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations", "deployment.md"));
+        var docs = File.ReadAllText(Path.Combine(Repository.Root, "docs", "operations", "kubernetes.md"));
 
         Assert.Contains(
             $"secretName: {silo.Volumes.Single(volume => volume.Secret is not null).Secret.SecretName}",
@@ -74,6 +74,10 @@ public sealed class ManifestTests
         var most = Setting("Queries") * ((4 * Setting("SpillBytes")) + Setting("CopyBytes"));
 
         Assert.InRange(most, 1, silo.Volumes.Single(volume => volume.Name == "temporary").EmptyDir.SizeLimit.ToInt64());
+        Assert.InRange(
+            silo.Volumes.Sum(volume => volume.EmptyDir?.SizeLimit.ToInt64() ?? 0),
+            most,
+            silo.Containers[0].Resources.Requests["ephemeral-storage"].ToInt64());
     }
 
     [Fact]

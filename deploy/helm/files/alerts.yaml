@@ -1,0 +1,53 @@
+# Alerts for silos and dashboards, under any job name. Tested by "promtool test rules alerts.test.yaml".
+groups:
+  - name: cluster
+    rules:
+      - alert: ClusterProcessDown
+        expr: up == 0 and on (job, instance) last_over_time(cluster_health_status{check="process"}[1d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus."
+          description: Start the silo or dashboard again. A silo needs its name and its volume.
+      - alert: ClusterNoQuorum
+        expr: cluster_health_status{check="quorum"} < 2
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} misses silos that registers or locks need."
+          description: Its /health names them. See "There is no quorum" in docs/operations/troubleshooting.md.
+      - alert: ClusterStoreAway
+        expr: cluster_health_status{check=~"storage|membership-store"} < 2
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} does not reach one of its stores."
+          description: Do not restart silos. See "The database is away" in docs/operations/troubleshooting.md.
+      - alert: ClusterUnreachable
+        expr: cluster_health_status{check="cluster"} < 2
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The dashboard {{ $labels.instance }} reaches no silo."
+          description: Other clients probably reach none either. Its /health says why.
+      - alert: ClusterRegistersDegraded
+        expr: cluster_health_status{check="registers"} < 2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The registers of {{ $labels.instance }} are not settled."
+          description: Its /health says why, such as a full disk. Stop no other silo meanwhile.
+      - alert: ClusterRegistersNearQuota
+        expr: cluster_registers_memory_bytes / cluster_registers_quota_bytes > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The registers of {{ $labels.instance }} take over 80 % of their quota."
+          description: Delete registers, add silos, or raise Cluster:Registers:QuotaBytes.
+      - alert: ClusterTransactionsInDoubt
+        expr: cluster_transactions_in_doubt > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Transactions at {{ $labels.instance }} are in doubt."
+          description: They keep their items locked. The dashboard's page of transactions shows them.
