@@ -36,7 +36,7 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
     }
 
     [LongFact]
-    public async Task Prometheus_WithOurSettings_FindsEverySeriesThatAnAlertNames()
+    public async Task Prometheus_WithOurSettings_HasDataForEveryAlertAndGrafanaPanel()
     {
         const string Token = "the-token-of-prometheus";
         await cluster.HealthyAsync();
@@ -59,19 +59,31 @@ public sealed partial class PrometheusTests(RunningCluster cluster)
 
         var selectors = Selector().Matches(alerts).Select(found => found.Value).ToList();
         Assert.True(selectors.Count >= Regex.Count(alerts, "- alert:"));
-        string[] queries = ["sum(up) == 4", "count(cluster_locks_held) == 3", "orleans_catalog_activations", .. selectors];
-        foreach (var query in queries)
-        {
-            await Polling.UntilAsync(
-                () =>
-                {
-                    prometheus.ThrowIfEnded();
-                    var url = $"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}";
-                    return cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel);
-                },
-                answer => answer.GetProperty("data").GetProperty("result").GetArrayLength() > 0,
-                query);
-        }
+        foreach (var query in (string[])["sum(up) == 4", "count(cluster_locks_held) == 3", .. selectors])
+            await FindAsync(query);
+
+        // A counter appears with its first measurement after a scrape.
+        var text = Path.Combine(folder, "alerts.yaml");
+        (await cluster.Http.PostAsJsonAsync("api/jobs/wordcount", new { paths = new[] { text } }, Cancel)).EnsureSuccessStatusCode();
+        (await cluster.Http.PutAsJsonAsync("api/registers/scraped", new { value = "1" }, Cancel)).EnsureSuccessStatusCode();
+        (await cluster.Http.DeleteAsync("api/registers/scraped", Cancel)).EnsureSuccessStatusCode();
+        using var grafana = JsonDocument.Parse((await File.ReadAllTextAsync(Path.Combine(Folder, "grafana.json"), Cancel))
+            .Replace("$job", "(cluster-silos|cluster-dashboard)", StringComparison.Ordinal)
+            .Replace("$__rate_interval", "1m", StringComparison.Ordinal));
+        var panels = grafana.RootElement.GetProperty("panels").EnumerateArray();
+        Assert.NotEmpty(panels);
+        foreach (var target in panels.SelectMany(panel => panel.GetProperty("targets").EnumerateArray()))
+            await FindAsync(target.GetProperty("expr").GetString()!);
+
+        Task FindAsync(string query) => Polling.UntilAsync(
+            () =>
+            {
+                prometheus.ThrowIfEnded();
+                var url = $"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}";
+                return cluster.Http.GetFromJsonAsync<JsonElement>(url, Cancel);
+            },
+            answer => answer.GetProperty("data").GetProperty("result").GetArrayLength() > 0,
+            query);
     }
 
     [GeneratedRegex(@"targets: \[.*\]")]
