@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cluster.Locks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 
