@@ -15,7 +15,7 @@ env:
   - { name: POSTGRES_PASSWORD, valueFrom: { secretKeyRef: { name: cluster-stores, key: postgres-password } } }
   - { name: PGDATA, value: /data/postgres } # initdb needs a folder that it owns
 readinessProbe: { exec: { command: [pg_isready, -h, 127.0.0.1, -U, cluster] }, periodSeconds: 5, timeoutSeconds: 3 }
-volumeMounts: [{ name: data, mountPath: /data }]
+volumeMounts: [{ name: data, mountPath: /data }, { name: socket, mountPath: /var/run/postgresql }]
 {{- end }}
 
 {{- define "cluster.server.store" -}}
@@ -49,6 +49,9 @@ spec:
           ports: [{ containerPort: {{ $port }} }]
           resources: { requests: { cpu: 100m, memory: 512Mi } }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+      {{- if eq $name "postgres" }}
+      volumes: [{ name: socket, emptyDir: {} }] # the image's own folder may belong to another user
+      {{- end }}
   {{- include "cluster.volume" (list $.Values $server.storage) | nindent 2 }}
 ---
 apiVersion: v1
