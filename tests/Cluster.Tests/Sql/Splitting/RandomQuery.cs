@@ -132,7 +132,7 @@ internal sealed class RandomQuery
         3 => $"{ExactAggregate()} FILTER (WHERE {Pick(Conditions[..10])})",
         4 => $"{Pick("bool_and", "bool_or")}(is_late)",
         5 => $"max({Value()})",
-        6 => $"coalesce({ExactAggregate()}, -1) - {ExactAggregate()}",
+        6 => $"coalesce({ExactAggregate()}, -1) % 1000003 - {ExactAggregate()}", // max(big) - min(big) would overflow.
         7 => $"{Pick("bit_xor", "bit_and", "bit_or")}(id)",
         8 when Maybe(2) => Pick("count(DISTINCT origin)", "median(delay)", "sum(DISTINCT delay)", "string_agg(origin, '' ORDER BY id)"),
         _ => ExactAggregate(),
