@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Certificates;
 
@@ -10,8 +11,6 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
     public const string IssuerName = "issuer";
 
     private const int IssuerYears = 10;
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
-    private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>Certificates are backdated to allow for clock skew.</summary>
     private static readonly TimeSpan Leeway = TimeSpan.FromMinutes(5);
@@ -40,22 +39,7 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
 
         end = now + validity < end ? now + validity : end;
         foreach (var name in names)
-        {
-            using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-            var alternative = new SubjectAlternativeNameBuilder();
-            alternative.AddDnsName(name);
-            request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
-            request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
-            request.CertificateExtensions.Add(
-                new X509EnhancedKeyUsageExtension([new Oid(ServerAuthentication), new Oid(ClientAuthentication)], false));
-            request.CertificateExtensions.Add(alternative.Build());
-            request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-            request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
-                issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
-            using var certificate = request.Create(issuer, now - Leeway, end, SerialNumber());
-            Write(FileOf(name), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n", isSecret: true);
-        }
+            Write(FileOf(name), CertificateIssuer.Issue(issuer, name, now - Leeway, end), isSecret: true);
 
         return end;
     }
@@ -74,12 +58,8 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
             // A unique name distinguishes the old issuer from the new one in messages, and while a cluster trusts both.
-            var request = new CertificateRequest(
-                $"CN=Cluster issuer {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}", key, HashAlgorithmName.SHA256);
-            request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
-            request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, true));
-            request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, false));
-            using var issuer = request.CreateSelfSigned(now - Leeway, now.AddYears(IssuerYears));
+            var name = $"Cluster issuer {Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(4))}";
+            using var issuer = CertificateIssuer.Create(name, key, now - Leeway, now.AddYears(IssuerYears));
             ClaimIssuer();
             Write(IssuerKeyFile, key.ExportPkcs8PrivateKeyPem() + "\n", isSecret: true);
             Write(IssuerFile, issuer.ExportCertificatePem() + "\n", isSecret: false);
@@ -107,14 +87,6 @@ internal sealed class CertificateFolder(string path, TimeProvider time)
             throw new CommandFailedException(
                 ExitCode.Failed, $"Another process is creating the issuer in {path}. Try again when it has finished.", e);
         }
-    }
-
-    /// <summary>A positive number of at most 20 bytes, as RFC 5280 requires.</summary>
-    private static byte[] SerialNumber()
-    {
-        var number = RandomNumberGenerator.GetBytes(16);
-        number[0] = (byte)((number[0] & 0x7F) | 0x40);
-        return number;
     }
 
     /// <summary>Replaces the file atomically, so that a concurrent reader sees either the old certificate or the new one.</summary>

@@ -200,6 +200,13 @@ internal static class AccessServices
     {
         public void ValidateConfiguration()
         {
+            if (configuration[$"{TlsSettings.SectionName}:{nameof(TlsSettings.Secret)}"] is { Length: > 0 })
+            {
+                throw new ClusterException(
+                    $"{AccessRules.SectionName} cannot be enforced, because a program with {TlsSettings.SectionName}:Secret can take any "
+                    + "name. Give each program a certificate instead: see 'cluster certificates'.");
+            }
+
             if (!hasTls)
             {
                 throw new ClusterException(

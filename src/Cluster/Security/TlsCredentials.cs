@@ -29,12 +29,14 @@ internal sealed partial class TlsCredentials(TlsSettings settings, bool isSilo, 
             {
                 if (_current is null)
                 {
-                    var files = TlsFiles.Read(settings);
+                    var files = settings.Secret is { } secret
+                        ? SecretCertificates.Create(secret, isSilo ? settings.SiloName : "client")
+                        : TlsFiles.Read(settings);
                     _current = TlsCertificate.Load(settings, files, isSilo);
                     _files = files;
                     _readAt = time.GetTimestamp();
                 }
-                else if (time.GetElapsedTime(_readAt) >= Period)
+                else if (settings.Secret is null && time.GetElapsedTime(_readAt) >= Period)
                 {
                     _current = Reload(_current);
                     _readAt = time.GetTimestamp();

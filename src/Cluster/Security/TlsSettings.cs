@@ -33,6 +33,9 @@ internal sealed record TlsSettings(
     public const string SectionName = "Cluster:Tls";
     public const string DefaultSiloName = "silo";
 
+    /// <summary>The secret from which <see cref="SecretCertificates"/> derives the certificates. If it is set, no file is read.</summary>
+    public string? Secret { get; private init; }
+
     /// <summary>Reads the settings. Returns null if connections are not encrypted.</summary>
     /// <exception cref="ClusterException">A setting is missing or invalid. The message names its key.</exception>
     public static TlsSettings? From(IConfiguration configuration)
@@ -46,10 +49,15 @@ internal sealed record TlsSettings(
             return null;
 
         var siloName = Find(nameof(SiloName)) ?? DefaultSiloName;
-        return Uri.CheckHostName(siloName) != UriHostNameType.Dns
-            ? throw new ClusterException(
+        if (Uri.CheckHostName(siloName) != UriHostNameType.Dns)
+        {
+            throw new ClusterException(
                 $"{SectionName}:{nameof(SiloName)} is '{siloName}', which is not a DNS name. "
-                + $"Set it to the name in the certificates of the silos.")
+                + $"Set it to the name in the certificates of the silos.");
+        }
+
+        return Find(nameof(Secret)) is { } secret
+            ? new TlsSettings(mode, "", null, null, "", siloName) { Secret = Checked(secret, Find(nameof(CertificateFile))) }
             : new TlsSettings(
                 mode,
                 Find(nameof(CertificateFile)) ?? throw Missing(nameof(CertificateFile), "the file with this program's certificate"),
@@ -61,6 +69,12 @@ internal sealed record TlsSettings(
 
         string? Find(string key) => section[key] is { Length: > 0 } value ? value : null;
     }
+
+    private static string Checked(string secret, string? certificateFile) =>
+        certificateFile is not null ? throw new ClusterException($"{SectionName}:Secret replaces CertificateFile. Set only one.")
+        : secret.Length >= SecretCertificates.MinSecretLength ? secret
+        : throw new ClusterException(
+            $"{SectionName}:Secret needs at least {SecretCertificates.MinSecretLength} random characters. Try 'openssl rand -hex 16'.");
 
     private static TlsMode ParseMode(string? text) =>
         text is null ? TlsMode.Require

@@ -17,6 +17,7 @@ public sealed class TlsCertificateTests : IDisposable
 
     [Theory]
     [InlineData("Mode", "Sometimes", "Cluster:Tls:Mode is 'Sometimes'. It must be Off, Accept, Offer or Require.")]
+    [InlineData("Secret", "any", "Secret replaces CertificateFile")]
     [InlineData("Mode", "3", "Cluster:Tls:Mode is '3'.")]
     [InlineData("CertificateFile", "", "Cluster:Tls:CertificateFile is not set.")]
     [InlineData("TrustedIssuers", "", "Cluster:Tls:TrustedIssuers is not set.")]

@@ -67,6 +67,19 @@ public sealed class TlsLinkTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Link_ToASiloWithASecret_NeedsTheSameSecret()
+    {
+        var silo = Listen(Secret('a', 32));
+
+        Assert.NotNull(await OpenAsync(silo.Offer, Secret('a', 32)));
+        Assert.Null(await OpenAsync(silo.Offer, Secret('b', 32)));
+        Assert.Null(await OpenAsync(silo.Offer, _certificates.Issue("client")));
+        Assert.Contains("at least 32", Assert.Throws<ClusterException>(() => Listen(Secret('a', 31))).Message, StringComparison.Ordinal);
+
+        static Dictionary<string, string?> Secret(char letter, int length) => new() { ["Cluster:Tls:Secret"] = new(letter, length) };
+    }
+
+    [Fact]
     public async Task Link_WithTheKeyButWithoutTrust_IsNotOpened()
     {
         var offer = Listen(_certificates.Issue("silo")).Offer!;
