@@ -26,6 +26,9 @@ public static class ServiceDefaultsExtensions
     {
         builder.AddTelemetry();
         builder.Services.AddLiveness();
+        if (builder.Configuration[InputLifetime.Variable] is "1")
+            builder.Services.AddHostedService<InputLifetime>();
+
         builder.Services.AddSingleton<MetricsEndpoint>();
         builder.Services.AddServiceDiscovery();
         builder.Services.ConfigureHttpClientDefaults(client =>
@@ -54,6 +57,8 @@ public static class ServiceDefaultsExtensions
         routes.MapHealthChecks("/health", new HealthCheckOptions { ResponseWriter = HealthAnswer.WriteAsync });
         routes.MapHealthChecks("/settled", new HealthCheckOptions
         {
+            // Waiting does not clear an advisory warning, so it must not block a rollout.
+            Predicate = check => !check.Tags.Contains("advisory"),
             ResultStatusCodes =
             {
                 [HealthStatus.Healthy] = StatusCodes.Status200OK,

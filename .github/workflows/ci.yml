@@ -39,8 +39,8 @@ jobs:
           init-shell: none
       - name: Build and test
         run: .ci/run
-      - name: Pack
-        run: dotnet pack Cluster.sln --output artifacts/packages -p:ContinuousIntegrationBuild=true
+      - name: Pack for Linux, Windows and macOS
+        run: dotnet pack Cluster.sln --output artifacts/packages -p:ContinuousIntegrationBuild=true -p:AllPlatforms=true
       - uses: actions/upload-artifact@v4
         with:
           name: packages

@@ -12,6 +12,13 @@ namespace Cluster.LocalHosting.Processes;
 internal sealed class ChildProcess
 {
     /// <summary>
+    /// Windows has no sessions or signals. There a child gets a hidden console, and is asked to stop by closing its standard input. The
+    /// variable selects this on any system.
+    /// </summary>
+    private static readonly bool HasSignals =
+        !OperatingSystem.IsWindows() && Environment.GetEnvironmentVariable("CLUSTER_NO_SIGNALS") != "1";
+
+    /// <summary>
     /// A command prefix that starts a session and execs the program under the same process ID. macOS has Perl but no setsid.
     /// </summary>
     private static readonly string[] InNewSession = MachineServers.FindExecutable("setsid") is { } setsid
@@ -40,17 +47,16 @@ internal sealed class ChildProcess
     /// <param name="spec">The process to start.</param>
     /// <param name="onLine">Receives each line, with true for standard error. Each stream has its own thread.</param>
     /// <param name="keepInput">Whether standard input stays open until <see cref="CloseInput"/>.</param>
-    /// <exception cref="CannotStartException">The process could not be started, or the OS is Windows.</exception>
+    /// <exception cref="CannotStartException">The process could not be started.</exception>
     public static ChildProcess Start(ProcessSpec spec, Action<bool, string> onLine, bool keepInput = false)
     {
-        if (OperatingSystem.IsWindows())
-            throw new CannotStartException("A local cluster needs Linux or macOS. On Windows, use WSL.");
-
         if (!File.Exists(spec.Path))
             throw new CannotStartException($"{spec.Path} could not be started: there is no such file.");
 
-        var info = new ProcessStartInfo(InNewSession[0], [.. InNewSession[1..], spec.Path, .. spec.Arguments])
+        string[] command = [.. HasSignals ? InNewSession : [], spec.Path, .. spec.Arguments];
+        var info = new ProcessStartInfo(command[0], command[1..])
         {
+            CreateNoWindow = true,
             WorkingDirectory = spec.WorkingDirectory,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -62,10 +68,13 @@ internal sealed class ChildProcess
         foreach (var (name, value) in spec.Environment)
             info.Environment[name] = value;
 
+        if (!HasSignals)
+            info.Environment["CLUSTER_STOP_WITH_INPUT"] = "1";
+
         try
         {
             var child = new ChildProcess(Process.Start(info)!, onLine);
-            if (!keepInput)
+            if (!keepInput && HasSignals)
                 child.CloseInput();
 
             return child;
@@ -81,7 +90,9 @@ internal sealed class ChildProcess
     /// <summary>Sends a signal to the process but not to its group. Does nothing after it has exited.</summary>
     public void Signal(int signal)
     {
-        if (!_process.HasExited)
+        if (!HasSignals)
+            CloseInput();
+        else if (!_process.HasExited)
             Signals.Send(Id, signal);
     }
 
@@ -98,7 +109,8 @@ internal sealed class ChildProcess
         await _process.WaitForExitAsync();
 
         // The OS does not reuse a process group ID while the group has members.
-        Signals.Send(-Id, Signals.Kill);
+        if (HasSignals)
+            Signals.Send(-Id, Signals.Kill);
 
         // A grandchild that left the group may hold the pipes open; its output is not waited for.
         await output.WaitAsync(OutputGrace).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

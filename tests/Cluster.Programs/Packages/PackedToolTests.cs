@@ -20,7 +20,14 @@ public sealed partial class PackedToolTests : IAsyncLifetime
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
 
-    public ValueTask InitializeAsync() => ValueTask.CompletedTask;
+    public async ValueTask InitializeAsync()
+    {
+        var packages = new PackedLibraries(_folder);
+        await packages.PackAsync("Cluster.Cli");
+        await PackedLibraries.DotnetAsync(
+            _folder, [], "tool", "install", "Cluster.Cli", "--tool-path", "tool", "--version", packages.Version, "--configfile",
+            "nuget.config");
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -33,11 +40,6 @@ public sealed partial class PackedToolTests : IAsyncLifetime
     [LongFact]
     public async Task Tool_InAnEmptyFolder_RunsAClusterFromUpToDown()
     {
-        var packages = new PackedLibraries(_folder);
-        await packages.PackAsync("Cluster.Cli");
-        await PackedLibraries.DotnetAsync(
-            _folder, [], "tool", "install", "Cluster.Cli", "--tool-path", "tool", "--version", packages.Version, "--configfile",
-            "nuget.config");
         Assert.Contains(
             Directory.GetFiles(Path.Combine(_folder, "tool"), "ThirdPartyNotices.txt", SearchOption.AllDirectories),
             notices => notices.Contains("/notices/microsoft.ml.onnxruntime", StringComparison.Ordinal));
@@ -70,6 +72,22 @@ public sealed partial class PackedToolTests : IAsyncLifetime
 
         await _cluster.DocumentAsync("down");
         Assert.Empty(ClusterCommand.ProcessesOf(_folder));
+    }
+
+    [LongestFact]
+    public async Task Cluster_WithoutSignalsAsOnWindows_StopsItsSilosInOrder()
+    {
+        _cluster.Variables["CLUSTER_NO_SIGNALS"] = "1";
+        await _cluster.DocumentAsync("up", "--detach", "--embedded", "--no-tour", "--silos", "2");
+        await _cluster.DocumentAsync("register", "set", "kept", "yes");
+
+        var stopped = await _cluster.DocumentAsync("stop", "silo-2");
+        Assert.Equal(0, stopped.GetProperty("resources")[0].GetProperty("exitCode").GetInt32());
+        await _cluster.DocumentAsync("start", "silo-2");
+        Assert.Equal("yes", (await _cluster.DocumentAsync("register", "get", "kept")).GetProperty("value").GetString());
+
+        await _cluster.DocumentAsync("down");
+        await Eventually.TrueAsync(() => ClusterCommand.ProcessesOf(_folder).Count == 0, "all processes have ended");
     }
 
     /// <summary>Checks that the dashboard serves its style sheets, and a specific error message for an invalid request.</summary>
