@@ -3,6 +3,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Cluster.Registers.Calling;
 using Cluster.Silo;
+using Cluster.Silo.Membership;
 using Cluster.Silo.Registers.Configuration;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Watching;
@@ -66,6 +67,12 @@ public static class ClusterRegistersSiloBuilderExtensions
         builder.AddGrainService<PrefixHost>();
         services.AddLifecycleParticipant<ReplicaServices>();
         services.AddHealthChecks().AddCheck<RegisterHealthCheck>("registers", tags: ["ready"]);
+        if (ContainerDefaults.Name is not null)
+        {
+            services.AddLifecycleParticipant<VolumeHealthCheck>();
+            services.AddHealthChecks().AddCheck<VolumeHealthCheck>("volume", tags: ["advisory"]);
+        }
+
         return builder.AddGrainService<ReplicaHost>();
     }
 }

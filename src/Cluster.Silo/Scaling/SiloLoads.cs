@@ -40,7 +40,7 @@ internal sealed class SiloLoads(
 
     public async Task<SiloLoad> MeasureAsync()
     {
-        var report = await health.CheckHealthAsync();
+        var report = await health.CheckHealthAsync(check => !check.Tags.Contains("advisory"));
         return new SiloLoad(
             processor.Percent,
             100d * Environment.WorkingSet / GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,

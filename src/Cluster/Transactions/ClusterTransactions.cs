@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using Cluster.Registers;
 using Cluster.Transactions.Protocol;
 using Cluster.Transactions.Running;
 using Cluster.Transactions.Watching;
@@ -142,6 +143,7 @@ public sealed partial class ClusterTransactions
         CancellationToken cancellationToken)
     {
         var (deadline, owner) = (_runner.Now + options.Timeout, _runner.CurrentOwner());
+        QuorumUnreachableException? noQuorum = null;
         for (var id = first; ; id = id with { Attempt = id.Attempt + 1 })
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -168,14 +170,17 @@ public sealed partial class ClusterTransactions
                     break;
             }
 
+            // The deadline usually cuts the last attempt short, so an earlier one has the cause.
+            noQuorum = ended.Failure as QuorumUnreachableException ?? noQuorum;
             var pause = (MinDelay + (MinDelay * 4 * Random.Shared.NextDouble())) * Math.Min(8, id.Attempt);
             if (_runner.Now + pause >= deadline)
             {
                 throw new TransactionAbortedException(
                     $"Transaction {id.Name} was aborted: its {options.Timeout} timeout expired after {id.Attempt} attempt(s), the last of "
-                        + $"which {Describe(ended.Cause)}. Nothing took effect.",
+                        + $"which {Describe(ended.Cause)}. Nothing took effect."
+                        + (noQuorum is null ? "" : $" An attempt found no quorum: {noQuorum.Message} See 'cluster status'."),
                     Public(ended.Cause),
-                    ended.Failure);
+                    ended.Failure ?? noQuorum);
             }
 
             if (id.Attempt > 1 || ended.Cause is not (AbortCause.Wounded or AbortCause.Overtaken))

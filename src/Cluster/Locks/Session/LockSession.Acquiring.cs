@@ -31,7 +31,7 @@ internal sealed partial class LockSession
     /// <exception cref="TimeoutException">The lock was not granted within <paramref name="timeout"/>.</exception>
     public async ValueTask<LockHandle> AcquireAsync(LockTerms terms, bool sticky, TimeSpan? timeout, CancellationToken cancellationToken) =>
         await TryAcquireAsync(terms, sticky, timeout ?? Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)
-        ?? throw LockErrors.TimedOut(terms, timeout!.Value);
+        ?? throw LockErrors.TimedOut(terms, timeout!.Value, ShardOf(terms.Name).Link.HeldUntil > Now);
 
     // A separate method, so that no closure is allocated while telemetry is off.
     private ValueTask<LockHandle?> ObserveAsync(LockTerms terms, bool sticky, TimeSpan timeout, CancellationToken cancellationToken) =>
