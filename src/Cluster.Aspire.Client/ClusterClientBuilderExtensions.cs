@@ -21,7 +21,11 @@ public static class ClusterClientBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(connectionName);
-        string[] needed = [$"ConnectionStrings:{connectionName}", "Orleans:ClusterId", "Orleans:Clustering:ProviderType"];
+
+        // Aspire replaces hyphens for deployment targets that refuse them.
+        var alias = connectionName.Replace('-', '_');
+        var name = Array.Find([connectionName, alias], key => builder.Configuration.GetConnectionString(key) is not null) ?? connectionName;
+        string[] needed = [$"ConnectionStrings:{name}", "Orleans:ClusterId", "Orleans:Clustering:ProviderType"];
         if (Array.FindAll(needed, key => string.IsNullOrEmpty(builder.Configuration[key])) is [_, ..] missing)
         {
             throw new ClusterException(
@@ -31,7 +35,7 @@ public static class ClusterClientBuilderExtensions
 
         var settings = builder.Configuration.GetSection("Aspire:Cluster").Get<ClusterClientSettings>() ?? new();
         configureSettings?.Invoke(settings);
-        builder.Configuration["Orleans:Clustering:ServiceKey"] = connectionName;
+        builder.Configuration["Orleans:Clustering:ServiceKey"] = name;
         builder.Services.AddCluster(builder.Configuration);
         if (!settings.DisableHealthChecks)
             builder.Services.AddHealthChecks().AddCheck<ClusterHealthCheck>("cluster");

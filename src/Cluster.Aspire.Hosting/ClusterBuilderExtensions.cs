@@ -3,6 +3,7 @@ using Cluster.LocalHosting.Processes;
 using Cluster.Shared;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 
 namespace Aspire.Hosting;
 
@@ -14,7 +15,7 @@ public static class ClusterBuilderExtensions
     /// <summary>
     /// Adds a cluster that stores its data in SQLite. Call <c>WithSilos</c> to add silos. The data persists across runs, in the folder
     /// named by the <c>Cluster:DataFolder</c> configuration key, or else in <c>.cluster</c> next to the AppHost project. An AppHost can
-    /// have only one cluster.
+    /// have only one cluster. A published cluster runs in containers instead, with Redis, PostgreSQL, an object store and TLS.
     /// </summary>
     /// <exception cref="DistributedApplicationException">
     /// The AppHost already has a cluster, or another AppHost is using the folder.
@@ -35,7 +36,7 @@ public static class ClusterBuilderExtensions
         if (ClusterApplication.OptionsOf(builder) is { } options)
             cluster.AddStorageAsync(options).GetAwaiter().GetResult();
         else if (isRun)
-            resource.Membership = resource.Grains = Store.InFolder($"{name}-sqlite", OpenFolder(builder));
+            resource.Membership = resource.GrainStorage = Store.InFolder($"{name}-sqlite", OpenFolder(builder));
 
         if (isRun)
         {
@@ -44,23 +45,30 @@ public static class ClusterBuilderExtensions
             cluster.WithHealthCheck($"{name}_check");
         }
 
-        builder.Eventing.Subscribe<BeforeStartEvent>((_, _) =>
+        builder.Eventing.Subscribe<BeforeStartEvent>(async (start, cancellationToken) =>
         {
+            if (resource.Silos.Count == 0)
+                throw new DistributedApplicationException($"The cluster '{name}' has no silos. Call WithSilos(3) on it.");
+
+            var logger = start.Services.GetRequiredService<ILogger<PublishedCluster>>();
+            if (!isRun)
+                await new PublishedCluster(cluster, logger, cancellationToken).CompleteAsync();
+
             resource.PassWaitsToSilos();
-            return Task.CompletedTask;
         });
         return cluster;
     }
 
-    /// <summary>
-    /// Adds instances of the silo included in the package. This silo supports SQL and ONNX models. It cannot be published.
-    /// </summary>
+    /// <summary>Adds instances of the silo included in the package. This silo supports SQL and ONNX models.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="count">The number of silos, from 1 to 32. The resources are named <c>silo-1</c>, <c>silo-2</c> and so on.</param>
     public static IResourceBuilder<ClusterResource> WithSilos(this IResourceBuilder<ClusterResource> cluster, int count)
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        return cluster.AddSilos(count, name => cluster.ApplicationBuilder.AddStockProgram(name, "Cluster.Node"));
+        var builder = cluster.ApplicationBuilder;
+        return builder.ExecutionContext.IsPublishMode
+            ? cluster.AddSilos(count, name => builder.AddStatefulContainer(name).WithOtlpExporter())
+            : cluster.AddSilos(count, name => builder.AddStockProgram(name, "Cluster.Node"));
     }
 
     /// <summary>Adds instances of your own silo project, which must call <c>builder.UseOrleans(silo =&gt; silo.AddCluster())</c>.</summary>
@@ -81,19 +89,12 @@ public static class ClusterBuilderExtensions
         });
     }
 
-    /// <summary>Loads the grains, sagas and outbox handlers of a class library into the silos on this machine.</summary>
-    /// <exception cref="DistributedApplicationException">The application is being published.</exception>
+    /// <summary>Loads the grains, sagas and outbox handlers of a class library into the silos.</summary>
     public static IResourceBuilder<ClusterResource> WithGrains<TProject>(this IResourceBuilder<ClusterResource> cluster)
         where TProject : IProjectMetadata, new()
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        if (cluster.ApplicationBuilder.ExecutionContext.IsPublishMode)
-        {
-            throw new DistributedApplicationException(
-                $"WithGrains<{typeof(TProject).Name}> cannot be published. Reference the library from the project of your silo instead.");
-        }
-
-        cluster.Resource.Assemblies.Add(cluster.ApplicationBuilder.AssemblyOf(new TProject()));
+        cluster.Resource.Grains.Add(new TProject());
         return cluster;
     }
 
@@ -113,11 +114,11 @@ public static class ClusterBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(database);
-        cluster.Resource.Grains = cluster.Use(database, "PostgresDatabase");
+        cluster.Resource.GrainStorage = cluster.Use(database, "PostgresDatabase");
         return cluster;
     }
 
-    /// <summary>Adds the dashboard included in the package, with its HTTP API. This dashboard cannot be published.</summary>
+    /// <summary>Adds the dashboard included in the package, with its HTTP API. When published, it requires a generated token.</summary>
     /// <param name="cluster">The cluster.</param>
     /// <param name="port">The dashboard's port. The default is any free port.</param>
     /// <param name="name">The resource name.</param>
@@ -125,7 +126,10 @@ public static class ClusterBuilderExtensions
         this IResourceBuilder<ClusterResource> cluster, int? port = null, [ResourceName] string name = "dashboard")
     {
         ArgumentNullException.ThrowIfNull(cluster);
-        return cluster.Serve(cluster.ApplicationBuilder.AddStockProgram(name, "Cluster.Dashboard", port));
+        var builder = cluster.ApplicationBuilder;
+        return builder.ExecutionContext.IsPublishMode
+            ? cluster.Serve(builder.AddContainer(name, "cluster-dashboard").WithHttpEndpoint(port, targetPort: 8080).WithOtlpExporter())
+            : cluster.Serve(builder.AddStockProgram(name, "Cluster.Dashboard", port));
     }
 
     /// <summary>Adds the dashboard from its project, as a resource named <c>dashboard</c>.</summary>
@@ -152,7 +156,7 @@ public static class ClusterBuilderExtensions
         cluster.Resource.Clients.Add(client.Resource);
         return client
             .WithReferenceRelationship(cluster.Resource)
-            .WithEnvironment(context => cluster.Resource.AddClientVariables(context.EnvironmentVariables, cluster.Resource.Name));
+            .WithEnvironment(context => cluster.Resource.AddClientVariables(context, cluster.Resource.Name));
     }
 
     private static IResourceBuilder<ClusterResource> Serve<T>(this IResourceBuilder<ClusterResource> cluster, IResourceBuilder<T> dashboard)
@@ -160,8 +164,9 @@ public static class ClusterBuilderExtensions
     {
         var builder = cluster.ApplicationBuilder;
         cluster.Resource.Clients.Add(dashboard.Resource);
+        cluster.Resource.Dashboards.Add(dashboard.Resource);
         dashboard
-            .WithEnvironment(context => cluster.Resource.AddClientVariables(context.EnvironmentVariables))
+            .WithEnvironment(context => cluster.Resource.AddClientVariables(context))
             .WithParentRelationship(cluster.Resource)
             .WithExternalHttpEndpoints()
             .RunLocally();

@@ -8,7 +8,7 @@ namespace Aspire.Hosting.ApplicationModel;
 /// </summary>
 public sealed class ClusterResource : Resource, IResourceWithConnectionString, IResourceWithEnvironment, IResourceWithWaitSupport
 {
-    private const string NoStorage = "A published cluster cannot use SQLite. Call WithRedis and WithPostgres.";
+    private const string NoStorage = "A published cluster gets its servers last. Call WithRedis and WithPostgres to have them earlier.";
 
     internal ClusterResource(string name, string clusterId)
         : base(name) => ClusterId = clusterId;
@@ -22,30 +22,32 @@ public sealed class ClusterResource : Resource, IResourceWithConnectionString, I
     internal Store? Membership { get; set; }
 
     /// <summary>The store of grain states.</summary>
-    internal Store? Grains { get; set; }
+    internal Store? GrainStorage { get; set; }
 
     internal List<IResource> Silos { get; } = [];
 
     /// <summary>The resources that stop before the silos do.</summary>
     internal List<IResource> Clients { get; } = [];
 
-    /// <summary>The assemblies whose grains and sagas the silos load.</summary>
-    internal List<string> Assemblies { get; } = [];
+    internal List<IResource> Dashboards { get; } = [];
+
+    /// <summary>The libraries whose grains and sagas the silos load.</summary>
+    internal List<IProjectMetadata> Grains { get; } = [];
 
     /// <summary>The variables of a client. It finds the connection string under <paramref name="connectionName"/>.</summary>
-    internal void AddClientVariables(Dictionary<string, object> variables, string? connectionName = null)
+    internal void AddClientVariables(EnvironmentCallbackContext context, string? connectionName = null)
     {
-        variables["Orleans__ClusterId"] = ClusterId;
-        variables["Orleans__ServiceId"] = "cluster-platform";
+        context.EnvironmentVariables["Orleans__ClusterId"] = ClusterId;
+        context.EnvironmentVariables["Orleans__ServiceId"] = "cluster-platform";
         var membership = Checked(Membership);
-        (membership with { Name = connectionName ?? membership.Name }).AddVariables(variables, "Clustering");
+        (membership with { Name = connectionName ?? membership.Name }).AddVariables(context, "Clustering");
     }
 
     internal async Task AddSiloVariablesAsync(EnvironmentCallbackContext context)
     {
-        AddClientVariables(context.EnvironmentVariables);
-        Checked(Membership).AddVariables(context.EnvironmentVariables, "Reminders");
-        Checked(Grains).AddVariables(context.EnvironmentVariables, "GrainStorage__Default");
+        AddClientVariables(context);
+        Checked(Membership).AddVariables(context, "Reminders");
+        Checked(GrainStorage).AddVariables(context, "GrainStorage__Default");
         foreach (var annotation in Annotations.OfType<EnvironmentCallbackAnnotation>())
             await annotation.Callback(context);
     }

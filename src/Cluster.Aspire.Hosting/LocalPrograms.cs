@@ -15,26 +15,21 @@ internal static class LocalPrograms
     public static IResourceBuilder<ExecutableResource> AddStockProgram(
         this IDistributedApplicationBuilder builder, string name, string program, int? port = null)
     {
-        if (builder.ExecutionContext.IsPublishMode)
-        {
-            throw new DistributedApplicationException(
-                $"'{name}' is the package's own {program}, which cannot be published. "
-                + "Publish silos of your own with WithSilos<TProject>, and call WithDashboard only in run mode.");
-        }
-
-        var assembly = Path.Combine(builder.Recorded("Cluster.Programs") ?? "", program + ".dll");
-        if (!File.Exists(assembly))
-        {
-            throw new DistributedApplicationException(
-                $"{assembly} is missing. Reference the package Cluster.Aspire.Hosting from the AppHost, and build the AppHost again.");
-        }
-
+        var assembly = builder.StockAssembly(program);
         var added = builder.AddExecutable(name, DotnetHost.Find(), Path.GetDirectoryName(assembly)!, "exec", assembly)
             .WithHttpEndpoint(port: port, isProxied: false)
             .WithOtlpExporter()
             .WithHttpHealthCheck("/health");
         return added.WithEnvironment(
             "ASPNETCORE_URLS", $"http://localhost:{added.GetEndpoint("http").Property(EndpointProperty.TargetPort)}");
+    }
+
+    /// <summary>Returns the path of a program that comes with the package.</summary>
+    public static string StockAssembly(this IDistributedApplicationBuilder builder, string program)
+    {
+        var assembly = Path.Combine(builder.Recorded("Cluster.Programs") ?? "", program + ".dll");
+        return File.Exists(assembly) ? assembly : throw new DistributedApplicationException(
+            $"{assembly} is missing. Reference the package Cluster.Aspire.Hosting from the AppHost, and build the AppHost again.");
     }
 
     /// <summary>Adds a project with an HTTP port of its own. A launch profile would give all silos the same one.</summary>

@@ -74,8 +74,9 @@ internal static class SiloExtensions
             silos.Add(silo.Resource);
             if (run is null)
             {
-                silo.WithEndpoint(scheme: "tcp", name: "orleans-silo", env: "Orleans__Endpoints__SiloPort")
-                    .WithEndpoint(scheme: "tcp", name: "orleans-gateway", env: "Orleans__Endpoints__GatewayPort");
+                silo.WithEndpoint(targetPort: 11111, scheme: "tcp", name: "orleans-silo", env: "Orleans__Endpoints__SiloPort")
+                    .WithEndpoint(targetPort: 30000, scheme: "tcp", name: "orleans-gateway", env: "Orleans__Endpoints__GatewayPort")
+                    .WithEndpoint(targetPort: 30001, scheme: "tcp", name: "cluster-link", env: "Cluster__Silo__LinkPort");
             }
             else
             {
@@ -94,9 +95,6 @@ internal static class SiloExtensions
     /// <summary>Copies the cluster's dependencies to its silos, regardless of the order of the AppHost's calls.</summary>
     public static void PassWaitsToSilos(this ClusterResource cluster)
     {
-        if (cluster.Silos.Count == 0)
-            throw new DistributedApplicationException($"The cluster '{cluster.Name}' has no silos. Call WithSilos(3) on it.");
-
         foreach (var wait in cluster.Annotations.OfType<WaitAnnotation>())
             cluster.Silos.ForEach(silo => silo.Annotations.Add(wait));
     }
@@ -112,7 +110,7 @@ internal static class SiloExtensions
             variables["Orleans__Endpoints__AdvertisedIPAddress"] = "127.0.0.1";
             variables["Orleans__Endpoints__SiloPort"] = siloPort.ToString(CultureInfo.InvariantCulture);
             variables["Orleans__Endpoints__GatewayPort"] = gatewayPort.ToString(CultureInfo.InvariantCulture);
-            foreach (var (key, path) in SagaAssemblies.Variables(builder.Configuration, cluster.Assemblies))
+            foreach (var (key, path) in SagaAssemblies.Variables(builder.Configuration, cluster.Grains.Select(builder.AssemblyOf)))
                 variables[key] = path;
         });
         if (!silo.Resource.HasAnnotationOfType<HealthCheckAnnotation>())

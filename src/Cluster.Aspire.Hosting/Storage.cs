@@ -12,11 +12,24 @@ internal sealed record Store(string Name, string ProviderType, ReferenceExpressi
     public static Store InFolder(string name, string folder) =>
         new(name, "Sqlite", ReferenceExpression.Create($"Data Source={Path.Combine(folder, "cluster.db")}"));
 
-    public void AddVariables(Dictionary<string, object> variables, string section)
+    /// <summary>The resource that the connection string belongs to; null for SQLite.</summary>
+    public IResourceWithConnectionString? Server { get; init; }
+
+    public void AddVariables(EnvironmentCallbackContext context, string section)
     {
-        variables[$"Orleans__{section}__ProviderType"] = ProviderType;
-        variables[$"Orleans__{section}__ServiceKey"] = Name;
-        variables[$"ConnectionStrings__{Name}"] = ConnectionString;
+        // Some deployment targets refuse a hyphen in the name of a variable.
+        var key = context.ExecutionContext.IsPublishMode ? Name.Replace('-', '_') : Name;
+        context.EnvironmentVariables[$"Orleans__{section}__ProviderType"] = ProviderType;
+        context.EnvironmentVariables[$"Orleans__{section}__ServiceKey"] = key;
+        if (key == Name)
+            context.EnvironmentVariables[$"ConnectionStrings__{Name}"] = ConnectionString;
+    }
+
+    /// <summary>Publishes a name with a hyphen. Aspire adds both spellings, and lets a target drop the one that it refuses.</summary>
+    public void AddAliases(IDistributedApplicationBuilder builder, IResource program)
+    {
+        if (Name.Contains('-'))
+            builder.CreateResourceBuilder((IResourceWithEnvironment)program).WithReference(builder.CreateResourceBuilder(Server!), Name);
     }
 }
 
@@ -33,8 +46,8 @@ internal static class StorageExtensions
         this IResourceBuilder<ClusterResource> cluster, IResourceBuilder<IResourceWithConnectionString> store, string providerType)
     {
         cluster.WaitFor(store);
-        return new Store(
-            store.Resource.Name, providerType, ReferenceExpression.Create($"{new ConnectionStringReference(store.Resource, false)}"));
+        var connectionString = ReferenceExpression.Create($"{new ConnectionStringReference(store.Resource, false)}");
+        return new Store(store.Resource.Name, providerType, connectionString) { Server = store.Resource };
     }
 
     /// <summary>Adds the storage that the options select. If it is unavailable, prints the reason and exits.</summary>
@@ -44,7 +57,7 @@ internal static class StorageExtensions
         if (LocalRun.Of(builder) is not { } run)
         {
             cluster.WithRedis(builder.AddRedis(Redis).WithDataVolume("redis-data")).WithPostgres(
-                builder.AddPostgres(Postgres).WithDataVolume("pg-data").WithArgs([.. LocalPostgresDriver.Settings]).AddDatabase(Grains));
+                builder.AddPostgres(Postgres).WithDataVolume("pg-data").AddDatabase(Grains));
             return;
         }
 
@@ -70,12 +83,12 @@ internal static class StorageExtensions
         var membership = cluster.Resource.Membership = await UseAsync(redis is EmbeddedDriver ? Sqlite : Redis, redis);
         if (postgres is EmbeddedDriver)
         {
-            cluster.Resource.Grains = redis is EmbeddedDriver ? membership : await UseAsync(Sqlite, postgres);
+            cluster.Resource.GrainStorage = redis is EmbeddedDriver ? membership : await UseAsync(Sqlite, postgres);
             return;
         }
 
         await cluster.ApplicationBuilder.AddServerAsync(Postgres, postgres);
-        cluster.Resource.Grains = await UseAsync(Grains, selection.SelectGrains(postgres));
+        cluster.Resource.GrainStorage = await UseAsync(Grains, selection.SelectGrains(postgres));
 
         async Task<Store> UseAsync(string name, StorageDriver driver) =>
             cluster.Use(await cluster.ApplicationBuilder.AddServerAsync(name, driver), driver.ProviderType);

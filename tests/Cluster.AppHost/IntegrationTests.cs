@@ -48,8 +48,6 @@ public sealed class IntegrationTests : IDisposable
         Refused("has 'shop' already", () => builder.AddCluster("other"));
         Refused("--Cluster:DataFolder DIR", () => Builder().AddCluster("other"));
         Refused("Call WithSilos once", () => cluster.WithSilos<Projects.Cluster_Node>(1).WithSilos(1));
-        Refused("WithSilos<TProject>", () => published.WithSilos(3));
-        Refused("project of your silo", () => published.WithGrains<Projects.Trips>());
         Refused("WithRedis and WithPostgres", () => published.Resource.ConnectionStringExpression);
 
         static void Refused(string remedy, Func<object> call) =>

@@ -16,14 +16,15 @@ public sealed class ProgramTests : IDisposable
     {
         var file = Path.Combine(_folder, "manifest.json");
 
-        var (exitCode, output) = await RunAsync("--operation", "publish", "--publisher", "manifest", "--output-path", file);
+        var (exitCode, output) = await RunAsync(
+            "--operation", "publish", "--publisher", "manifest", "--output-path", file, PublishTests.WithoutBuild);
 
         Assert.True(exitCode == 0, output);
         using var manifest = JsonDocument.Parse(await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         var resources = manifest.RootElement.GetProperty("resources");
         Assert.Equal(
-            ["dashboard", "pg", "redis", "silo-1", "silo-2", "silo-3"],
-            resources.EnumerateObject().Where(resource => resource.Value.GetProperty("type").GetString() is "project.v0" or "container.v0")
+            ["cluster-objects", "dashboard", "pg", "redis", "silo-1", "silo-2", "silo-3"],
+            resources.EnumerateObject().Where(resource => resource.Value.TryGetProperty("env", out _))
                 .Select(resource => resource.Name).Order(StringComparer.Ordinal));
         var silo = resources.GetProperty("silo-2").GetProperty("env");
         Assert.Equal(
@@ -35,6 +36,10 @@ public sealed class ProgramTests : IDisposable
         Assert.Equal(
             ("{redis.connectionString}", null),
             (Of(dashboard.GetProperty("env"), "ConnectionStrings__redis"), Of(dashboard.GetProperty("env"), "ConnectionStrings__grains")));
+        Assert.Equal("cluster-silo-2", Of(resources.GetProperty("silo-2").GetProperty("volumes")[0], "name"));
+        Assert.Equal("{cluster-tls.value}", Of(silo, "Cluster__Tls__Secret"));
+        Assert.Equal("{cluster-token.value}", Of(dashboard.GetProperty("env"), "Cluster__Dashboard__Token"));
+        Assert.EndsWith("--appendonly yes", resources.GetProperty("redis").GetProperty("args")[1].GetString());
         Assert.True(dashboard.GetProperty("bindings").GetProperty("http").GetProperty("external").GetBoolean());
         Assert.Contains(
             "max_prepared_transactions=300",

@@ -22,14 +22,9 @@ public sealed class ContainerTests
         var whyNot = await Podman.WhyNotAsync();
         Assert.SkipWhen(whyNot is not null, whyNot ?? "");
         await using var podman = await Podman.StartAsync();
-        string[] bases =
-        [
-            .. new[] { "SDK_IMAGE", "RUNTIME_IMAGE" }.Where(name => Image(name) is not null)
-                .SelectMany(name => new[] { "--build-arg", $"{name}={Image(name)}" }),
-        ];
-        var first = await Podman.BuildAsync("silo", [.. bases, "--label", "release=1"]);
-        var second = await Podman.BuildAsync("silo", [.. bases, "--label", "release=2"]);
-        var command = await Podman.BuildAsync("command", bases);
+        var first = await Podman.BuildAsync(Repository.Root, "--target=silo", "--label=release=1");
+        var second = await Podman.BuildAsync(Repository.Root, "--target=silo", "--label=release=2");
+        var command = await Podman.BuildAsync(Repository.Root, "--target=command");
         Assert.NotEqual(first, second);
 
         using var tls = new TemporaryFolder();

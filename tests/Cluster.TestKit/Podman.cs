@@ -1,9 +1,9 @@
 using System.Diagnostics;
 
-namespace Cluster.Faults.Containers;
+namespace Cluster.TestKit;
 
 /// <summary>One test's containers, on a private network. Disposal removes everything except the images.</summary>
-internal sealed class Podman : IAsyncDisposable
+public sealed class Podman : IAsyncDisposable
 {
     /// <summary>By default podman raises these limits to a million, which fails where the host's own are lower.</summary>
     private static readonly string[] Limits = ["--ulimit", "nofile=4096:4096", "--ulimit", "nproc=4096:4096"];
@@ -35,14 +35,12 @@ internal sealed class Podman : IAsyncDisposable
         return new Podman(network);
     }
 
-    /// <summary>Builds an image from this repository's Dockerfile and returns its id.</summary>
-    public static async Task<string> BuildAsync(string target, params string[] options)
+    /// <summary>Builds an image from a folder's Dockerfile, on the base images that the environment names, and returns its id.</summary>
+    public static async Task<string> BuildAsync(string context, params string[] options)
     {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Dockerfile")))
-            root = root.Parent ?? throw new InvalidOperationException($"No folder above {AppContext.BaseDirectory} holds a Dockerfile.");
-        var said = await RunAsync(
-            ["build", "--quiet", "--isolation", "chroot", "--format", "docker", "--target", target, .. options, root.FullName]);
+        var bases = ((string[])["SDK_IMAGE", "RUNTIME_IMAGE", "OBJECTS_IMAGE"])
+            .Where(name => Environment.GetEnvironmentVariable(name) is { Length: > 0 }).Select(name => $"--build-arg={name}");
+        var said = await RunAsync(["build", "--quiet", "--isolation", "chroot", "--format", "docker", .. bases, .. options, context]);
         return said.Split('\n')[^1];
     }
 
@@ -76,7 +74,7 @@ internal sealed class Podman : IAsyncDisposable
     public Task<string> AddressAsync(string name) =>
         RunAsync("inspect", "--format", $"{{{{(index .NetworkSettings.Networks \"{_network}\").IPAddress}}}}", NameOf(name));
 
-    public Task<string> LogAsync(string name) => RunAsync("logs", "--tail", "200", NameOf(name));
+    public Task<string> LogAsync(string name) => RunAsync("logs", "--tail", "2000", NameOf(name));
 
     public async Task<bool> IsHealthyAsync(string name) => (await TryRunAsync("healthcheck", "run", NameOf(name))).ExitCode == 0;
 
