@@ -42,7 +42,10 @@ public sealed class HttpLockTests(RunningCluster cluster)
     }
 
     [Theory]
-    [InlineData("acquire", """{"seconds":60}""", "unknown field 'seconds'. This call takes the fields requestId, waitSeconds, owner.")]
+    [InlineData("acquire", """{"seconds":60}""", "This call takes the fields requestId, waitSeconds, owner, leaseSeconds.")]
+    [InlineData("acquire", """{"leaseSeconds":3601}""", "it must be from 1 to 3600")]
+    [InlineData("acquire-shared", """{"limit":2}""", "unknown field 'limit'")]
+    [InlineData("acquire-permits", """{"limit":2,"permits":3}""", "permits must be from 1 to the limit")]
     [InlineData("acquire", """{"waitSeconds":-1}""", "it must be from 0 to 300")]
     [InlineData("acquire", """{"requestId":"1"}""", "it needs 16 to 128")]
     [InlineData("renew", """{"lease":"1099511627777"}""", "is not the id of a lease")]
@@ -53,6 +56,32 @@ public sealed class HttpLockTests(RunningCluster cluster)
         Assert.Equal(HttpStatusCode.BadRequest, answer.StatusCode);
         var problem = await answer.Content.ReadFromJsonAsync<JsonElement>(Cancel);
         Assert.Contains(cause, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task SharedLocksAndPermits_AdmitSeveralHolders_ForTheLeaseThatTheyChoose()
+    {
+        const string Name = "http/several";
+        var reading = new { waitSeconds = 60, leaseSeconds = 600 };
+        var pair = new { waitSeconds = 60, leaseSeconds = 600, limit = 5, permits = 2 };
+        Held[] held =
+        [
+            await HoldAsync(cluster.Http, Name, reading, "acquire-shared"), await HoldAsync(cluster.Http, Name, reading, "acquire-shared"),
+            await HoldAsync(cluster.Http, Name, pair, "acquire-permits"), await HoldAsync(cluster.Http, Name, pair, "acquire-permits"),
+        ];
+
+        Assert.All(held, lease => Assert.Equal(588, lease.Seconds));
+        Assert.Equal(HttpStatusCode.Conflict, (await PostAsync(cluster.Http, Name, "acquire", null)).StatusCode);
+        using var third = await PostAsync(cluster.Http, Name, "acquire-permits", pair with { waitSeconds = 0 });
+        using var larger = await PostAsync(cluster.Http, Name, "acquire-permits", pair with { limit = 9 });
+        Assert.Equal((HttpStatusCode.Conflict, HttpStatusCode.Conflict), (third.StatusCode, larger.StatusCode));
+        Assert.Contains("a limit of 5", await larger.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
+        foreach (var lease in held)
+            Assert.True(await ReleaseAsync(cluster.Http, lease));
+
+        var brief = await HoldAsync(cluster.Http, Name, new { leaseSeconds = 1 });
+        Assert.True(await ReleaseAsync(cluster.Http, await HoldAsync(cluster.Http, Name, reading)));
+        Assert.Equal(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, brief));
     }
 
     [LongestFact]
@@ -81,55 +110,51 @@ public sealed class HttpLockTests(RunningCluster cluster)
     [LongestTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lock_WhoseSiloEnds_IsNotGrantedWhileItsLeaseLasts(bool isKilled)
+    public async Task Locks_WhileEachSiloRestarts_StayHeldWithTheirTokens(bool isKilled)
     {
         await cluster.HealthyAsync();
-        using var host = await cluster.ConnectAsync();
-        var client = host.Services.GetRequiredService<ClusterClient>();
-        var held = await HoldAsync(cluster.Http, "http/stopped", new { waitSeconds = 60 });
-        var keeper = (await client.Locks.DescribeAsync(held.Name, cancellationToken: Cancel))!.Holders[0].Client;
-        var (silo, processId) = (await cluster.Control.GetResourcesAsync(Cancel))
-            .Where(resource => keeper.EndsWith($"/{resource.ProcessId}", StringComparison.Ordinal))
-            .Select(resource => (resource.Name, resource.ProcessId!.Value)).Single();
-        var rival = GrantedAtAsync(client, held.Name);
-        var until = await RenewedUntilAsync(held);
-
-        if (isKilled)
-        {
-            using var process = Process.GetProcessById(processId);
-            process.Kill();
-        }
-
-        var stop = isKilled ? null : cluster.Http.PostAsync($"api/resources/{silo}/stop", null, Cancel);
+        var held = await Task.WhenAll(
+            Enumerable.Range(0, 12).Select(n => HoldAsync(cluster.Http, $"http/restart/{n}", new { waitSeconds = 60 })));
+        var restarts = RestartEachAsync();
         try
         {
-            // The holder renews to the last moment, however long the silo takes to stop.
-            await Polling.UntilAsync(
-                async () =>
-                {
-                    var sent = Stopwatch.GetTimestamp();
-                    using var answer = await PostAsync(cluster.Http, held.Name, "renew", new { held.Lease });
-                    until = answer.IsSuccessStatusCode ? (await ReadAsync<Held>(answer)).Until(sent) : until;
-                    return answer.StatusCode;
-                },
-                status => status == HttpStatusCode.Conflict,
-                "the renewal to be refused");
-            Assert.True(await rival >= until, "The lock was granted to another while its lease lasted.");
+            await Task.WhenAll(held.Select(KeepAsync));
         }
         finally
         {
-            if (stop is not null)
+            await restarts;
+        }
+
+        async Task KeepAsync(Held lease)
+        {
+            while (!restarts.IsCompleted)
             {
-                (await stop).EnsureSuccessStatusCode();
-                await Polling.UntilAsync(() => cluster.ResourceAsync(silo), found => found.State == ResourceState.Exited, "its end");
-                (await cluster.Http.PostAsync($"api/resources/{silo}/start", null, Cancel)).EnsureSuccessStatusCode();
+                Assert.NotEqual(HttpStatusCode.Conflict, await RenewAsync(cluster.Http, lease));
+                await Task.Delay(TimeSpan.FromSeconds(1), Cancel);
             }
 
-            await Polling.UntilAsync(
-                () => cluster.ResourceAsync(silo),
-                found => found.State == ResourceState.Running && found.ProcessId != processId,
-                "its next start");
-            await cluster.HealthyAsync();
+            await RenewedUntilAsync(lease);
+            Assert.Equal(HttpStatusCode.Conflict, (await PostAsync(cluster.Http, lease.Name, "acquire", null)).StatusCode);
+            Assert.True(await ReleaseAsync(cluster.Http, lease));
+        }
+
+        async Task RestartEachAsync()
+        {
+            var resources = await cluster.Control.GetResourcesAsync(Cancel);
+            foreach (var silo in resources.Where(found => found.Name.StartsWith("silo-", StringComparison.Ordinal) && found.ProcessId > 0))
+            {
+                using var process = Process.GetProcessById(silo.ProcessId!.Value);
+                if (isKilled)
+                    process.Kill();
+                else
+                    (await cluster.Http.PostAsync($"api/resources/{silo.Name}/restart", null, Cancel)).EnsureSuccessStatusCode();
+
+                await Polling.UntilAsync(
+                    () => cluster.ResourceAsync(silo.Name),
+                    found => found.State == ResourceState.Running && found.ProcessId != silo.ProcessId,
+                    "its next start");
+                await cluster.HealthyAsync();
+            }
         }
     }
 
@@ -158,8 +183,8 @@ public sealed class HttpLockTests(RunningCluster cluster)
         return (await answer.Content.ReadFromJsonAsync<T>(Cancel))!;
     }
 
-    private static async Task<Held> HoldAsync(HttpClient http, string name, object request) =>
-        await ReadAsync<Held>(await PostAsync(http, name, "acquire", request));
+    private static async Task<Held> HoldAsync(HttpClient http, string name, object request, string call = "acquire") =>
+        await ReadAsync<Held>(await PostAsync(http, name, call, request));
 
     private static async Task<HttpStatusCode> RenewAsync(HttpClient http, Held held) =>
         (await PostAsync(http, held.Name, "renew", new { held.Lease })).StatusCode;

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Cluster.Dashboard.Live;
 using Cluster.Files;
 using Cluster.Learning;
+using Cluster.Locks;
 using Cluster.Registers;
 using Cluster.Sagas;
 using Cluster.Sql;
@@ -55,7 +56,7 @@ internal sealed partial class ProblemHandler(IProblemDetailsService problems) : 
         MessageTooLargeException => (StatusCodes.Status413PayloadTooLarge, exception.Message),
         SagaNotFoundException => (StatusCodes.Status404NotFound, exception.Message),
         SagaInterventionException => (StatusCodes.Status409Conflict, exception.Message),
-        JobFailedException => (StatusCodes.Status409Conflict, exception.Message),
+        JobFailedException or LockRefusedException => (StatusCodes.Status409Conflict, exception.Message),
         ClusterUnreachableException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
         RegisterQuotaException => (StatusCodes.Status507InsufficientStorage, exception.Message),
         QuorumUnreachableException { MayHaveTakenEffect: false } or StaleReplicasException =>

@@ -78,7 +78,7 @@ internal sealed partial class RouteFields
         ("WriteRegister" or "DeleteRegister", "ifmatch" or "ifnonematch" or "ifversion" or "expectedversion" or "cas") =>
             "For a compare-and-set, send the header If-Match or If-None-Match.",
         ("AcquireLock", "semaphore" or "shared" or "permits") when !unknown.Value.Equals("false", StringComparison.OrdinalIgnoreCase) =>
-            "This call acquires only exclusive locks.",
+            "This call acquires only exclusive locks. Use /acquire-shared or /acquire-permits.",
         (_, var stem) => _fields.Where(field => Resembles(stem, field.Name) && !known.Any(sent => Is(field, sent)))
             .Select(field => $"Did you mean '{field.Name}' in the {(field.IsInBody ? "body" : "query")}?").FirstOrDefault(),
     };

@@ -122,6 +122,11 @@ internal sealed class DeadlockDetectorGrain(TimeProvider time, IEnumerable<IWait
     private async Task<IEnumerable<ClaimEntry>> ConfirmAsync(IGrouping<(Guid Session, string Route), ClaimEntry> ofClient)
     {
         ClaimEntry[] entries = [.. ofClient];
+
+        // A lease has no client to ask, and changes only at its shard.
+        if (ofClient.Key.Route.Length == 0)
+            return entries;
+
         try
         {
             var client = GrainFactory.GetGrain<ILockClient>(GrainId.Parse(ofClient.Key.Route));

@@ -74,6 +74,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             shard.Receive(request, _host.Now);
             _outbox = null;
             NotifyWatchers();
+            WakeLeaseCalls();
             Arm();
             return true;
         }
@@ -285,6 +286,7 @@ internal sealed partial class HostedShard : ILockShardHost, IAsyncDisposable
             action(_shard!, _host.Now);
             _outbox = null;
             NotifyWatchers();
+            WakeLeaseCalls();
             Arm();
         }
 

@@ -1,5 +1,6 @@
 using Cluster.Locks;
 using Cluster.Locks.Protocol;
+using Cluster.Locks.Session;
 using Cluster.Messaging.Hosting;
 using Cluster.Registers;
 using Orleans.Concurrency;
@@ -16,7 +17,8 @@ namespace Cluster.Silo.Locks;
 /// <remarks>Silos of earlier releases place it by hash.</remarks>
 [HashBasedPlacement, Reentrant, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType(TypeName)]
-internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records) : Grain, ILockShardGrain
+internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeeper records, IClusterManifestProvider manifests)
+    : Grain, ILockShardGrain, ILockLeaseGrain
 {
     public const string TypeName = "lockshard";
 
@@ -24,6 +26,8 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private static readonly GrainInterfaceType LeaseInterface = GrainInterfaceType.Create(ILockLeaseGrain.TypeName);
 
     private HostedShard? _shard;
 
@@ -64,6 +68,13 @@ internal sealed class LockShardGrain(LockHost host, Links links, LockRecordKeepe
     }
 
     public Task<LockBatchReply> ExchangeAsync(LockBatch batch) => Task.FromResult(host.Exchange(batch));
+
+    public Task<LeaseAnswer> LeaseAsync(LeaseCall call) =>
+        call.IsPlain || !HasOldSilo(manifests) ? _shard!.LeaseAsync(call) : throw new LockRefusedException(LeaseCalls.NeedsUpgrade);
+
+    /// <summary>Whether a silo that does not store leases may host a shard.</summary>
+    public static bool HasOldSilo(IClusterManifestProvider manifests) => manifests.Current.Silos.Values.Any(silo =>
+        silo.Grains.ContainsKey(LockShardPlacement.ShardType) && !silo.Interfaces.ContainsKey(LeaseInterface));
 
     public Task<LinkOffer?> OfferLinkAsync() => Task.FromResult(links.Offer);
 

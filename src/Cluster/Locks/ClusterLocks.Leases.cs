@@ -7,7 +7,7 @@ namespace Cluster.Locks;
 public sealed partial class ClusterLocks
 {
     /// <summary>
-    /// Tries to acquire an exclusive lock that outlives this process. A silo holds the lock as long as some process calls
+    /// Tries to acquire an exclusive lock that outlives this process and any silo. The lock stays held as long as some process calls
     /// <see cref="RenewLeaseAsync"/> in time. Long-running programs should use <see cref="AcquireAsync"/>, which is faster and renews
     /// automatically.
     /// </summary>
@@ -21,26 +21,31 @@ public sealed partial class ClusterLocks
     /// <param name="cancellationToken">Cancels the wait. The silo withdraws the request within seconds.</param>
     /// <returns>The lease, or null if the lock was not granted in time.</returns>
     /// <exception cref="ArgumentException">An argument is out of range.</exception>
-    public async Task<LockLease?> TryAcquireLeaseAsync(
+    public Task<LockLease?> TryAcquireLeaseAsync(
         string name,
         TimeSpan timeout = default,
         string? requestId = null,
         string? owner = null,
-        CancellationToken cancellationToken = default)
-    {
-        LockSession.CheckTimeout(timeout);
-        requestId ??= Guid.NewGuid().ToString("N");
-        if (requestId.Length is < 16 or > 128)
-            throw new ArgumentException($"requestId has {requestId.Length} characters; it needs 16 to 128. Use a new random UUID.");
-        owner = LockOwner.Checked(owner);
+        CancellationToken cancellationToken = default) =>
+        TryAcquireLeaseAsync(new LockLeaseRequest(name) { Timeout = timeout, RequestId = requestId, Owner = owner }, cancellationToken);
 
-        var keeper = Keeper(name);
+    /// <summary>Tries to acquire a lease of a chosen mode and duration. Renew and release it like any other lease.</summary>
+    /// <returns>The lease, or null if it was not granted in time.</returns>
+    /// <exception cref="ArgumentException">A property of the request is out of range.</exception>
+    /// <exception cref="LockRefusedException">The semaphore is in use with another limit, or a silo runs 0.3.0 or earlier.</exception>
+    public async Task<LockLease?> TryAcquireLeaseAsync(LockLeaseRequest request, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var (call, timeout) = (CallOf(request), request.Timeout);
         var began = _session.Now;
         while (true)
         {
             var waited = _session.Now - began;
             var wait = timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout > waited ? timeout - waited : TimeSpan.Zero;
-            var reply = await keeper.AcquireAsync(name, requestId, owner, wait).WaitAsync(cancellationToken).ConfigureAwait(false);
+            var asked = call.IsPlain
+                ? Keeper(call.Name).AcquireAsync(call.Name, call.Request, call.Owner, wait)
+                : new LeaseCalls(_session.Grains, _session.Time).HoldAsync(call with { Wait = wait });
+            var reply = await asked.WaitAsync(cancellationToken).ConfigureAwait(false);
             if (reply.Lease is { } lease)
                 return lease with { Waited = OnAnotherClock(waited) };
             if (!reply.IsPending && wait == TimeSpan.Zero)
@@ -48,8 +53,8 @@ public sealed partial class ClusterLocks
         }
     }
 
-    /// <summary>Renews a lease acquired with <see cref="TryAcquireLeaseAsync"/>. Safe to retry.</summary>
-    /// <returns>The renewed lease, or null if the lease has expired, was released or broken, or its silo has exited.</returns>
+    /// <summary>Renews a lease. Safe to retry.</summary>
+    /// <returns>The renewed lease, or null if the lease has expired, or was released or broken.</returns>
     /// <exception cref="ArgumentException">The name or the lease ID is invalid.</exception>
     public Task<LockLease?> RenewLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
     {
@@ -57,9 +62,7 @@ public sealed partial class ClusterLocks
         return Keeper(name).RenewAsync(name, request, token).WaitAsync(cancellationToken);
     }
 
-    /// <summary>
-    /// Releases a lease acquired with <see cref="TryAcquireLeaseAsync"/>. Safe to retry: it never releases a later grant.
-    /// </summary>
+    /// <summary>Releases a lease. Safe to retry: it never releases a later grant.</summary>
     /// <returns>False if the lease had already ended.</returns>
     /// <exception cref="ArgumentException">The name or the lease ID is invalid.</exception>
     public Task<bool> ReleaseLeaseAsync(string name, string leaseId, CancellationToken cancellationToken = default)
@@ -71,6 +74,27 @@ public sealed partial class ClusterLocks
     /// <summary>The lease of a grant that is sure to last for <paramref name="left"/> on this process's clock.</summary>
     internal static LockLease LeaseOf(string request, long token, TimeSpan left) =>
         new(string.Create(CultureInfo.InvariantCulture, $"{token}.{request}"), token, OnAnotherClock(left), TimeSpan.Zero);
+
+    private static LeaseCall CallOf(LockLeaseRequest request)
+    {
+        LockSession.CheckTimeout(request.Timeout);
+        var id = request.RequestId ?? Guid.NewGuid().ToString("N");
+        var problem = request switch
+        {
+            _ when id.Length is < 16 or > 128 => $"requestId has {id.Length} characters; it needs 16 to 128. Use a new random UUID.",
+            { Duration.TotalSeconds: < 1 or > 3600 } => $"The lease would last {request.Duration}; it must last from 1 s to 1 h.",
+            { Mode: LockMode.Permits } when request.Permits < 1 || request.Permits > request.Limit =>
+                $"permits is {request.Permits} and limit is {request.Limit}; permits must be from 1 to the limit.",
+            { Mode: LockMode.Permits } or { Mode: LockMode.Exclusive or LockMode.Shared, Permits: 1, Limit: 1 } => null,
+            _ => "A lease is exclusive, shared, or for permits. Only the last has permits and a limit.",
+        };
+        return problem is not null ? throw new ArgumentException(problem) : new(Checked(request.Name), id)
+        {
+            Terms = new(request.Name, request.Mode, request.Permits, request.Limit),
+            Duration = request.Duration,
+            Owner = LockOwner.Checked(request.Owner),
+        };
+    }
 
     /// <summary>A lower bound for a duration as measured by another clock, when each clock may drift by 1%.</summary>
     private static TimeSpan OnAnotherClock(TimeSpan time) => time * 0.98;

@@ -1,12 +1,12 @@
 namespace Cluster.Locks;
 
-/// <summary>An exclusive lock that a silo holds for a caller that renews it explicitly, such as a client of the HTTP API.</summary>
+/// <summary>A lock or permits whose holder renews them explicitly, such as a client of the HTTP API.</summary>
 /// <param name="Id">The ID with which any process can renew or release the lock.</param>
 /// <param name="FencingToken">The fencing token, which is greater than that of every earlier exclusive grant of this name.</param>
 /// <param name="Duration">
 /// How long the lock stays held without a renewal, counted from the start of the call plus <paramref name="Waited"/>. No other caller gets
-/// the lock in that time, even if processes exit, unless an operator breaks it. The duration is usually 65% to 96% of
-/// <c>Cluster:Locks:Lease</c>.
+/// the lock in that time, even if processes exit, unless an operator breaks it. The duration is 98% of the requested one, which allows for
+/// clock drift. It can be less while a silo runs 0.3.0.
 /// </param>
 /// <param name="Waited">How long the call waited for the lock.</param>
 [GenerateSerializer, Immutable, Alias("Cluster.Locks.LockLease")]

@@ -1,5 +1,6 @@
 using Cluster.Faults.Locks;
 using Cluster.Faults.Registers;
+using Cluster.Locks;
 using Cluster.Registers;
 using Cluster.TestKit.Histories;
 using Cluster.TestKit.Silos;
@@ -9,6 +10,10 @@ namespace Cluster.Faults.Silos;
 /// <summary>The silos of a release are replaced one by one while clients use registers and locks.</summary>
 public sealed class RollingUpgradeTests(ITestOutputHelper output)
 {
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
     /// <summary>The first silo by name manages the register map, so the order decides which version does that while both run.</summary>
     /// <remarks>With more than three silos, the shards move to copysets after the last upgrade.</remarks>
     [Theory]
@@ -31,7 +36,7 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await SettleAsync();
 
         var client = await cluster.ConnectAsync();
-        await client.Registers.Get<string>("untouched").WriteAsync("kept", cancellationToken: TestContext.Current.CancellationToken);
+        await client.Registers.Get<string>("untouched").WriteAsync("kept", cancellationToken: Token);
         await using var registers = new RegisterLoad([client.Registers], "upgraded", 12, 8, RegisterDurability.Durable, 30);
         using var resource = new FencedResourceServer();
         using var folder = new TemporaryFolder();
@@ -41,18 +46,22 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
         await WorkAsync("the start of the old silos");
 
         await ReplaceAsync(order[0]);
+        var shared = new LockLeaseRequest("leased") { Mode = LockMode.Shared, Duration = TimeSpan.FromHours(1), Timeout = MaxWait };
+        await Assert.ThrowsAsync<LockRefusedException>(() => client.Locks.TryAcquireLeaseAsync(shared, Token));
         await KillAsync(order[2], old);
         await KillAsync(order[0], NodeProcess.NodeAssembly());
         foreach (var name in order[1..])
             await ReplaceAsync(name);
+        var stored = await client.Locks.TryAcquireLeaseAsync(shared, Token);
         await KillAsync(order[1], NodeProcess.NodeAssembly());
+        Assert.NotNull(await client.Locks.RenewLeaseAsync(shared.Name, stored!.Id, Token));
 
         await registers.StopAsync();
         var history = locks.Stop();
         output.WriteLine($"{registers.Answered} operations answered, {registers.Failed} failed or unknown; {locks.Describe(history)}");
         Assert.Null(LinearizabilityChecker.Check(registers.Events));
         Assert.Empty(LockHistoryChecker.Check(history.Entries));
-        var untouched = await client.Registers.Get<string>("untouched").ReadAsync(cancellationToken: TestContext.Current.CancellationToken);
+        var untouched = await client.Registers.Get<string>("untouched").ReadAsync(cancellationToken: Token);
         Assert.Equal("kept", untouched.Value);
 
         async Task ReplaceAsync(string name)
@@ -61,6 +70,15 @@ public sealed class RollingUpgradeTests(ITestOutputHelper output)
             await cluster.Running(NodeProcess.NodeAssembly()).StartAsync(name);
             await SettleAsync();
             await WorkAsync($"the upgrade of {name}");
+            if (variable != "CLUSTER_THIRD_RELEASE")
+                return;
+
+            await Task.WhenAll(Enumerable.Range(0, 12).Select(number => $"{name}/{number}").Select(async leased =>
+            {
+                var lease = await client.Locks.TryAcquireLeaseAsync(leased, MaxWait, cancellationToken: Token);
+                Assert.True(await client.Locks.ReleaseLeaseAsync(leased, lease!.Id, Token));
+                Assert.Null(await client.Locks.RenewLeaseAsync(leased, lease.Id, Token));
+            }));
         }
 
         async Task KillAsync(string name, string program)

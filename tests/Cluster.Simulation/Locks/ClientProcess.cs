@@ -10,6 +10,7 @@ internal sealed class ClientProcess : ISimulatedProcess
     private readonly SimulatedNode _node;
     private readonly LockWorld _world;
     private readonly List<LockWorker> _workers = [];
+    private readonly LeaseWorker? _leases;
     private readonly int _number;
     private long _claims;
     private TimeSpan _armed = TimeSpan.MaxValue;
@@ -19,6 +20,7 @@ internal sealed class ClientProcess : ISimulatedProcess
         _node = node;
         _world = world;
         _number = number;
+        _leases = world.Scenario.HasLeases ? new(node, world) : null;
         Link = new LockLink(0, world.World.Random.NextGuid(), node.Name, node.Name, world.Times, world.Scenario.LinkSettings);
         for (var i = 0; i < world.Scenario.WorkersPerClient; i++)
             _workers.Add(new LockWorker(this, node, world));
@@ -37,9 +39,16 @@ internal sealed class ClientProcess : ISimulatedProcess
     {
         foreach (var worker in _workers)
             worker.Think();
+        _leases?.Step();
     }
 
-    public void Receive(SimulatedNode from, object message) => Do(now => Link.Receive((LockReply)message, now));
+    public void Receive(SimulatedNode from, object message)
+    {
+        if (message is LeaseMessage lease)
+            _leases!.Receive(lease);
+        else
+            Do(now => Link.Receive((LockReply)message, now));
+    }
 
     /// <summary>Runs an action on the link, sends its pending requests, and sets a timer for its next deadline.</summary>
     public void Do(Action<TimeSpan> action)

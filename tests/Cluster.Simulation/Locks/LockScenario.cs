@@ -24,6 +24,9 @@ internal sealed record LockScenario
 
     public int WorkersPerClient { get; init; } = 2;
 
+    /// <summary>Whether each client also runs a <see cref="LeaseWorker"/>.</summary>
+    public bool HasLeases { get; init; }
+
     public int Names { get; init; } = 2;
 
     /// <summary>How long faults are injected.</summary>
@@ -76,6 +79,7 @@ internal sealed record LockScenario
     {
         ResendAfter = TimeSpan.FromMilliseconds(150),
         ReclaimWindow = TimeSpan.FromMilliseconds(400),
+        LeasePollTimeout = TimeSpan.FromMilliseconds(600),
         StorageRetryAfter = TimeSpan.FromMilliseconds(50),
     };
 

@@ -61,6 +61,18 @@ public sealed class LockSimulationTests(ITestOutputHelper output)
         output.WriteLine(summary.ToString());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Leases_UnderFaults_ExcludeOthers_AndAreLostOnlyWhenBroken(bool hasTwoActivations)
+    {
+        var usual = new LockScenario();
+        var scenario = (hasTwoActivations ? PlantedFaults.Split(usual.Times()) : usual) with { HasLeases = true };
+        var summary = Seeds.Run(UsualSeeds / 4, world => LockWorld.Run(world, scenario));
+
+        Assert.True(summary["leases"] > 0, summary.ToString());
+    }
+
     [Fact]
     public void Locks_WithoutFaults_LoseNothing()
     {

@@ -73,6 +73,9 @@ internal sealed class LockWorld
     /// <summary>How often a client lost a lock that it held.</summary>
     public int LostLocks { get; set; }
 
+    /// <summary>How often a lease was granted or renewed.</summary>
+    public int Leases { get; set; }
+
     public long NowNs => World.Now.Ticks * 100;
 
     public SimulatedNode NodeOf(string route) => _byName[route];
@@ -97,6 +100,9 @@ internal sealed class LockWorld
         trouble.End();
         Records.EndTrouble();
 
+        // The abandoned leases expire.
+        if (Scenario.HasLeases)
+            World.RunUntil(World.Now + (Times.Lease * 5));
         CheckProgress();
         CheckNothingLeft();
         if (Scenario.DriftIsBounded)
@@ -110,6 +116,7 @@ internal sealed class LockWorld
             .With("lost", World.Network.Lost)
             .With("doubled", World.Network.Duplicated)
             .With("grants", History.Entries.Count(e => e.Op == "acquire"))
+            .With("leases", Leases)
             .With("lost locks", LostLocks)
             .With("activations", Activations.Count)
             .With("accepted at resource", _resource.Accepted)

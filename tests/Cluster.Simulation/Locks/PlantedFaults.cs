@@ -45,6 +45,9 @@ internal static class PlantedFaults
             ["the client counts its lease from the answer"] = (With(new LeaseFromAnswer()), [Exclusion, Tokens]),
             ["the client forgets that clocks drift"] = (With(new NoDrift()), [Exclusion, Tokens]),
             ["a new activation does not wait for those who are away"] = (With(new ShortWait()), [Exclusion, Tokens]),
+            ["a lease is promised before it is stored"] = (With(new UnstoredLease()) with { HasLeases = true }, [Exclusion, "lost its"]),
+            ["a stored lease ends without a write"] = (With(new UnstoredEnd()) with { HasLeases = true }, [Exclusion]),
+            ["a successor shortens a long lease"] = (With(new ShortenedLease()) with { HasLeases = true }, [Exclusion]),
             ["releases get lost for good"] = (new LockScenario { Leaving = WithoutReleases }, [Left, Progress]),
             ["grants get lost for good"] = (new LockScenario { Answering = WithoutSomeGrants }, [Left, Progress]),
             ["operations overtake each other"] = (new LockScenario { Leaving = OutOfOrder }, [Left, Progress, Exclusion]),
@@ -181,5 +184,20 @@ internal static class PlantedFaults
     private sealed class ShortWait : UsualTimes
     {
         public override TimeSpan RecoveryWait => Lease / 4;
+    }
+
+    private sealed class UnstoredLease : LockRules
+    {
+        public override LeaseStage StageOfNewLease => LeaseStage.Held;
+    }
+
+    private sealed class UnstoredEnd : LockRules
+    {
+        public override bool MayFreeLease(LeaseStage stage) => true;
+    }
+
+    private sealed class ShortenedLease : UsualTimes
+    {
+        public override TimeSpan RestoredLeaseEnd(TimeSpan aloneAt, TimeSpan lease) => aloneAt + Lease;
     }
 }

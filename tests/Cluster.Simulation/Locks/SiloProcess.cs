@@ -18,20 +18,24 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
     public void Receive(SimulatedNode from, object message)
     {
-        var request = (LockRequest)message;
         if (Shard is { IsStopped: true })
             _activation = null;
-        if (Shard is not null)
+        if (Shard is not null && message is LeaseMessage lease)
         {
-            _activation!.Do(now => Shard!.Receive(request, now));
+            Answer(_activation!, lease, _node.Clock.Now, repeats: 3);
+        }
+        else if (Shard is not null)
+        {
+            _activation!.Do(now => Shard!.Receive((LockRequest)message, now));
         }
         else if (_activation is null && _world.Directory.Current is { } current && current != _node)
         {
-            _world.World.Network.Send(_node, current, request);
+            _world.World.Network.Send(_node, current, message);
         }
         else
         {
-            _waiting.Add(request);
+            if (message is LockRequest request)
+                _waiting.Add(request);
             Activate();
         }
     }
@@ -44,6 +48,15 @@ internal sealed class SiloProcess(SimulatedNode node, LockWorld world) : ISimula
 
     /// <summary>Deactivates gracefully, saving the shard's state for the next activation.</summary>
     public void HandOver() => _activation?.HandOver();
+
+    private void Answer(Activation activation, LeaseMessage message, TimeSpan since, int repeats) => activation.Do(now =>
+    {
+        var answer = activation.Shard!.Lease(message.Call, since, now);
+        if (answer.Outcome == LeaseOutcome.Undecided && repeats > 0)
+            _node.After(TimeSpan.FromMilliseconds(40), () => Answer(activation, message, since, repeats - 1));
+        else
+            _world.World.Network.Send(_node, message.Client, message with { Answer = answer });
+    });
 
     private sealed class Activation(SiloProcess silo) : ILockShardHost
     {

@@ -35,22 +35,32 @@ internal static class LockEndpoints
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status504GatewayTimeout);
         held.MapPost("/acquire", AcquireAsync).WithName("AcquireLock").WithSummary("Acquire an exclusive lock, with its fencing token")
             .ProducesProblem(StatusCodes.Status409Conflict);
+        held.MapPost("/acquire-shared", AcquireSharedAsync).WithName("AcquireSharedLock").WithSummary("Acquire a lock for reading")
+            .ProducesProblem(StatusCodes.Status409Conflict);
+        held.MapPost("/acquire-permits", AcquirePermitsAsync).WithName("AcquirePermits").WithSummary("Acquire permits of a semaphore")
+            .ProducesProblem(StatusCodes.Status409Conflict);
         held.MapPost("/renew", RenewAsync).WithName("RenewLock").WithSummary("Renew the lease of a lock; 409 means that it is lost")
             .ProducesProblem(StatusCodes.Status409Conflict);
         held.MapPost("/release", ReleaseAsync).WithName("ReleaseLock").WithSummary("Release a lock");
     }
 
-    private static async Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireAsync(
-        [Description(NameIs)] string name,
-        AcquireLock? request,
-        HttpContext context,
-        ClusterConnection cluster,
-        CancellationToken cancellationToken)
+    private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireAsync(
+        [Description(NameIs)] string name, AcquireLock? request, HttpContext context, ClusterConnection cluster) =>
+        LeaseAsync(NameOf(context, name), LockMode.Exclusive, request ?? new(), context, cluster);
+
+    private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquireSharedAsync(
+        [Description(NameIs)] string name, AcquireLock? request, HttpContext context, ClusterConnection cluster) =>
+        LeaseAsync(NameOf(context, name), LockMode.Shared, request ?? new(), context, cluster);
+
+    private static Task<Results<Ok<LockHeld>, ProblemHttpResult>> AcquirePermitsAsync(
+        [Description(NameIs)] string name, AcquirePermits request, HttpContext context, ClusterConnection cluster) =>
+        LeaseAsync(NameOf(context, name), LockMode.Permits, request, context, cluster);
+
+    private static async Task<Results<Ok<LockHeld>, ProblemHttpResult>> LeaseAsync(
+        string name, LockMode mode, AcquireLock request, HttpContext context, ClusterConnection cluster)
     {
-        (name, request) = (NameOf(context, name), request ?? new AcquireLock());
-        var wait = request.Wait();
         var owner = AccessUsers.NameOf(context.User, request.Owner, $"HTTP API, {context.Connection.RemoteIpAddress}");
-        return await cluster.Client.Locks.TryAcquireLeaseAsync(name, wait, request.RequestId, owner, cancellationToken) is { } lease
+        return await cluster.Client.Locks.TryAcquireLeaseAsync(request.For(name, mode, owner), context.RequestAborted) is { } lease
             ? TypedResults.Ok(LockHeld.From(name, lease))
             : TypedResults.Problem(
                 $"The lock {name} was not granted within {request.WaitSeconds} s. Retry, or raise waitSeconds.",
@@ -68,7 +78,7 @@ internal static class LockEndpoints
         return await cluster.Client.Locks.RenewLeaseAsync(name, request.Lease, cancellationToken) is { } lease
             ? TypedResults.Ok(LockHeld.From(name, lease))
             : TypedResults.Problem(
-                $"The lock {name} is not held under this lease: it expired, was released or broken, or its home silo has stopped. "
+                $"The lock {name} is not held under this lease: it expired, or was released or broken. "
                 + "Stop the work that it guards, and acquire it again.",
                 statusCode: StatusCodes.Status409Conflict);
     }

@@ -56,6 +56,12 @@ internal abstract class LockRules
     /// </summary>
     public virtual bool MayConfirmPosition(bool isAlone) => isAlone;
 
+    /// <summary>A granted lease is stored before its caller learns of it, because a successor knows only the stored leases.</summary>
+    public virtual LeaseStage StageOfNewLease => LeaseStage.Storing;
+
+    /// <summary>Whether a lease's lock is free without a write. A successor may be renewing any lease that a record lists.</summary>
+    public virtual bool MayFreeLease(LeaseStage stage) => stage == LeaseStage.Requested;
+
     /// <summary>Whether an operation on a link is a duplicate.</summary>
     public virtual bool WasApplied(long number, long appliedThrough) => number <= appliedThrough;
 

@@ -8,6 +8,7 @@ internal sealed partial class LockShard
 {
     private readonly List<LockBreakRecord> _breaks;
     private readonly List<(LockBreakRecord Break, Action<LockBreakRecord> Done)> _pendingBreaks = [];
+    private int _breaksInSave;
 
     /// <summary>
     /// Stores the break, then revokes the lock from its current holders and calls <paramref name="done"/>. Returns null if the lock is not
@@ -31,10 +32,8 @@ internal sealed partial class LockShard
 
     private void CompleteBreaks(TimeSpan now)
     {
-        // The completed write lacks any breaks that were requested while it ran. Wait for the next write.
-        if (_saveWanted)
-            return;
-        foreach (var (broken, done) in _pendingBreaks)
+        // The completed write lacks any breaks that were requested while it ran. They wait for the next write.
+        foreach (var (broken, done) in _pendingBreaks.Take(_breaksInSave))
         {
             if (_queues.TryGetValue(new LockKey(broken.Name, broken.IsSemaphore), out var queue))
             {
@@ -51,7 +50,7 @@ internal sealed partial class LockShard
             done(broken);
         }
 
-        _pendingBreaks.Clear();
+        _pendingBreaks.RemoveRange(0, _breaksInSave);
     }
 
     private bool WasBroken(LockKey key, long token) =>

@@ -28,7 +28,8 @@ internal sealed partial class LockShard
         }
 
         var leaseEnd = handedOver ? _times.LeaseEnd(now) : now + _leasesLast;
-        foreach (var recorded in last.Sessions)
+        RestoreLeases(last.Sessions.SelectMany(s => s.Leases ?? []), handedOver && !last.MayHaveRival ? now : now + _leasesLast, now);
+        foreach (var recorded in last.Sessions.Where(s => s.Leases is null))
         {
             var session = new ShardSession(recorded.Id, handedOver ? SessionState.HandedOver : SessionState.Awaited)
             {
@@ -51,7 +52,7 @@ internal sealed partial class LockShard
 
     private void Restore(IReadOnlyList<RecordedClaim> claims, TimeSpan now)
     {
-        foreach (var recorded in claims.Where(c => c.Token == 0 || !WasBroken(c.Terms.Key, c.Token)))
+        foreach (var recorded in claims.Where(c => _sessions.ContainsKey(c.Session) && (c.Token == 0 || !WasBroken(c.Terms.Key, c.Token))))
         {
             var claim = NewClaim(
                 new LockOp

@@ -60,6 +60,7 @@ internal sealed partial class LockShard
         }
 
         _inSave.Clear();
+        CompleteLeases(now);
         CompleteBreaks(now);
         Confirmed(beganAt, now);
     }
@@ -85,10 +86,13 @@ internal sealed partial class LockShard
         Stop();
         if (IsOutdated)
             return LockShardRecord.AfterLoss([Record() with { Epoch = _observedEpoch }]);
+
+        // Only a successor of 0.3.0 needs the claims of leases.
+        var claims = _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values).Concat(StoredLeases.Select(l => l.Claim));
         return Record() with
         {
             MayHaveRival = now < _soleAuthorityAt,
-            Claims = complete ? [.. _sessions.Values.Where(s => s.IsRecorded).SelectMany(s => s.Claims.Values).Select(Recorded)] : null,
+            Claims = complete ? [.. claims.Select(Recorded)] : null,
         };
     }
 
@@ -110,6 +114,7 @@ internal sealed partial class LockShard
     {
         if (_stopped)
             return;
+        LeaseChanges++;
         if (beganAt > _checkedAt)
             _checkedAt = beganAt;
         if (IsOutdated)
@@ -182,8 +187,11 @@ internal sealed partial class LockShard
             return;
         _saveWanted = false;
         _saving = true;
+        _breaksInSave = _pendingBreaks.Count;
         _inSave.Clear();
         _inSave.AddRange(_sessions.Values.Where(s => !s.IsRecorded && s.Route is not null));
+        foreach (var lease in _leases.Values)
+            lease.SavedStage = lease.Stage;
         _host.Save(Record());
     }
 
@@ -192,7 +200,11 @@ internal sealed partial class LockShard
         Epoch = Epoch,
         Owner = _owner,
         LeasesLast = _awaited > 0 ? _leasesLast : _times.RecoveryWait,
-        Sessions = [.. _sessions.Values.Where(s => s.Route is not null).Select(s => new RecordedSession(s.Id, s.Route!, s.Label))],
+        Sessions =
+        [
+            .. _sessions.Values.Where(s => s.Route is not null).Select(s => new RecordedSession(s.Id, s.Route!, s.Label)),
+            .. RecordLeases(),
+        ],
         Breaks = [.. _breaks],
     };
 

@@ -114,6 +114,7 @@ internal sealed partial class LockShard
             return;
         NextDeadline = TimeSpan.MaxValue;
         TickSessions(now);
+        TickLeases(now);
         TickRecovery(now);
         TickStorage(now);
         TickDeadlocks(now);
@@ -165,6 +166,12 @@ internal sealed partial class LockShard
 
     private void Notify(LockClaim claim, LockEvent news)
     {
+        if (claim.Session.Lease is { } lease)
+        {
+            NotifyLease(lease, news.Kind);
+            return;
+        }
+
         // Send no events for a handed-over claim until its client reclaims it. The client may instead request the same claim number again
         // on this link, and would mistake the old claim's events for the new one's.
         if (claim.Session.State == SessionState.HandedOver && claim.ConfirmedOn != claim.Session.Link)
@@ -179,7 +186,7 @@ internal sealed partial class LockShard
         foreach (var session in _dirty)
         {
             session.IsDirty = false;
-            if (session.Route is null || session.Id == LockShardRecord.UnknownClients.Id)
+            if (session.Route is null || session.Route == LockShardRecord.UnknownClients.Route)
                 continue;
 
             if (session.State is SessionState.Open or SessionState.Welcome && session.Key != 0)

@@ -18,6 +18,9 @@ internal sealed record LockShardSettings
     /// <summary>The interval at which the shard repeats the report while an owner is still waiting.</summary>
     public TimeSpan SuspectInterval { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a request for a lease stays queued after its caller's last poll.</summary>
+    public TimeSpan LeasePollTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
     /// <summary>How many breaks the record keeps.</summary>
     public int BreaksKept { get; init; } = 100;
 }

@@ -38,6 +38,9 @@ internal sealed class ShardSession(Guid id, SessionState state)
     /// <summary>Whether the stored record lists this session.</summary>
     public bool IsRecorded { get; set; }
 
+    /// <summary>The lease whose private session this is; null for a client process.</summary>
+    public ShardLease? Lease { get; set; }
+
     public void StartLink(int link, long key)
     {
         Link = link;

@@ -44,4 +44,7 @@ internal class LockTimes
 
     /// <summary>How long after a takeover the previous activation may still grant, unaware that it was replaced.</summary>
     public virtual TimeSpan AuthorityWait => Authority * ((1 + MaxDrift) / (1 - MaxDrift));
+
+    /// <summary>When a stored lease expires in a new activation, given the last moment at which a predecessor may renew it.</summary>
+    public virtual TimeSpan RestoredLeaseEnd(TimeSpan aloneAt, TimeSpan lease) => aloneAt + lease;
 }

@@ -5,8 +5,8 @@ using Cluster.Locks.Protocol;
 namespace Cluster.Silo.Locks.Protocol;
 
 /// <summary>
-/// A shard's stored state. It is written on takeover and handover, when a client joins or leaves, and when a lock is broken, but not when a
-/// lock is acquired. Every write is a compare-and-set.
+/// A shard's stored state. It is written on takeover and handover, when a client joins or leaves, when a stored lease begins or ends, and
+/// when a lock is broken, but not when a session acquires a lock. Every write is a compare-and-set.
 /// </summary>
 [GenerateSerializer, Immutable, Alias("Cluster.Silo.Locks.LockShardRecord")]
 internal sealed record LockShardRecord

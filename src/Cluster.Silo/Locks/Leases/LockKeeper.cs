@@ -8,20 +8,28 @@ using Orleans.Placement;
 
 namespace Cluster.Silo.Locks;
 
-/// <summary>Routes all clients' calls for a lock to the same silo's <see cref="LockKeeper"/>.</summary>
+/// <summary>
+/// Passes calls for leases to their shard. While a silo of 0.3.0 is in the cluster, this silo's <see cref="LockKeeper"/> serves them.
+/// </summary>
 [Reentrant, Immovable, CollectionAgeLimit(AlwaysActive = true)]
 [GrainType("lockkeeper")]
-internal sealed class LockKeeperGrain(LockKeeper keeper) : Grain, ILockKeeperGrain
+internal sealed class LockKeeperGrain(LockKeeper keeper, IClusterManifestProvider manifests, TimeProvider time) : Grain, ILockKeeperGrain
 {
+    private LeaseCalls Shard => new(GrainFactory, time);
+
     public Task<LeaseReply> AcquireAsync(string name, string request, string? owner, TimeSpan wait) =>
-        keeper.AcquireAsync((name, request), owner, wait);
+        keeper.Has((name, request)) || LockShardGrain.HasOldSilo(manifests)
+            ? keeper.AcquireAsync((name, request), owner, wait)
+            : Shard.HoldAsync(new(name, request) { Terms = new(name, LockMode.Exclusive), Owner = owner, Wait = wait });
 
-    public Task<LockLease?> RenewAsync(string name, string request, long token) => Task.FromResult(keeper.Renew((name, request), token));
+    public async Task<LockLease?> RenewAsync(string name, string request, long token) =>
+        keeper.Renew((name, request), token) ?? (await Shard.HoldAsync(new(name, request) { Token = token })).Lease;
 
-    public Task<bool> ReleaseAsync(string name, string request, long token) => Task.FromResult(keeper.Release((name, request), token));
+    public async Task<bool> ReleaseAsync(string name, string request, long token) => keeper.Release((name, request), token)
+        || (await Shard.SendAsync(new(name, request) { Token = token, IsRelease = true })).Outcome == LeaseOutcome.Released;
 }
 
-/// <summary>Holds locks for callers that have no session, and releases each lock when its caller's lease expires.</summary>
+/// <summary>Holds locks during an upgrade from 0.3.0, and releases each lock when its caller's lease expires.</summary>
 /// <remarks>
 /// A caller's lease never outlasts the lease that the shard has confirmed to the keeper's session. That session is never closed. If this
 /// silo stops or crashes, the shard waits for the session's lease to expire, so all callers' leases remain valid.
@@ -71,6 +79,12 @@ internal sealed class LockKeeper(IGrainFactory grains, Links links) : IDisposabl
         if (kept.Grant.IsFaulted)
             await kept.Grant.ConfigureAwait(false);
         return new LeaseReply(null, IsPending: false);
+    }
+
+    public bool Has((string Name, string Request) key)
+    {
+        lock (_gate)
+            return _kept.ContainsKey(key);
     }
 
     public LockLease? Renew((string Name, string Request) key, long token)
