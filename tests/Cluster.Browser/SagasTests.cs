@@ -198,6 +198,18 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id = $"{id}-2", state }));
         Assert.Equal(HttpStatusCode.OK, await PostAsync($"api/sagas/{id}-2/terminate", new { reason = "by mistake" }));
 
+        foreach (var more in (string[])[$"{id}-x1", $"{id}-x2", $"{id}-y"])
+            await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id = more, state });
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/sagas/terminate", new { reason = "all" }));
+        Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/sagas/terminate", new { reason = "typo", search = id, name = "x" }));
+        await tab.GoAsync($"/sagas?search={id}-x");
+        await Expect(tab.Page.GetByText("All unfinished matches")).ToBeVisibleAsync();
+        await tab.ShootBothWidthsAsync("sagas-bulk");
+        await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Terminate" }), "Terminate sagas", "given up");
+        await Expect(tab.Page.GetByText("2 changed, 0 refused")).ToBeVisibleAsync();
+        using var rest = await cluster.Http.PostAsJsonAsync("api/sagas/terminate", new { reason = "the rest", search = id }, Cancel);
+        Assert.StartsWith($$"""{"changed":["{{id}}-y"]""", await rest.Content.ReadAsStringAsync(Cancel), StringComparison.Ordinal);
+
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithCompanionSaga", id = $"{id}-3", state }));
         await tab.NavigateAsync($"/sagas/{id}-3", $"{id}-3");
         await Expect(tab.Page.Locator(".flow a")).ToHaveCountAsync(2);

@@ -54,6 +54,7 @@ namespace Cluster.Cli.Json;
 [JsonSerializable(typeof(IReadOnlyList<ResourceStatus>))]
 [JsonSerializable(typeof(ResourceStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaKind>))]
+[JsonSerializable(typeof(SagaBulkResult))]
 [JsonSerializable(typeof(SagaStatus))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStatus>))]
 [JsonSerializable(typeof(IReadOnlyList<SagaStepRun>))]

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cluster.Cli.Json;
 using Cluster.Sagas;
 
 namespace Cluster.Cli.Sagas;
@@ -7,6 +8,7 @@ namespace Cluster.Cli.Sagas;
 internal sealed class SagaInterveneCommand : CliCommand
 {
     private readonly SagaIdArgument _id = new();
+    private readonly SagaFilterOptions? _filter;
     private readonly Argument<string?> _step;
     private readonly Option<string> _reason = new("--reason")
     {
@@ -26,11 +28,17 @@ internal sealed class SagaInterveneCommand : CliCommand
         if (steps.MaximumNumberOfValues > 0)
             Add(_step);
         Add(_reason);
+        if (steps.MinimumNumberOfValues > 0)
+            return;
+
+        _id.Arity = ArgumentArity.ZeroOrOne;
+        _id.Description = "The saga ID. Omit it to select all unfinished sagas that match the options.";
+        (_filter = new()).AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples => Name switch
     {
-        "retry" => ["cluster saga retry trip-42 --reason 'the hotel answers again'"],
+        "retry" => ["cluster saga retry trip-42 --reason 'the hotel answers again'", "cluster saga retry --attention --reason fixed"],
         "skip" => ["cluster saga skip trip-42 hotel --reason 'canceled by phone, case 881'"],
         "terminate" => ["cluster saga terminate trip-42 --reason 'its code is gone; refunded by hand, case 882'"],
         _ => ["cluster saga cancel trip-42 --reason 'the customer called'"],
@@ -62,11 +70,43 @@ internal sealed class SagaInterveneCommand : CliCommand
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
+        var filter = _filter?.Of(context) is { } given && given != new SagaFilter() ? given : null;
+        if (filter is null == context.Arguments.GetValue(_id) is null)
+            throw new CommandFailedException(ExitCode.Usage, "Give either a saga ID or a filter, such as --kind or --attention.");
+        if (filter is not null)
+            return await RunAsync(context, filter, cancellationToken);
+
         var step = _step.Arity.MaximumNumberOfValues > 0 ? context.Arguments.GetValue(_step) : null;
         await using var connection = await context.ConnectAsync(cancellationToken);
         var saga = connection.Client.Sagas.Get(context.Arguments.GetRequiredValue(_id));
         await _do(saga, context.Arguments.GetRequiredValue(_reason), step, cancellationToken);
         SagaShowCommand.Write(context, await saga.GetStatusAsync(cancellationToken));
         return ExitCode.Ok;
+    }
+
+    private async Task<int> RunAsync(CommandContext context, SagaFilter filter, CancellationToken cancellationToken)
+    {
+        await using var connection = await context.ConnectAsync(cancellationToken);
+        var (sagas, reason) = (connection.Client.Sagas, context.Arguments.GetRequiredValue(_reason));
+        var result = await (Name switch
+        {
+            "retry" => sagas.RetryAsync(filter, reason, null, cancellationToken),
+            "cancel" => sagas.CancelAsync(filter, reason, null, cancellationToken),
+            _ => sagas.TerminateAsync(filter, reason, null, cancellationToken),
+        });
+        if (context.Json)
+        {
+            context.WriteDocument(result, CliJson.Documents.SagaBulkResult);
+        }
+        else
+        {
+            foreach (var id in result.Changed)
+                context.WriteLine(id);
+            foreach (var (id, problem) in result.Refused.Concat(result.Unknown))
+                context.WriteNote($"{id}: {problem}");
+            context.WriteNote($"{result.Changed.Count:N0} changed, {result.Refused.Count:N0} refused, {result.Unknown.Count:N0} unknown.");
+        }
+
+        return result.Unknown.Count > 0 ? ExitCode.Unknown : result.Refused.Count > 0 ? ExitCode.Failed : ExitCode.Ok;
     }
 }

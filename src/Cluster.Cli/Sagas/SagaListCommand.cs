@@ -17,59 +17,21 @@ internal sealed class SagaListCommand : CliCommand
         CustomParser = IntegerParser.InRange("--limit", 1, 1000),
     };
 
-    private readonly Option<bool> _attention = new("--attention") { Description = "Only sagas that need an operator's attention." };
-
-    private readonly Option<string?> _search = new("--search")
-    {
-        Description = "Only sagas whose ID contains this text.",
-        HelpName = "TEXT",
-    };
-
-    private readonly Option<string?> _kind = new("--kind")
-    {
-        Description = "Only sagas of this kind; see 'cluster saga kinds'.",
-        HelpName = "KIND",
-    };
-
-    private readonly Option<string?> _state = new("--state")
-    {
-        Description = "Only sagas in this state.",
-        HelpName = string.Join('|', States),
-    };
-
-    private readonly TimeOption _since = new("--since", "Only sagas started at or after this time: an age (15m, 2h, 7d) or a timestamp.");
-
-    private readonly TimeOption _until = new("--until", "Only sagas started before this time.");
+    private readonly SagaFilterOptions _filter = new();
 
     public SagaListCommand() : base("list", "Lists sagas: unfinished ones first, then the newest.")
     {
-        _state.AcceptOnlyFromAmong(States);
         Add(_limit);
-        Add(_attention);
-        Add(_search);
-        Add(_kind);
-        Add(_state);
-        Add(_since);
-        Add(_until);
+        _filter.AddTo(this);
     }
 
     public override IReadOnlyList<string> Examples =>
         ["cluster saga list", "cluster saga list --state compensated --since 24h", "cluster saga list --attention --json | jq -r '.[].id'"];
 
-    private static string[] States => [.. Enum.GetNames<SagaState>().Select(name => name.ToLowerInvariant())];
-
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var limit = context.Arguments.GetValue(_limit);
-        var filter = new SagaFilter
-        {
-            Text = context.Arguments.GetValue(_search),
-            Kind = context.Arguments.GetValue(_kind),
-            State = context.Arguments.GetValue(_state) is { } state ? Enum.Parse<SagaState>(state, ignoreCase: true) : null,
-            NeedsAttention = context.Arguments.GetValue(_attention),
-            From = _since.Of(context),
-            To = _until.Of(context),
-        };
+        var filter = _filter.Of(context);
         await using var connection = await context.ConnectAsync(cancellationToken);
         var found = await connection.Client.Sagas.FindAsync(filter, limit, cancellationToken);
         if (context.Json)

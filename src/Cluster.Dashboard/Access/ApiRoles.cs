@@ -8,8 +8,7 @@ internal static class ApiRoles
     private static readonly HashSet<string> OfOperators =
     [
         "StartResource", "StopResource", "RestartResource", "ScaleGroup", "BreakLock", "ResolveTransaction", "RetrySaga", "SkipSagaStep",
-        "CancelSaga", "StartRegisterDrill",
-        "TerminateSaga",
+        "CancelSaga", "StartRegisterDrill", "TerminateSaga", "RetrySagas", "CancelSagas", "TerminateSagas",
     ];
 
     private static readonly HashSet<string> OfBoth = ["CancelJob", "StopStream", "SkipEvent", "RewindStream", "SignalSaga"];

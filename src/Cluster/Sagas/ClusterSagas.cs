@@ -13,7 +13,7 @@ namespace Cluster.Sagas;
 /// The saga classes (<see cref="Saga{TState}"/>) run on the silos. All calls except interventions are safe to retry, and are retried
 /// automatically if a silo fails before it replies.
 /// </summary>
-public sealed class ClusterSagas
+public sealed partial class ClusterSagas
 {
     private readonly IGrainFactory _grains;
     private readonly ClusterRegisters _registers;

@@ -138,6 +138,25 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
     }
 
     [LongFact]
+    public async Task Filter_SelectsTheUnfinishedSagasThatMatch_AndNeverAllByAccident()
+    {
+        foreach (var id in (string[])["bulk-a1", "bulk-a2", "bulk-b1"])
+            await RunAsync("saga", "start", "waiting", id);
+        foreach (var wrong in (string[][])[[], ["--search", ""], ["bulk-a1", "--kind", "waiting"]])
+            Assert.Equal(ExitCode.Usage, (await RunAsync(["saga", "terminate", "--reason", "wrong", .. wrong])).ExitCode);
+
+        var retry = await RunAsync("saga", "retry", "--search", "bulk-b", "--reason", "nothing waits");
+        var terminate = await RunAsync("saga", "terminate", "--search", "bulk-a", "--kind", "waiting", "--reason", "given up");
+        var cancel = await RunAsync("saga", "cancel", "--search", "bulk-", "--reason", "called off");
+
+        Assert.Equal((ExitCode.Failed, ExitCode.Ok), (retry.ExitCode, terminate.ExitCode));
+        Assert.Contains("bulk-b1: ", retry.Error, StringComparison.Ordinal);
+        Assert.Equal(("bulk-a1 bulk-a2 ", "bulk-b1"), (terminate.Output.ReplaceLineEndings(" "), cancel.Output.Trim()));
+        Assert.Contains("given up", (await RunAsync("saga", "show", "bulk-a2")).Output, StringComparison.Ordinal);
+        Assert.Contains("called off", (await RunAsync("saga", "show", "bulk-b1")).Output, StringComparison.Ordinal);
+    }
+
+    [LongFact]
     public async Task WhatIsWrong_IsSaid()
     {
         var unknown = await RunAsync("saga", "show", "cli-missing");

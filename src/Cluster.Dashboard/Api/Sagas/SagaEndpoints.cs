@@ -22,6 +22,9 @@ internal static class SagaEndpoints
         sagas.MapGet("/kinds", ListKindsAsync).WithName("ListSagaKinds").WithSummary("List the registered kinds of saga");
         sagas.MapPost("/", StartAsync).WithName("StartSaga").WithSummary("Start a saga; if the ID exists, nothing is started")
             .ProducesProblem(StatusCodes.Status400BadRequest);
+        sagas.MapBulk("Retry", all => all.RetryAsync);
+        sagas.MapBulk("Cancel", all => all.CancelAsync);
+        sagas.MapBulk("Terminate", all => all.TerminateAsync);
 
         var saga = sagas.MapGroup("/{id}").ProducesProblem(StatusCodes.Status404NotFound);
         saga.MapGet("/", GetAsync).WithName("GetSaga").WithSummary("Get a saga's steps, state and audit trail");
@@ -41,6 +44,15 @@ internal static class SagaEndpoints
             .WithSummary("End a saga without compensation; the response lists the steps that stay done")
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status409Conflict);
     }
+
+    private static void MapBulk(
+        this RouteGroupBuilder sagas, string action,
+        Func<ClusterSagas, Func<SagaFilter, string, string?, CancellationToken, Task<SagaBulkResult>>> select) => sagas
+        .MapPost($"/{action.ToLowerInvariant()}", (MendSagas request, HttpContext context, ClusterConnection cluster) =>
+            select(cluster.Client.Sagas)(
+                request.Filter, request.Reason, AccessUsers.NameOf(context.User, request.By, DefaultUser), context.RequestAborted))
+        .WithName($"{action}Sagas").WithSummary($"{action} all unfinished sagas that match a filter")
+        .ProducesProblem(StatusCodes.Status400BadRequest);
 
     private static async Task<Ok<IReadOnlyList<SagaStatus>>> ListAsync(
         ClusterConnection cluster,

@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+
+namespace Cluster.Sagas;
+
+/// <summary>The outcome of an intervention in all unfinished sagas that match a filter.</summary>
+public sealed class SagaBulkResult
+{
+    internal SagaBulkResult()
+    {
+    }
+
+    /// <summary>Gets the IDs of the sagas that recorded the intervention.</summary>
+    public IReadOnlyList<string> Changed { get; internal init; } = [];
+
+    /// <summary>Gets the sagas that refused it, by ID, with the reason. For example, a saga may have ended meanwhile.</summary>
+    public IReadOnlyDictionary<string, string> Refused { get; internal init; } = new Dictionary<string, string>();
+
+    /// <summary>Gets the sagas that did not answer, by ID, with the error. They may have recorded the intervention.</summary>
+    public IReadOnlyDictionary<string, string> Unknown { get; internal init; } = new Dictionary<string, string>();
+}
+
+public sealed partial class ClusterSagas
+{
+    private const int MaxBulk = 10_000;
+    private const int BulkParallelism = 32;
+
+    /// <summary>Cancels each unfinished saga that matches a filter. See <see cref="SagaHandle.CancelAsync"/>.</summary>
+    /// <param name="filter">At least one condition. It may match at most 10,000 unfinished sagas.</param>
+    /// <param name="reason">The reason, for each saga's audit trail.</param>
+    /// <param name="by">The operator's name. The default is the name of this process's user.</param>
+    /// <param name="cancellationToken">Stops before the remaining sagas.</param>
+    /// <exception cref="ArgumentException">The filter is empty or matches too many sagas. Nothing was changed.</exception>
+    public Task<SagaBulkResult> CancelAsync(
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
+        InterveneAsync(filter, (saga, token) => saga.CancelAsync(reason, by, token), cancellationToken);
+
+    /// <summary>Retries the waiting steps of each saga that matches a filter. See <see cref="SagaHandle.RetryAsync"/>.</summary>
+    /// <inheritdoc cref="CancelAsync"/>
+    public Task<SagaBulkResult> RetryAsync(
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
+        InterveneAsync(filter, (saga, token) => saga.RetryAsync(reason, null, by, token), cancellationToken);
+
+    /// <summary>Terminates each unfinished saga that matches a filter. See <see cref="SagaHandle.TerminateAsync"/>.</summary>
+    /// <inheritdoc cref="CancelAsync"/>
+    public Task<SagaBulkResult> TerminateAsync(
+        SagaFilter filter, string reason, string? by = null, CancellationToken cancellationToken = default) =>
+        InterveneAsync(filter, (saga, token) => saga.TerminateAsync(reason, by, token), cancellationToken);
+
+    private async Task<SagaBulkResult> InterveneAsync(
+        SagaFilter filter, Func<SagaHandle, CancellationToken, Task> intervene, CancellationToken cancellationToken)
+    {
+        var ids = await FindUnfinishedAsync(filter, cancellationToken).ConfigureAwait(false);
+        var (refused, unknown) = (new ConcurrentDictionary<string, string>(), new ConcurrentDictionary<string, string>());
+        var options = new ParallelOptions { MaxDegreeOfParallelism = BulkParallelism, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(ids, options, async (id, token) =>
+        {
+            try
+            {
+                // The index can lag, and a saga can change while earlier ones are handled.
+                if (filter.Matches(await Get(id).GetStatusAsync(token).ConfigureAwait(false)))
+                    await intervene(Get(id), token).ConfigureAwait(false);
+                else
+                    refused[id] = "The saga no longer matches the filter.";
+            }
+            catch (Exception e) when (e is ClusterException and not AccessDeniedException or TimeoutException or OrleansException)
+            {
+                (e is SagaInterventionException or SagaNotFoundException ? refused : unknown)[id] = e.Message;
+            }
+        }).ConfigureAwait(false);
+        return new() { Changed = [.. ids.Except(refused.Keys).Except(unknown.Keys)], Refused = refused, Unknown = unknown };
+    }
+
+    private async Task<List<string>> FindUnfinishedAsync(SagaFilter filter, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+
+        // An unset variable in a script must not select every saga.
+        if (filter == new SagaFilter() || filter.Text is "")
+            throw new ArgumentException("The filter or its search text is empty. Select sagas by ID, kind, state or start time.");
+
+        // Unfinished sagas come first, after at most one exact match of the ID.
+        var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(filter, MaxBulk + 2, cancellationToken)))
+            .ConfigureAwait(false);
+        var ids = shards.SelectMany(shard => shard.Entries).Where(entry => entry.State is SagaState.Running or SagaState.Compensating)
+            .Select(entry => entry.Id).Order(StringComparer.Ordinal).ToList();
+        return ids.Count <= MaxBulk ? ids : throw new ArgumentException(
+            $"The filter matches more than {MaxBulk:N0} unfinished sagas. Nothing was changed. Narrow it, for example by start time.");
+    }
+}
