@@ -1,4 +1,5 @@
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Json;
 
@@ -10,6 +11,7 @@ namespace Cluster.Cli.Json;
 /// <param name="Type">The value's type name; null if the register is absent or an earlier version did not record it.</param>
 /// <param name="Bytes">The value's size; null if the register is absent or the value was just written.</param>
 /// <param name="Lease">The ID of the value's lease, or null.</param>
+/// <param name="RemainingSeconds">The remaining time to live; null if the value never expires.</param>
 internal sealed record RegisterDocument(
     string Name,
     bool Exists,
@@ -22,7 +24,8 @@ internal sealed record RegisterDocument(
     string? Session,
     string? Type,
     int? Bytes,
-    string? Lease)
+    string? Lease,
+    double? RemainingSeconds)
 {
     public static RegisterDocument From(string name, RegisterValue<AnyValue> read, RegisterSession? session = null) =>
         From(name, read, read.Value?.Text, session, read.Value is { Type.Length: > 0 } value ? value.Type : null, read.Value?.Bytes);
@@ -34,5 +37,5 @@ internal sealed record RegisterDocument(
     private static RegisterDocument From<T>(
         string name, RegisterValue<T> read, string? text, RegisterSession? session, string? type, int? bytes) => new(
             name, read.Exists, text, read.Version.ToString(), read.Level.ToString(), read.Replica, read.Staleness?.TotalSeconds,
-            read.VersionsBehind, session?.ToString(), type, bytes, read.Lease);
+            read.VersionsBehind, session?.ToString(), type, bytes, read.Lease, RegisterInUse.SecondsUntil(read.ExpiresAt));
 }

@@ -75,6 +75,9 @@ internal static class DashboardRead
             Staleness = stale.ValueKind == JsonValueKind.Null ? null : TimeSpan.FromSeconds(stale.GetDouble()),
             VersionsBehind = behind.ValueKind == JsonValueKind.Null ? null : behind.GetInt64(),
             Lease = Text("lease"),
+            ExpiresAt = read.TryGetProperty("remainingSeconds", out var left) && left.ValueKind == JsonValueKind.Number
+                ? TimeProvider.System.GetUtcNow().AddSeconds(left.GetDouble())
+                : null,
         };
 
         string? Text(string field) => read.GetProperty(field).GetString();

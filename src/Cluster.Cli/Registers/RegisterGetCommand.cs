@@ -48,7 +48,8 @@ internal sealed class RegisterGetCommand : CliCommand
             throw new CommandFailedException(ExitCode.Failed, $"Register {RegisterNameArgument.Display(name)} is absent.");
 
         context.WriteLine(RegisterText.Value(read.Value));
-        context.WriteNote($"version {read.Version}, from {read.Replica}{(read.Lease is null ? "" : $", under lease {read.Lease}")}");
+        var lease = read.Lease is null ? "" : $", under lease {read.Lease}";
+        context.WriteNote($"version {read.Version}, from {read.Replica}{lease}{RegisterText.Expiry(read.ExpiresAt)}");
         if (level.Session is { } session)
             context.WriteNote($"session {session}");
 

@@ -48,7 +48,7 @@ internal sealed class RegisterShowCommand : CliCommand
 
         context.WriteLine(
             $"Register {RegisterNameArgument.Display(name)} ({RegisterText.Type(type)}){(status.Exists ? "" : ", absent")}: "
-            + $"shard {status.Shard}, epoch {status.Epoch}, home {status.Home}");
+            + $"shard {status.Shard}, epoch {status.Epoch}, home {status.Home}{RegisterText.Expiry(status.ExpiresAt)}");
         var table = PlainTable.Create(
             "SILO", "STATE", "VERSION", "STRONG VERSION", "HELD FOR", "BEHIND FOR", "AGREED WITH A MAJORITY", "BYTES");
         foreach (var replica in status.Replicas)

@@ -1,6 +1,7 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Cli.Registers;
 
@@ -71,4 +72,7 @@ internal static class RegisterText
         { IsBehind: true } => "behind",
         _ => "agrees",
     };
+
+    public static string Expiry(DateTimeOffset? expiresAt) =>
+        RegisterInUse.SecondsUntil(expiresAt) is { } left ? $", expires in {Duration.Format(TimeSpan.FromSeconds(left))}" : "";
 }

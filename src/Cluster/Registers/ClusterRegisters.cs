@@ -216,6 +216,7 @@ public sealed partial class ClusterRegisters
         Staleness = reply.Staleness,
         VersionsBehind = reply.VersionsBehind,
         Lease = LeaseMark.Of(reply.Value),
+        ExpiresAt = reply.Value is null ? null : reply.Expiry,
     };
 
     internal static RegisterValue<T> Value<T>(T value, RegisterReply reply) => new()
@@ -227,6 +228,7 @@ public sealed partial class ClusterRegisters
         Level = ConsistencyKind.Strong,
         Staleness = TimeSpan.Zero,
         VersionsBehind = 0,
+        ExpiresAt = reply.Expiry,
     };
 
     /// <exception cref="RegisterTypeException">

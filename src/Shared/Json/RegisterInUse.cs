@@ -16,6 +16,12 @@ internal sealed record RegisterInUse(
     string Name, RegisterType Type, bool Exists, string Version, bool Agrees, int Shard, long Epoch, string Home,
     IReadOnlyList<RegisterInUse.Replica> Replicas)
 {
+    /// <summary>The remaining time to live; null if the value never expires.</summary>
+    public double? RemainingSeconds { get; init; }
+
+    public static double? SecondsUntil(DateTimeOffset? expiry) =>
+        expiry is { } at ? Math.Round(Math.Max(0, (at - TimeProvider.System.GetUtcNow()).TotalSeconds), 3) : null;
+
     public static RegisterInUse From(RegisterStatus status) => new(
         status.Name, status.Type, status.Exists, status.Version.ToString(), status.Agrees, status.Shard, status.Epoch, status.Home,
         [
@@ -24,7 +30,10 @@ internal sealed record RegisterInUse(
                 replica.StrongVersion.ToString(), replica.Bytes,
                 replica.Fingerprint, replica.IsBehind, replica.BehindFor?.TotalSeconds, replica.Since?.TotalSeconds,
                 replica.Staleness?.TotalSeconds)),
-        ]);
+        ])
+    {
+        RemainingSeconds = SecondsUntil(status.ExpiresAt),
+    };
 
     /// <summary>One replica of a register.</summary>
     /// <param name="Silo">The silo that holds it.</param>

@@ -16,6 +16,22 @@ public sealed class RegisterCommandTests(RegisterCluster cluster) : IAsyncLifeti
 
     public ValueTask DisposeAsync() => _appHost.DisposeAsync();
 
+    [Theory]
+    [InlineData("get")]
+    [InlineData("get", "--level", "eventual")]
+    [InlineData("show")]
+    public async Task Register_WithATimeToLive_ShowsWhatRemains(string command, params string[] options)
+    {
+        string[] read = ["register", command, $"cli/ttl/{Guid.NewGuid()}", .. options];
+        await RunAsync("register", "set", read[2], "hello", "--ttl", "7200");
+        await Eventually.GivesAsync(() => RunAsync(read), run => (run.Output + run.Error).Contains("expires in", StringComparison.Ordinal));
+        var json = await Eventually.GivesAsync(() => RunAsync([.. read, "--json"]), run => run.ExitCode == ExitCode.Ok);
+        Assert.InRange(json.Document.GetProperty("remainingSeconds").GetDouble(), 3600, 7200);
+
+        await RunAsync("register", "set", read[2], "forever");
+        await Eventually.GivesAsync(() => RunAsync(read), run => !(run.Output + run.Error).Contains("expires", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task SetThenGet_GivesTheValue()
     {

@@ -1,4 +1,5 @@
 using Cluster.Registers;
+using Cluster.Shared;
 
 namespace Cluster.Dashboard.Api;
 
@@ -19,9 +20,10 @@ namespace Cluster.Dashboard.Api;
 /// <param name="Bytes">The value's size; null when the register is absent.</param>
 /// <param name="Lease">The id of the lease that the value ends with; null when it has none.</param>
 /// <param name="VersionsBehind">How many newer versions the read may have missed; null if unknown.</param>
+/// <param name="RemainingSeconds">The remaining time to live; null if the value never expires.</param>
 internal sealed record RegisterRead(
     string Name, bool Exists, string? Value, string Version, ConsistencyKind Level, string Replica, double? StaleSeconds, string? Type,
-    int? Bytes, string? Lease, long? VersionsBehind)
+    int? Bytes, string? Lease, long? VersionsBehind, double? RemainingSeconds)
 {
     public static RegisterRead From(string name, RegisterValue<AnyValue> read) => new(
         name,
@@ -34,5 +36,6 @@ internal sealed record RegisterRead(
         read.Value is { Type.Length: > 0 } value ? value.Type : null,
         read.Value?.Bytes,
         read.Lease,
-        read.VersionsBehind);
+        read.VersionsBehind,
+        RegisterInUse.SecondsUntil(read.ExpiresAt));
 }

@@ -23,4 +23,7 @@ internal readonly record struct ReplicaView(
     /// <summary>The version of the newest strong change here, decided or only accepted, if it is a deletion.</summary>
     [Id(30)]
     public RegisterVersion? Deletion { get; init; }
+
+    [Id(31)]
+    public DateTimeOffset? ExpiresAt { get; init; }
 }

@@ -64,6 +64,7 @@ internal sealed class RegisterCensus(ReplicaHosts hosts, ReplicaStorage storage,
             since,
             staleness)
         {
+            ExpiresAt = state.Value is null ? null : StoredValue.EndOf(Stored(state.Value)),
             Deletion = key == ConvergentShard.ValueKey(shard, name) ? DeletionIn(storage.Replicas.Peek(shard, name))?.ToVersion() : null,
         };
     }

@@ -119,6 +119,8 @@ internal sealed class RegisterInspector(
                 Shard = shard,
                 Epoch = map?.Shards[shard].Epoch ?? 0,
                 Home = home[shard],
+                ExpiresAt = members.Select(member => views.GetValueOrDefault(member)?.Registers[index]).MaxBy(view => view?.Version)
+                    is { Exists: true } newest ? newest.ExpiresAt : null,
                 Replicas = ReplicaComparison.Compare(
                 [
                     .. members.Select(member =>

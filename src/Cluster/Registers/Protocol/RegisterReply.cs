@@ -13,6 +13,7 @@ namespace Cluster.Registers.Protocol;
 /// <param name="Reason">Why there was no quorum, with the remedy, where the silo knows.</param>
 /// <param name="IsDenied">Whether access rules forbid the change. The kind is then NoQuorum, which earlier clients understand.</param>
 /// <param name="IsOverQuota">Whether the quota forbids the change. The kind is then NoQuorum, too.</param>
+/// <param name="ExpiresAt">When the value expires, in Unix milliseconds.</param>
 [GenerateSerializer, Immutable, OmitDefaultMemberValues, Alias("Cluster.Registers.RegisterReply")]
 internal sealed record RegisterReply(
     [property: Id(0)] RegisterReplyKind Kind,
@@ -26,7 +27,8 @@ internal sealed record RegisterReply(
     [property: Id(8)] long? VersionsBehind = null,
     [property: Id(9)] string? Reason = null,
     [property: Id(10)] bool IsDenied = false,
-    [property: Id(20)] bool IsOverQuota = false)
+    [property: Id(20)] bool IsOverQuota = false,
+    [property: Id(21)] long? ExpiresAt = null)
 {
     public static RegisterReply Pending { get; } = new(RegisterReplyKind.Pending);
 
@@ -39,4 +41,6 @@ internal sealed record RegisterReply(
     public static RegisterReply ClockAhead { get; } = new(RegisterReplyKind.ClockAhead);
 
     public static RegisterReply NoQuorum { get; } = new(RegisterReplyKind.NoQuorum);
+
+    public DateTimeOffset? Expiry => ExpiresAt is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at) : null;
 }

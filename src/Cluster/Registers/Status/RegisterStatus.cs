@@ -40,4 +40,8 @@ public sealed record RegisterStatus
 
     /// <summary>Gets whether all reachable replicas hold the same content.</summary>
     public bool Agrees => !Replicas.Any(replica => replica.IsBehind);
+
+    /// <summary>Gets when the newest value expires, by the silos' clocks. Null if it never does, or is absent.</summary>
+    [Id(6)]
+    public DateTimeOffset? ExpiresAt { get; init; }
 }

@@ -183,7 +183,8 @@ internal sealed partial class RegisterDispatcher
             }) is not null;
 
         protected override void Answer(RegisterContent content) => op.End(new RegisterReply(
-            RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), "", TimeSpan.Zero));
+            RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), "", TimeSpan.Zero,
+            ExpiresAt: StoredValue.EndMilliseconds(content.Stored)));
 
         private bool? DecisionOf(RegisterReply? reply) => reply is { } done ? DecisionRegisters.Find(done.Value, Promise) : null;
 

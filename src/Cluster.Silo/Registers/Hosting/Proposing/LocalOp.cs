@@ -185,6 +185,6 @@ internal sealed class LocalOp(RegisterOp op, TimeSpan deadline, string silo, Tim
         var behind = operation.VersionsBehind;
         return new RegisterReply(
             isDone ? RegisterReplyKind.Done : RegisterReplyKind.Mismatch, content.Version.ToVersion(), value, silo,
-            behind == 0 ? TimeSpan.Zero : null, VersionsBehind: behind);
+            behind == 0 ? TimeSpan.Zero : null, VersionsBehind: behind, ExpiresAt: StoredValue.EndMilliseconds(content.Stored));
     }
 }

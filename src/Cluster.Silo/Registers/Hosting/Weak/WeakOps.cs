@@ -255,13 +255,15 @@ internal sealed class WeakOps(
         var (seen, stored) = (VersionOf(state), state.Value?.Value);
         var version = seen.ToVersion();
         if (seen.At != default)
-            return new RegisterReply(RegisterReplyKind.Done, version, StoredValue.Unwrap(stored, time.GetUtcNow()), hosts.Local, staleness);
+            return Reply(version, stored);
 
         // If a strong value has a pending or aborted promise, return the prior value with the version that a compare-and-set would find.
         var content = RegisterContent.Of(new Versioned(seen.Over, default, stored));
-        var reply = new RegisterReply(
-            RegisterReplyKind.Done, content.Version.ToVersion(), StoredValue.Unwrap(content.Stored, time.GetUtcNow()), hosts.Local,
-            staleness);
+        var reply = Reply(content.Version.ToVersion(), content.Stored);
         return content.Version == seen.Over ? reply : reply with { Seen = version };
+
+        RegisterReply Reply(RegisterVersion of, byte[]? value) => new(
+            RegisterReplyKind.Done, of, StoredValue.Unwrap(value, time.GetUtcNow()), hosts.Local, staleness,
+            ExpiresAt: StoredValue.EndMilliseconds(value));
     }
 }
