@@ -88,3 +88,16 @@ tests:
             exp_annotations:
               summary: Transactions at a are in doubt.
               description: They keep their items locked. The dashboard's page of transactions shows them.
+  - interval: 1m
+    input_series:
+      - { series: 'cluster_backup_age_seconds{job="j", instance="a"}', values: 0+60x60 }
+      - { series: 'cluster_backup_period_seconds{job="j", instance="a"}', values: 600x60 }
+    alert_rule_test:
+      - { alertname: ClusterBackupOverdue, eval_time: 45m }
+      - alertname: ClusterBackupOverdue
+        eval_time: 46m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: j }
+            exp_annotations:
+              summary: The automatic backup of j is overdue.
+              description: The dashboard's overview and the log of the oldest silo give the reason.

@@ -51,3 +51,10 @@ groups:
         annotations:
           summary: "Transactions at {{ $labels.instance }} are in doubt."
           description: They keep their items locked. The dashboard's page of transactions shows them.
+      - alert: ClusterBackupOverdue
+        expr: min by (job) (cluster_backup_age_seconds / cluster_backup_period_seconds) > 1.5
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The automatic backup of {{ $labels.job }} is overdue."
+          description: The dashboard's overview and the log of the oldest silo give the reason.

@@ -84,6 +84,9 @@ internal sealed class Terminal
     /// <summary>The same over <see cref="Error"/>.</summary>
     public IAnsiConsole ErrorConsole() => CreateConsole(Error, IsErrorInteractive, isLive: true);
 
+    /// <summary>Opens standard output for binary data.</summary>
+    public Stream OpenOutput() => Pipe ?? Console.OpenStandardOutput();
+
     /// <summary>A path as the user wrote it, made absolute.</summary>
     public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
 

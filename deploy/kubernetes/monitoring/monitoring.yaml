@@ -85,6 +85,16 @@ spec:
         for: 5m
         labels:
           severity: warning
+      - alert: ClusterBackupOverdue
+        annotations:
+          description: The dashboard's overview and the log of the oldest silo give the
+            reason.
+          summary: The automatic backup of {{ $labels.job }} is overdue.
+        expr: min by (job) (cluster_backup_age_seconds / cluster_backup_period_seconds)
+          > 1.5
+        for: 30m
+        labels:
+          severity: warning
     - name: cluster-pods
       rules:
       - alert: ClusterSiloPodDown

@@ -7,31 +7,50 @@ namespace Cluster.Cli.Backup;
 /// <summary><c>cluster backup FILE</c>: saves the state of the running cluster.</summary>
 internal sealed class BackupCommand : CliCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "The backup file on this machine. Replaces an existing backup." };
-    private readonly Option<bool> _verify = new("--verify") { Description = "Only verify the file. Needs no cluster." };
+    private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine or in a store, or - for a pipe." };
+    private readonly Option<bool> _verify = new("--verify") { Description = "Only verify the file. A local one needs no cluster." };
+    private readonly Option<bool> _tables = new("--tables") { Description = "Include the managed tables. FILE must be in a store." };
 
     public BackupCommand() : base("backup", "Saves registers, transactions, sagas and grain storage to a file, while the cluster runs.")
     {
         Add(_file);
         Add(_verify);
+        Add(_tables);
     }
 
-    public override IReadOnlyList<string> Examples => ["cluster backup monday.backup", "cluster backup monday.backup --verify"];
+    public override IReadOnlyList<string> Examples =>
+    [
+        "cluster backup monday.backup", "cluster backup monday.backup --verify", "cluster backup store://vault/monday.backup --tables",
+        "cluster backup - | gzip > monday.backup.gz",
+    ];
 
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var file = PathOf(context, _file);
-        var summary = context.Arguments.GetValue(_verify)
-            ? await ClusterBackups.VerifyAsync(file, cancellationToken)
-            : await CreateAsync(context, file, cancellationToken);
+        var (verifies, withTables) = (context.Arguments.GetValue(_verify), context.Arguments.GetValue(_tables));
+        var takesOutput = !verifies && BackupPipe.IsStandard(file);
+        if (withTables && !StorePaths.IsStorePath(file))
+            throw new CommandFailedException(ExitCode.Usage, "--tables needs a path in a store, such as store://vault/monday.backup.");
+        if (takesOutput && context.Json)
+            throw new CommandFailedException(ExitCode.Usage, "The backup and --json cannot share standard output. Omit --json.");
+
+        var access = verifies ? FileAccess.Read : FileAccess.Write;
+        using var pipe = await BackupPipe.OpenAsync(context.Terminal, file, access, cancellationToken);
+        var summary = verifies
+            ? await VerifyAsync(context, file, pipe, cancellationToken)
+            : await CreateAsync(context, pipe?.File ?? file, withTables, cancellationToken);
+        if (!verifies && pipe is not null)
+            await pipe.SendAsync(cancellationToken);
+
         if (context.Json)
         {
             context.WriteDocument(BackupDocument.From(file, summary), CliJson.Documents.BackupDocument);
             return ExitCode.Ok;
         }
 
-        context.WriteLine($"{file}: {Describe(summary)}");
-        context.WriteLine($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
+        Action<string> write = takesOutput ? context.WriteNote : context.WriteLine;
+        write($"{file}: {Describe(summary)}");
+        write($"{ByteSize.Format(summary.Bytes)}, checksum {summary.Checksum}");
         WriteOmitted(context, summary);
         if (summary.AbsentSilos.Count > 0)
             context.WriteNote($"The backup lacks any weaker writes that had reached only {string.Join(", ", summary.AbsentSilos)}.");
@@ -39,11 +58,21 @@ internal sealed class BackupCommand : CliCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>Leaves a store path unchanged, so that the client's error shows it as typed.</summary>
+    public static async Task<BackupSummary> VerifyAsync(CommandContext context, string file, BackupPipe? pipe, CancellationToken token)
+    {
+        if (pipe is not null)
+            await pipe.ReceiveAsync(token);
+        if (!StorePaths.IsStorePath(file))
+            return await ClusterBackups.VerifyAsync(pipe?.File ?? file, token);
+
+        await using var connection = await context.ConnectAsync(token);
+        return await connection.Client.Backups.VerifyInStoreAsync(file, token);
+    }
+
     public static string PathOf(CommandContext context, Argument<string> file)
     {
         var path = context.Arguments.GetRequiredValue(file);
-        return StorePaths.IsStorePath(path) ? path : context.Terminal.FullPath(path);
+        return StorePaths.IsStorePath(path) || BackupPipe.IsStandard(path) ? path : context.Terminal.FullPath(path);
     }
 
     public static void WriteOmitted(CommandContext context, BackupSummary backup) =>
@@ -56,9 +85,11 @@ internal sealed class BackupCommand : CliCommand
 
     private static string Count(long number, string what) => $"{number:N0} {what}{(number == 1 ? "" : "s")}";
 
-    private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, CancellationToken cancellationToken)
+    private static async Task<BackupSummary> CreateAsync(CommandContext context, string file, bool withTables, CancellationToken token)
     {
-        await using var connection = await context.ConnectAsync(cancellationToken);
-        return await connection.Client.Backups.CreateAsync(file, new TransferProgress(context, "written"), cancellationToken);
+        await using var connection = await context.ConnectAsync(token);
+        return StorePaths.IsStorePath(file)
+            ? await connection.Client.Backups.CreateInStoreAsync(file, withTables, token)
+            : await connection.Client.Backups.CreateAsync(file, new TransferProgress(context, "written"), token);
     }
 }

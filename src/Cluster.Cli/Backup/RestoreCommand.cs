@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Cluster.Backup;
 using Cluster.Cli.Json;
 using Cluster.Sql;
 
@@ -8,7 +7,7 @@ namespace Cluster.Cli.Backup;
 /// <summary><c>cluster restore FILE</c>: restores a backup.</summary>
 internal sealed class RestoreCommand : CliCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "A file on this machine, written by 'cluster backup'." };
+    private readonly Argument<string> _file = new("FILE") { Description = "A backup on this machine or in a store, or - for a pipe." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Overwrite the cluster's existing data." };
     private readonly RestartOptions _restart = new();
 
@@ -24,7 +23,8 @@ internal sealed class RestoreCommand : CliCommand
     public override async Task<int> RunAsync(CommandContext context, CancellationToken cancellationToken)
     {
         var file = BackupCommand.PathOf(context, _file);
-        var summary = await ClusterBackups.VerifyAsync(file, cancellationToken);
+        using var pipe = await BackupPipe.OpenAsync(context.Terminal, file, FileAccess.Read, cancellationToken);
+        var summary = await BackupCommand.VerifyAsync(context, file, pipe, cancellationToken);
         context.WriteNote($"{file}: {BackupCommand.Describe(summary)}");
         BackupCommand.WriteOmitted(context, summary);
         Guid restore;
@@ -32,7 +32,7 @@ internal sealed class RestoreCommand : CliCommand
         {
             var progress = new TransferProgress(context, $"of {ByteSize.Format(summary.Bytes)} sent");
             restore = await connection.Client.Backups.RestoreAsync(
-                file, context.Arguments.GetValue(_replace), _restart.TokensAbove(context), progress, cancellationToken);
+                pipe?.File ?? file, context.Arguments.GetValue(_replace), _restart.TokensAbove(context), progress, cancellationToken);
         }
 
         var isDone = await _restart.WaitAsync(context, restore, cancellationToken);

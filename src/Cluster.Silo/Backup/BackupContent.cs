@@ -23,6 +23,8 @@ internal abstract record BackupContent
         Convergent = 3,
         Row = 4,
         LockShard = 5,
+        Catalog = 6,
+        TableCopy = 7,
     }
 
     /// <summary>Whether a register holds user data, as opposed to the bookkeeping that even an idle cluster writes.</summary>
@@ -42,7 +44,17 @@ internal abstract record BackupContent
     /// <summary>The records of a file whose checksum was verified.</summary>
     public static IEnumerable<BackupContent> ReadAll(string path)
     {
-        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1 << 16) { Position = BackupFile.HeadBytes };
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, 1 << 16);
+        foreach (var content in Read(file))
+            yield return content;
+    }
+
+    /// <summary>The records of the tables, which directly follow the first record.</summary>
+    public static IEnumerable<BackupContent> ReadTables(Stream file) => Read(file).Skip(1).TakeWhile(next => next is Catalog or TableCopy);
+
+    private static IEnumerable<BackupContent> Read(Stream file)
+    {
+        file.Position = BackupFile.HeadBytes;
         var head = new byte[sizeof(int)];
         while (true)
         {
@@ -81,6 +93,11 @@ internal abstract record BackupContent
                     reader.ReadBytes()));
             case Kind.LockShard:
                 return new LockShard(reader.ReadCompactInt32(), reader.ReadString());
+            case Kind.Catalog:
+                return new Catalog(reader.ReadString());
+            case Kind.TableCopy:
+                return new TableCopy(
+                    reader.ReadString(), reader.ReadString(), reader.ReadInt64(), reader.ReadString(), reader.ReadBoolean());
             default:
                 throw new ClusterException($"The backup has a record of kind {record[0]}, which this version does not know.");
         }
@@ -147,6 +164,30 @@ internal abstract record BackupContent
             writer.Write((byte)Kind.LockShard);
             writer.WriteCompact(Shard);
             writer.Write(Json);
+        }
+    }
+
+    /// <summary>The catalog of a backup with tables. A restore may change the tables' locations in it.</summary>
+    public sealed record Catalog(string Json) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.Catalog);
+            writer.Write(Json);
+        }
+    }
+
+    /// <summary>A file of a table, and its name in <see cref="TableCopies"/>. A data file of an earlier version is not needed.</summary>
+    public sealed record TableCopy(string Location, string Path, long Length, string Name, bool IsNeeded) : BackupContent
+    {
+        public override void Encode(ByteWriter writer)
+        {
+            writer.Write((byte)Kind.TableCopy);
+            writer.Write(Location);
+            writer.Write(Path);
+            writer.Write(Length);
+            writer.Write(Name);
+            writer.Write(IsNeeded);
         }
     }
 }

@@ -1,14 +1,16 @@
 using System.Data.Common;
 using System.IO.Pipelines;
 using Cluster.Backup;
+using Cluster.Formats;
 using Cluster.Messaging.Hosting;
+using Cluster.Silo.Stores;
 using Orleans.Placement;
 
 namespace Cluster.Silo.Backup;
 
 /// <summary>Holds the state of one backup or upload between client calls, and ends the transfer if the client times out.</summary>
 [GrainType("backup"), Immovable, PreferLocalPlacement]
-internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, MessageLimit limit, TimeProvider time)
+internal sealed class BackupGrain(BackupSource source, StoredBackups stored, RestoreSeed seed, MessageLimit limit, TimeProvider time)
     : Grain, IBackupGrain, IDisposable
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
@@ -17,6 +19,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
     private Stream? _download;
     private Task _writing = Task.CompletedTask;
     private FileStream? _upload;
+    private TableCopies? _copies;
     private bool _hasStaged;
     private long _sent;
     private long _calledAt;
@@ -69,8 +72,22 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
         await using (var upload = _upload ?? throw Interrupted())
             upload.Flush(flushToDisk: true);
         _upload = null;
-        await seed.RestoreAsync(Id, replace, tokensAbove, cancellationToken);
+        await seed.RestoreAsync(Id, replace, tokensAbove, _copies, cancellationToken);
     });
+
+    public Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken) =>
+        RunAsync(() => stored.CreateAsync(path, withTables, cancellationToken));
+
+    public Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken) =>
+        RunAsync(() => stored.VerifyAsync(path, readsCopies: true, cancellationToken));
+
+    public async Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken)
+    {
+        await BeginRestoreAsync(replace);
+        _copies = await RunAsync(() => stored.DownloadAsync(path, _upload!, cancellationToken));
+        await RestoreAsync(replace, tokensAbove, cancellationToken);
+        return Id;
+    }
 
     public Task<RecoveryPlan> PlanRecoveryAsync(string? from) => RunAsync(() => seed.PlanRecoveryAsync(from));
 
@@ -100,7 +117,7 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
             pauseWriterThreshold: 4 * PieceBytes, resumeWriterThreshold: 2 * PieceBytes, useSynchronizationContext: false));
         _writing = Task.Run(async () =>
         {
-            var written = source.WriteAsync(pipe.Writer.AsStream(), _ending.Token);
+            Task written = source.WriteAsync(pipe.Writer.AsStream(), tables: null, _ending.Token);
             await written.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             await pipe.Writer.CompleteAsync(written.IsCanceled ? Interrupted() : written.Exception?.InnerException);
         });
@@ -119,6 +136,10 @@ internal sealed class BackupGrain(BackupSource source, RestoreSeed seed, Message
         try
         {
             return await Task.Run(work);
+        }
+        catch (Exception failure) when (failure is StoreException or TableException)
+        {
+            throw new ClusterException(failure.Message);
         }
         catch (Exception failure) when (failure is DbException or IOException or UnauthorizedAccessException || BackupHosts.IsLost(failure))
         {

@@ -15,6 +15,10 @@ internal static class BackupSiloBuilderExtensions
         services.AddSingleton<OmittedFiles>();
         services.AddSingleton<RestoreOrders>();
         services.AddSingleton<RestoreSeed>();
+        services.AddSingleton<StoredBackups>();
+        services.AddSingleton<TableCut>();
+        services.AddSection<ClusterBackupOptions>(builder.Configuration, ClusterBackupOptions.SectionName);
+        services.AddLifecycleParticipant<BackupSchedule>();
         services.AddLifecycleParticipant<RestoreAgent>();
         builder.AddGrainService<BackupHost>();
     }

@@ -18,9 +18,13 @@ internal sealed class BackupSource(
     /// <summary>Writes wait while the database takes its snapshot.</summary>
     private static readonly TimeSpan SnapshotWithin = TimeSpan.FromSeconds(2);
 
-    public async Task WriteAsync(Stream to, CancellationToken cancellationToken)
+    /// <summary>Returns the files of <paramref name="tables"/> that the backup names. The caller must copy them.</summary>
+    public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(Stream to, TableCut? tables, CancellationToken cancellationToken)
     {
         await using var rows = await orders.Storage.OpenSnapshotAsync(cancellationToken);
+
+        // The first read replays whole logs, so it precedes the pause of writes.
+        var versions = tables is null ? null : await tables.ReadAsync(cancellationToken);
         var began = time.GetTimestamp();
         do
         {
@@ -29,11 +33,8 @@ internal sealed class BackupSource(
             {
                 await using var cut = new ClusterCut(silos, time);
                 var takenAt = time.GetUtcNow();
-                if (await TryCutAsync(cut, rows) is { } plan)
-                {
-                    await WriteAsync(to, cut, plan, rows, takenAt, cancellationToken);
-                    return;
-                }
+                if (await TryCutAsync(cut, SnapshotAsync) is { } plan)
+                    return await WriteAsync(to, cut, plan, rows, versions, takenAt, cancellationToken);
             }
 
             await Task.Delay(Pause, time, cancellationToken);
@@ -42,15 +43,38 @@ internal sealed class BackupSource(
 
         throw new ClusterException(
             $"For {RetryTimeout.TotalSeconds:0} s there was no moment at which grain storage and a majority of each register's replicas "
-            + "answered. No backup was written. See 'cluster status'; if disks are permanently lost, run 'cluster recover'.");
+            + $"answered{(tables is null ? "" : ", and no table changed")}. No backup was written. "
+            + "See 'cluster status'; if disks are permanently lost, run 'cluster recover'.");
+
+        // Streams keep their positions in grain storage. Versions that are the same before and after its snapshot match those positions.
+        async Task SnapshotAsync(CancellationToken deadline)
+        {
+            TableVersions? before;
+            do
+            {
+                await rows.TakeAsync(deadline);
+                (before, versions) = (versions, tables is null ? null : await tables.ReadAsync(deadline));
+            }
+            while (before?.IsSameAs(versions!) == false);
+        }
     }
 
-    /// <summary>Writes the registers of a cut, and the rows of grain storage where they are given.</summary>
-    public async Task WriteAsync(
-        Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, DateTimeOffset takenAt, CancellationToken cancellationToken)
+    /// <summary>Writes the registers of a cut, and the rows of grain storage and the tables where they are given.</summary>
+    public async Task<IReadOnlyList<BackupContent.TableCopy>> WriteAsync(
+        Stream to, ClusterCut cut, CutPlan plan, GrainRowSnapshot? rows, TableVersions? tables, DateTimeOffset takenAt,
+        CancellationToken cancellationToken)
     {
-        using var writer = new BackupWriter(to, cancellationToken);
+        using var writer = new BackupWriter(to, cancellationToken, tables is not null);
         await writer.WriteAsync(new BackupContent.Floor(CutPlan.Highest(plan.Map), plan.Map.Identity?.FirstEpoch ?? 0));
+        var copies = new List<BackupContent.TableCopy>();
+        if (tables is not null)
+        {
+            foreach (var table in tables.Tables)
+                copies.AddRange(await TableCut.ListAsync(table, cancellationToken));
+            foreach (var content in copies.Prepend<BackupContent>(new BackupContent.Catalog(tables.Catalog)))
+                await writer.WriteAsync(content);
+        }
+
         if (rows is not null)
         {
             foreach (var copy in await LockEpochs.ReadRowsAsync(orders.Storage))
@@ -65,20 +89,21 @@ internal sealed class BackupSource(
             await writer.WriteAsync(shard, await cut.ReadAsync(shard, plan));
         }
 
-        var omitted = rows is null ? [] : await files.DescribeAsync(cancellationToken);
+        var omitted = rows is null ? [] : await files.DescribeAsync(tables is not null, cancellationToken);
         await writer.EndAsync(takenAt, cluster.Value.ClusterId, [.. plan.Map.MemberNames.Except(plan.Present)], omitted);
+        return copies;
     }
 
     private CutPlan? Plan(IReadOnlyList<BackupHostStatus> silos) =>
         configurations.Latest is { } map ? CutPlan.ForBackup(silos, map.Identity) : null;
 
-    private async Task<CutPlan?> TryCutAsync(ClusterCut cut, GrainRowSnapshot rows)
+    private async Task<CutPlan?> TryCutAsync(ClusterCut cut, Func<CancellationToken, Task> snapshot)
     {
         try
         {
             var frozen = await cut.FreezeAsync();
             using var deadline = new CancellationTokenSource(SnapshotWithin, time);
-            await rows.TakeAsync(deadline.Token);
+            await snapshot(deadline.Token);
             return await cut.ReleaseAsync() ? Plan(frozen) : null;
         }
         catch (Exception failure) when (BackupHosts.IsLost(failure) || failure is OperationCanceledException)

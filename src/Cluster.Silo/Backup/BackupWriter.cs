@@ -22,11 +22,11 @@ internal sealed class BackupWriter : IDisposable
     private long _sagas;
     private long _rows;
 
-    public BackupWriter(Stream to, CancellationToken cancellationToken)
+    public BackupWriter(Stream to, CancellationToken cancellationToken, bool hasTables = false)
     {
         (_to, _cancellation) = (to, cancellationToken);
         _buffer.WriteBytes(BackupFile.Signature);
-        _buffer.Write(BackupFile.Format);
+        _buffer.Write(hasTables ? BackupFile.Format : BackupFile.FormatWithoutTables);
     }
 
     public ValueTask WriteAsync(BackupContent content)

@@ -3,6 +3,7 @@ using Cluster.Messaging.Hosting;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
+using Cluster.Silo.Tables;
 
 namespace Cluster.Silo.Backup;
 
@@ -11,7 +12,8 @@ namespace Cluster.Silo.Backup;
 /// expire if the coordinator crashes. Thread-safe.
 /// </summary>
 internal sealed class FrozenReplicas(
-    ILocalSiloDetails local, ReplicaStorage storage, ConvergentReplicas convergent, MessageLimit limit, TimeProvider time)
+    ILocalSiloDetails local, ReplicaStorage storage, ConvergentReplicas convergent, DeltaTables tables, MessageLimit limit,
+    TimeProvider time)
 {
     /// <summary>How long responses are held unless the coordinator renews the hold.</summary>
     public static readonly TimeSpan HoldFor = TimeSpan.FromSeconds(3);
@@ -35,7 +37,7 @@ internal sealed class FrozenReplicas(
         lock (_gate)
         {
             _cuts[id] = cut;
-            storage.Replicas.Held = Task.WhenAll(storage.Replicas.Held, cut.Released.Task);
+            tables.Held = storage.Replicas.Held = Task.WhenAll(storage.Replicas.Held, cut.Released.Task);
             cut.Hold.Change(HoldFor, Timeout.InfiniteTimeSpan);
         }
 

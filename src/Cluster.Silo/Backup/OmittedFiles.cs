@@ -8,13 +8,14 @@ internal sealed class OmittedFiles(TableCatalog catalog, FileStores stores)
 {
     private const int MaxNames = 10;
 
-    public async Task<string[]> DescribeAsync(CancellationToken cancellationToken)
+    public async Task<string[]> DescribeAsync(bool hasTables, CancellationToken cancellationToken)
     {
-        var tables = (await catalog.ListAsync(cancellationToken)).Where(entry => entry.Location is not null);
+        var tables = (await catalog.ListAsync(cancellationToken))
+            .Where(entry => entry.Location is not null && !(hasTables && entry.IsManaged));
         return
         [
             .. Describe("rows", "table", [.. tables.Select(table => table.Name)]),
-            .. Describe("files", "store", [.. stores.All.Select(store => store.Name)]),
+            .. Describe(hasTables ? "other files" : "files", "store", [.. stores.All.Select(store => store.Name)]),
         ];
     }
 

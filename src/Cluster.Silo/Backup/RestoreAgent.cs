@@ -150,6 +150,7 @@ internal sealed partial class RestoreAgent(
                     (RestoreOrder.StateName, RestoreOrder.Grain, (order with { Applied = order.Floor }).ToString()),
                     (RegisterMapStorage.StateName, RegisterMapStorage.Key, staged.Map.ToString()),
                     .. LockEpochs.Rows(staged.LockRecords),
+                    .. staged.Catalog,
                 ],
                 eTag,
                 order.IsRecovery ? null : staged.Rows);

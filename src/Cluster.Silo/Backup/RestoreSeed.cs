@@ -12,6 +12,7 @@ namespace Cluster.Silo.Backup;
 internal sealed class RestoreSeed(
     BackupHosts hosts,
     BackupSource source,
+    TableCut tables,
     RestoreOrders orders,
     ReplicaStorage storage,
     RegisterSpace space,
@@ -44,12 +45,15 @@ internal sealed class RestoreSeed(
     }
 
     /// <summary>Restores the backup that was written to the stage.</summary>
-    public async Task RestoreAsync(Guid id, bool mayReplace, long tokensAbove, CancellationToken cancellationToken)
+    public async Task RestoreAsync(Guid id, bool mayReplace, long tokensAbove, TableCopies? copies, CancellationToken cancellationToken)
     {
         var staged = Stage(id);
-        BackupSummary summary;
-        await using (var file = File.OpenRead(staged.BackupPath))
-            summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
+        await using var file = File.OpenRead(staged.BackupPath);
+        var summary = await BackupFile.VerifyAsync(file, $"The backup that reached {local.Name}", cancellationToken);
+
+        // Copying can take long, so it comes before the floor and the lock epochs are chosen.
+        if (await tables.RestoreAsync(file, copies, id, cancellationToken) is { } catalog)
+            staged.SaveCatalog(catalog);
         var floor = await BuildAsync(staged, summary.TakenAt, tokensAbove, cancellationToken);
         await CheckAsync(mayReplace);
         await OrderAsync(new(id, local.Name, floor, IsRecovery: false) { Convergent = staged.Convergent }, cancellationToken);
@@ -73,7 +77,7 @@ internal sealed class RestoreSeed(
 
         var staged = Stage(id);
         await using (var file = staged.CreateBackup())
-            await source.WriteAsync(file, cut, plan, rows: null, time.GetUtcNow(), cancellationToken);
+            await source.WriteAsync(file, cut, plan, rows: null, tables: null, time.GetUtcNow(), cancellationToken);
 
         var floor = await BuildAsync(staged, time.GetUtcNow(), tokensAbove, cancellationToken);
         if (!await cut.LeaveHeldAsync(HoldUntilStopped))

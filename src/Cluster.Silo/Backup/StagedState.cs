@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Cluster.Registers.Protocol;
 using Cluster.Silo.Registers.Configuration;
@@ -7,6 +8,7 @@ using Cluster.Silo.Registers.Hosting;
 using Cluster.Silo.Registers.Protocol;
 using Cluster.Silo.Storage;
 using Cluster.Silo.Storage.Log;
+using Cluster.Silo.Tables;
 using Cluster.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -33,6 +35,10 @@ internal sealed class StagedState(string registerFolder, Guid id)
 
     public string[] LockRecords => JsonSerializer.Deserialize<string[]>(File.ReadAllText(LocksPath))!;
 
+    /// <summary>The row that names the restored tables' folders; none for a backup without tables.</summary>
+    public IEnumerable<(string State, GrainId Grain, string Json)> Catalog =>
+        File.Exists(CatalogPath) ? [(CatalogStorage.StateName, CatalogStorage.Id, File.ReadAllText(CatalogPath))] : [];
+
     public IEnumerable<GrainRow> Rows => BackupContent.ReadAll(BackupPath).OfType<BackupContent.Row>().Select(row => row.Value);
 
     /// <summary>About how much memory the registers will take. Known after <see cref="BuildAsync"/>.</summary>
@@ -42,6 +48,8 @@ internal sealed class StagedState(string registerFolder, Guid id)
     public int[] Convergent { get; } = new int[RegisterShards.Durable];
 
     private string LogPath => Path.Combine(_folder, "log");
+
+    private string CatalogPath => Path.Combine(_folder, "catalog.json");
 
     private string LocksPath => Path.Combine(_folder, "locks.json");
 
@@ -63,6 +71,13 @@ internal sealed class StagedState(string registerFolder, Guid id)
     {
         Directory.CreateDirectory(_folder);
         return new FileStream(BackupPath, FileMode.CreateNew, FileAccess.ReadWrite, FileShare.Read);
+    }
+
+    public void SaveCatalog(string json)
+    {
+        using var file = new FileStream(CatalogPath, FileMode.CreateNew);
+        file.Write(Encoding.UTF8.GetBytes(json));
+        file.Flush(flushToDisk: true);
     }
 
     /// <summary>Builds the log and the map from the backup file, and flushes them to disk.</summary>

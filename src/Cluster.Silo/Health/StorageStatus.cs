@@ -1,3 +1,4 @@
+using Cluster.Membership;
 using Cluster.Silo.Storage;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -16,6 +17,9 @@ internal sealed class StorageStatus(IEnumerable<GrainDatabase> databases, Member
     private Task? _ping;
     private long _pingedAt;
     private volatile string? _problem;
+
+    /// <summary>Null unless automatic backups are configured.</summary>
+    public BackupStatus? Backup { get; set; }
 
     public async Task<string?> GetProblemAsync()
     {

@@ -34,6 +34,7 @@ internal sealed class SiloDirectory(IClusterMembershipService membership, ISiloF
         {
             QuorumProblem = measured?.QuorumProblem,
             StorageProblem = measured?.StorageProblem,
+            Backup = measured?.Backup,
         };
     }
 

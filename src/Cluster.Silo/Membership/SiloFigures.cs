@@ -15,7 +15,8 @@ internal sealed class SiloFigures(
     {
         var problem = storage.GetProblemAsync();
         var statistics = await grains.GetGrain<IManagementGrain>(0).GetRuntimeStatistics([local.SiloAddress]);
-        return new SiloMeasurement(statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem, await problem);
+        return new SiloMeasurement(
+            statistics[0].ActivationCount, processor.Percent, Environment.WorkingSet, quorum.Problem, await problem, storage.Backup);
     }
 
     public Task SuspectAsync(SiloAddress suspect)

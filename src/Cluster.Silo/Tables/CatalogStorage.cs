@@ -38,10 +38,10 @@ internal sealed record CatalogOperation(string Id, bool Existed, string? Retired
 /// <summary>Keeps the catalog in one row of grain storage. No grain caches it: each silo reads it, and writes it by ETag.</summary>
 internal sealed class CatalogStorage(IServiceProvider services)
 {
-    private const string StateName = "tables";
+    public const string StateName = "tables";
     private const int Remembered = 1000;
     private const int MaxJsonLength = 4 << 20;
-    private static readonly GrainId Id = GrainId.Create("tablecatalog", "main");
+    public static readonly GrainId Id = GrainId.Create("tablecatalog", "main");
 
     private IGrainStorage? Storage => services.GetKeyedService<IGrainStorage>("Default");
 

@@ -15,6 +15,9 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     private readonly ConcurrentDictionary<string, (TableSnapshot Snapshot, long Used)> _newest = [];
     private long _uses;
 
+    /// <summary>Commits wait for this task, so that a backup finds a moment at which no table changes.</summary>
+    public Task Held { get; set; } = Task.CompletedTask;
+
     public DeltaLog LogOf(string location)
     {
         if (!StorePaths.IsStorePath(location))
@@ -30,7 +33,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
     {
         var table = await FindAsync(LogOf(location), version >= 0 ? version : null, cancellationToken) ?? throw new TableException(
             $"There is no Delta Lake table at {location}: it has no commits in {DeltaLog.Folder}. Check the path and the store. "
-            + "A backup has no table files, so after a restore, restore the store too. "
+            + "If you restored a backup without tables, restore the store too. "
             + "Remove the name with DROP TABLE only if the files are gone for good.");
         return version is null || version == table.Version
             ? table
@@ -57,6 +60,7 @@ internal sealed partial class DeltaTables(FileStores stores, TimeProvider time, 
                 TableSubset.ThrowIfUnwritable(table);
 
             var version = table?.Version + 1 ?? 0;
+            await Held.WaitAsync(cancellationToken);
             if (await log.TryCommitAsync(version, actions, cancellationToken))
             {
                 if (version > 0 && version % CheckpointInterval == 0)

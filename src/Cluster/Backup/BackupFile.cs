@@ -10,7 +10,10 @@ namespace Cluster.Backup;
 internal static class BackupFile
 {
     /// <summary>The format version. Increment it when earlier releases could not restore the new files.</summary>
-    public const byte Format = 1;
+    public const byte Format = 2;
+
+    /// <summary>The format of a backup without tables, which 0.3.0 can restore.</summary>
+    public const byte FormatWithoutTables = 1;
 
     private const int TailBytes = sizeof(int) + SHA256.HashSizeInBytes;
 
@@ -65,7 +68,8 @@ internal static class BackupFile
         if (file.Length < HeadBytes + TailBytes)
             throw Damaged(name);
 
-        var checksum = await HashAsync(file, file.Length - SHA256.HashSizeInBytes, cancellationToken).ConfigureAwait(false);
+        file.Position = 0;
+        var checksum = await CopyAsync(file, Stream.Null, file.Length - SHA256.HashSizeInBytes, cancellationToken).ConfigureAwait(false);
         var tail = new byte[TailBytes];
         file.Position = file.Length - TailBytes;
         await file.ReadExactlyAsync(tail, cancellationToken).ConfigureAwait(false);
@@ -93,16 +97,17 @@ internal static class BackupFile
         };
     }
 
-    private static async Task<byte[]> HashAsync(Stream file, long length, CancellationToken cancellationToken)
+    /// <summary>Copies bytes, and returns their SHA-256.</summary>
+    public static async Task<byte[]> CopyAsync(Stream file, Stream to, long length, CancellationToken cancellationToken)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var buffer = new byte[1 << 20];
-        file.Position = 0;
+        var buffer = new byte[Math.Min(length, 1 << 20)];
         for (var left = length; left > 0; left -= buffer.Length)
         {
             var part = buffer.AsMemory(0, (int)Math.Min(left, buffer.Length));
             await file.ReadExactlyAsync(part, cancellationToken).ConfigureAwait(false);
             hash.AppendData(part.Span);
+            await to.WriteAsync(part, cancellationToken).ConfigureAwait(false);
         }
 
         return hash.GetHashAndReset();

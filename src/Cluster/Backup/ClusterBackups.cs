@@ -7,7 +7,7 @@ namespace Cluster.Backup;
 /// Backs up and restores a running cluster, and recovers it from the surviving disks. If <c>Cluster:Access</c> is configured, these
 /// operations require the <c>operator</c> role. All silos must run version 0.3.0 or later.
 /// </summary>
-public sealed class ClusterBackups
+public sealed partial class ClusterBackups
 {
     private readonly IGrainFactory _grains;
 
@@ -61,7 +61,7 @@ public sealed class ClusterBackups
     /// Uploads a backup and orders the cluster to restore it. <b>All silos stop.</b> The restored state takes effect atomically when their
     /// supervisor restarts them. After that, versions and fencing tokens are higher than all earlier ones.
     /// </summary>
-    /// <param name="path">The path of the file on this machine.</param>
+    /// <param name="path">The path of the file on this machine or in a store.</param>
     /// <param name="replace">Whether the restore may replace existing data in the cluster.</param>
     /// <param name="tokensAbove">A fencing token that all later tokens must exceed, or 0 if none is known.</param>
     /// <param name="progress">Receives the number of bytes sent so far.</param>
@@ -73,6 +73,13 @@ public sealed class ClusterBackups
         string path, bool replace, long tokensAbove = 0, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(tokensAbove);
+        ArgumentException.ThrowIfNullOrWhiteSpace(path);
+        if (StorePaths.IsStorePath(path))
+        {
+            return await InStoreAsync(path, silo => silo.RestoreFromStoreAsync(path, replace, tokensAbove, cancellationToken))
+                .ConfigureAwait(false);
+        }
+
         using var file = Open(path);
         await BackupFile.VerifyAsync(file, path, cancellationToken).ConfigureAwait(false);
         var id = Guid.NewGuid();
@@ -146,7 +153,7 @@ public sealed class ClusterBackups
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(path);
         if (StorePaths.IsStorePath(path))
-            throw new ClusterException($"{path} is in a store. Use a file on this machine, and copy it with 'cluster files put' or 'get'.");
+            throw new ClusterException($"{path} is in a store. Call {nameof(CreateInStoreAsync)} or {nameof(VerifyInStoreAsync)}.");
 
         // Opening a pipe may never return. A pipe has no length, but a link to it, such as /dev/stdout, has one.
         var file = new FileInfo(path);

@@ -20,6 +20,16 @@ internal interface IBackupGrain : IGrainWithGuidKey
     [Alias("Restore"), ResponseTimeout("01:00:00")]
     Task RestoreAsync(bool replace, long tokensAbove, CancellationToken cancellationToken);
 
+    [Alias("CreateInStore"), ResponseTimeout("12:00:00")]
+    Task<BackupSummary> CreateInStoreAsync(string path, bool withTables, CancellationToken cancellationToken);
+
+    [Alias("VerifyInStore"), ResponseTimeout("12:00:00")]
+    Task<BackupSummary> VerifyInStoreAsync(string path, CancellationToken cancellationToken);
+
+    /// <summary>Like <see cref="RestoreAsync"/>, for a backup in a store. Returns the ID of the restore.</summary>
+    [Alias("RestoreFromStore"), ResponseTimeout("12:00:00")]
+    Task<Guid> RestoreFromStoreAsync(string path, bool replace, long tokensAbove, CancellationToken cancellationToken);
+
     [Alias("PlanRecovery"), ResponseTimeout("00:01:00")]
     Task<RecoveryPlan> PlanRecoveryAsync(string? from);
 

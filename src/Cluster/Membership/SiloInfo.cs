@@ -31,4 +31,8 @@ public sealed record SiloInfo(
     /// </summary>
     [Id(8)]
     public string? StorageProblem { get; init; }
+
+    /// <summary>Gets the state of the automatic backups. Null if the silo has none configured, or did not respond.</summary>
+    [Id(9)]
+    public BackupStatus? Backup { get; init; }
 }

@@ -49,6 +49,9 @@ internal sealed record GuardedCall(string Does, string[] Roles, string? Area = n
         new Dictionary<(string, string), GuardedCall>
         {
             [Of<IBackupGrain>(nameof(IBackupGrain.ReadAsync))] = new("back up the cluster", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.CreateInStoreAsync))] = new("back up the cluster", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.VerifyInStoreAsync))] = new("verify a backup", Operators),
+            [Of<IBackupGrain>(nameof(IBackupGrain.RestoreFromStoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.BeginRestoreAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.WriteAsync))] = new("restore the cluster", Operators),
             [Of<IBackupGrain>(nameof(IBackupGrain.RestoreAsync))] = new("restore the cluster", Operators),

@@ -38,8 +38,11 @@ public sealed class RunningCluster : IAsyncLifetime
     internal int Silos { get; init; } = 3;
 
     /// <summary>The AppHost's environment. Silos on one machine distribute queries only if a size threshold is set.</summary>
-    internal Dictionary<string, string> Variables { get; } =
-        new() { ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture) };
+    internal Dictionary<string, string> Variables { get; } = new()
+    {
+        ["Cluster__Sql__SplitBytes"] = (64 << 20).ToString(CultureInfo.InvariantCulture),
+        ["Cluster__Backup__Path"] = "store://main/backups",
+    };
 
     public async ValueTask InitializeAsync()
     {

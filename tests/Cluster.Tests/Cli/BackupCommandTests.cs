@@ -1,4 +1,4 @@
-using System.IO.Pipes;
+using System.Diagnostics;
 using Cluster.Cli;
 using Cluster.Cli.Connection;
 using Cluster.Tests.Backup;
@@ -38,14 +38,17 @@ public sealed class BackupCommandTests : IAsyncLifetime
         var verified = await RunAsync(() => null!, "backup", "monday", "--verify");
         Assert.Contains(backup.GetProperty("checksum").GetString()!, verified.Output);
         Assert.Matches(@"(?s)Not in this file:.*sales, stock.*the files of the store main.*in-memory registers", verified.Error);
-        await AssertRefusedAsync(ExitCode.Failed, "store://main/b is in a store", "backup", "store://main/b");
-        await AssertRefusedAsync(ExitCode.Failed, "store://main/b is in a store", "restore", "store://main/b");
+        await AssertRefusedAsync(ExitCode.Failed, "There is no backup file store://main/b", "restore", "store://main/b");
+        await AssertRefusedAsync(ExitCode.Usage, "--tables needs a path in a store", "backup", "tuesday", "--tables");
+        Assert.Equal(ExitCode.Ok, (await RunAsync(() => cluster.Client, "backup", "store://main/b", "--tables")).ExitCode);
+        await AssertRefusedAsync(ExitCode.Failed, "Pass --replace", "restore", "store://main/b");
         if (OperatingSystem.IsLinux())
         {
-            using var pipe = new AnonymousPipeServerStream(PipeDirection.In);
-            await AssertRefusedAsync(ExitCode.Failed, "it is a pipe", "backup", $"/dev/fd/{pipe.GetClientHandleAsString()}");
-            await AssertRefusedAsync(ExitCode.Failed, "it is a pipe", "restore", $"/dev/fd/{pipe.GetClientHandleAsString()}");
-            pipe.DisposeLocalCopyOfClientHandle();
+            using var mkfifo = Process.Start("mkfifo", [$"{file}.pipe"]);
+            await mkfifo.WaitForExitAsync(Token);
+            var reading = RunAsync(() => null!, "backup", "monday.pipe", "--verify");
+            var written = (await RunAsync(() => cluster.Client, "backup", "monday.pipe", "--json")).Document;
+            Assert.Contains(written.GetProperty("checksum").GetString()!, (await reading).Output);
         }
 
         await AssertRefusedAsync(ExitCode.Failed, "is not a backup", "backup", "monday.txt");
@@ -90,6 +93,8 @@ public sealed class BackupCommandTests : IAsyncLifetime
         Assert.Equal(ExitCode.Ok, (await RunAsync(() => ada, "backup", "monday")).ExitCode);
         foreach (var args in (string[][])[["backup", "tuesday"], ["restore", "monday", "--replace"], ["recover", "--yes"]])
             Assert.Contains("This requires the role operator", (await RunAsync(() => billing, args)).Error);
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.CreateInStoreAsync("store://main/b", false, Token));
+        await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RestoreAsync("store://main/b", true, 0, null, Token));
         Assert.Empty(await ada.Tables.ListAsync(Token));
         var plan = await ada.Backups.PlanRecoveryAsync(cancellationToken: Token);
         await Assert.ThrowsAsync<AccessDeniedException>(() => billing.Backups.RecoverAsync(plan, cancellationToken: Token));

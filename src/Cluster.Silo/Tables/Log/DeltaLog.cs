@@ -77,6 +77,10 @@ internal sealed partial class DeltaLog(FileStore store, string root)
         return derived.Concat(old.Where(file => file.Version < kept).Select(file => file.File));
     }
 
+    /// <summary>Returns the commits and checkpoints up to a version.</summary>
+    public IEnumerable<StoredFile> Through(long version, IEnumerable<StoredFile> listed) =>
+        Sort(listed).TakeWhile(file => file.Version <= version).Select(file => file.File);
+
     /// <summary>Returns the parts of the newest complete checkpoint.</summary>
     private static LogFile[] NewestCheckpoint(IEnumerable<LogFile> files) =>
     [
