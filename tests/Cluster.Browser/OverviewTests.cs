@@ -25,6 +25,7 @@ public sealed class OverviewTests(RunningCluster cluster, Chromium chromium)
         await tab.GoAsync("/");
         await Expect(tab.Page.Locator(".capability h2"))
             .ToHaveTextAsync(["Locks", "Registers", "Transactions", "Sagas", "Jobs", "Streams", "SQL", "Learning"]);
+        await Expect(tab.Page.Locator(".backup")).ToContainTextAsync(new Regex("Last backup: .* ago|No backup yet"));
 
         await using (await client.Locks.AcquireAsync("overview", Cancel))
         {
