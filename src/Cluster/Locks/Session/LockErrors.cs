@@ -18,7 +18,7 @@ internal static class LockErrors
     /// <summary>A timeout usually means contention, but not if the shard has stopped confirming the session's lease.</summary>
     public static TimeoutException TimedOut(LockTerms terms, TimeSpan timeout, bool hasLease) => new(
         $"{Subject(terms)} was not granted within {timeout}. The request is withdrawn: it will not be granted later."
-        + (hasLease ? "" : " The silos did not answer: they are unreachable or have no quorum. 'cluster status' shows which."));
+        + (hasLease ? "" : " The silos did not answer in that time. They may be unreachable or have no quorum: see 'cluster status'."));
 
     private static string Subject(LockTerms terms) =>
         terms.Mode == LockMode.Permits ? $"The semaphore {terms.Name}" : $"The lock {terms.Name}";
