@@ -46,7 +46,9 @@ public sealed partial class RequestBodyTests(LoneDashboard dashboard) : IClassFi
         }
 
         // These take a file, or rows whose fields the model or the stream checks, or optional fields only.
-        Assert.Equal(["AcquireLock", "Predict", "PublishModel", "PushEvents", "UploadFile"], withoutFields.Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["AcquireLock", "AcquireSharedLock", "Predict", "PublishModel", "PushEvents", "UploadFile"],
+            withoutFields.Order(StringComparer.Ordinal));
     }
 
     [Theory]

@@ -168,7 +168,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
     {
         await cluster.HealthyAsync();
         var id = $"Bergen-{Guid.NewGuid().ToString("N")[..6]}";
-        await StartAsync(id, $"{id}-first", budget: 1000, stock: 5);
+        await StartAsync(id, $"{id}-first", budget: 1000, stock: 10);
         var state = new { traveller = "Ada", destination = id, coolingOff = "14.00:00:00" };
         Assert.Equal(HttpStatusCode.Accepted, await PostAsync("api/sagas", new { kind = "TripWithApprovalSaga", id, state }));
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync($"api/sagas/{id}/signal", new { name = "approval" }));
@@ -203,7 +203,7 @@ public sealed class SagasTests(RunningCluster cluster, Chromium chromium)
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/sagas/terminate", new { reason = "all" }));
         Assert.Equal(HttpStatusCode.BadRequest, await PostAsync("api/sagas/terminate", new { reason = "typo", search = id, name = "x" }));
         await tab.GoAsync($"/sagas?search={id}-x");
-        await Expect(tab.Page.GetByText("All unfinished matches")).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByText("Unfinished:")).ToBeVisibleAsync();
         await tab.ShootBothWidthsAsync("sagas-bulk");
         await AnswerAsync(tab, tab.Page.GetByRole(AriaRole.Button, new() { Name = "Terminate" }), "Terminate sagas", "given up");
         await Expect(tab.Page.GetByText("2 changed, 0 refused")).ToBeVisibleAsync();
