@@ -1,7 +1,7 @@
 namespace Cluster.Cli.Backup;
 
 /// <summary>A backup that is read from or written to a pipe. It passes through a private temporary file, where it is verified.</summary>
-internal sealed class BackupPipe(Func<Stream> open) : IDisposable
+internal sealed class BackupPipe(Stream pipe, bool isOwned) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("cluster-backup-");
 
@@ -16,7 +16,7 @@ internal sealed class BackupPipe(Func<Stream> open) : IDisposable
         {
             return (access == FileAccess.Read ? terminal.IsInputInteractive : terminal.IsOutputInteractive)
                 ? throw new CommandFailedException(ExitCode.Usage, "A backup is binary, and this is a terminal. Use a pipe or name a file.")
-                : new(access == FileAccess.Read ? Console.OpenStandardInput : terminal.OpenOutput);
+                : new(access == FileAccess.Read ? Console.OpenStandardInput() : terminal.OpenOutput(), isOwned: false);
         }
 
         // A pipe has no length, and opening it waits for its other end.
@@ -24,9 +24,10 @@ internal sealed class BackupPipe(Func<Stream> open) : IDisposable
         if (!file.Exists || (file.ResolveLinkTarget(returnFinalTarget: true) ?? file) is FileInfo { Exists: true, Length: > 0 })
             return null;
 
-        var stream = await Task.Run(() => file.Open(FileMode.Open, access, FileShare.ReadWrite)).WaitAsync(cancellationToken);
+        var stream = await Task.Run(() => new FileStream(path, FileMode.Open, access, FileShare.ReadWrite, bufferSize: 0))
+            .WaitAsync(cancellationToken);
         if (!stream.CanSeek)
-            return new(() => stream);
+            return new(stream, isOwned: true);
 
         await stream.DisposeAsync();
         return null;
@@ -34,7 +35,6 @@ internal sealed class BackupPipe(Func<Stream> open) : IDisposable
 
     public async Task ReceiveAsync(CancellationToken cancellationToken)
     {
-        await using var pipe = open();
         await using var file = System.IO.File.Create(File);
         await pipe.CopyToAsync(file, cancellationToken).WaitAsync(cancellationToken);
         if (file.Length == 0)
@@ -45,9 +45,10 @@ internal sealed class BackupPipe(Func<Stream> open) : IDisposable
     {
         try
         {
-            await using var pipe = open();
             await using var file = System.IO.File.OpenRead(File);
-            await file.CopyToAsync(pipe, cancellationToken).WaitAsync(cancellationToken);
+
+            // An asynchronous write would make standard output non-blocking, also for the processes that share it.
+            await Task.Run(() => file.CopyTo(pipe), cancellationToken).WaitAsync(cancellationToken);
         }
         catch (IOException e)
         {
@@ -55,5 +56,10 @@ internal sealed class BackupPipe(Func<Stream> open) : IDisposable
         }
     }
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose()
+    {
+        _folder.Delete(recursive: true);
+        if (isOwned)
+            pipe.Dispose();
+    }
 }

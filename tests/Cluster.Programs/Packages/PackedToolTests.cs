@@ -66,6 +66,9 @@ public sealed partial class PackedToolTests : IAsyncLifetime
         var words = (await _cluster.DocumentAsync("wordcount", "words.txt")).GetProperty("result");
         Assert.Equal(4, words.GetProperty("distinct").GetInt64());
 
+        var piped = await _cluster.RunAsync("backup", "-");
+        Assert.Equal((0, "Cluster backup\n"), (piped.ExitCode, piped.Output[..15]));
+
         await _cluster.DocumentAsync("scale", "silo", "2");
         Assert.Equal(2, (await _cluster.DocumentAsync("status")).GetProperty("silos").GetArrayLength());
         await DashboardAnswersAsync(up);
