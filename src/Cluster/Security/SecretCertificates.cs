@@ -10,7 +10,7 @@ namespace Cluster.Security;
 /// </summary>
 internal static class SecretCertificates
 {
-    /// <summary>Anyone who connects receives a signature, and can test guesses of the secret against it.</summary>
+    /// <summary>Any peer receives the silo's certificate, and can test guesses of the secret against its signature.</summary>
     public const int MinSecretLength = 32;
 
     private static readonly DateTimeOffset ValidFrom = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
