@@ -74,4 +74,30 @@ public sealed class LoneDashboardTests(LoneDashboard dashboard, Chromium chromiu
         await Expect(tab.Page.Locator(".capability .badge")).ToHaveTextAsync(Enumerable.Repeat("Unavailable", 8));
         await tab.ShootAsync("overview-no-cluster");
     }
+
+    [LongFact]
+    public async Task Link_ClickedWhileThePageConnects_StaysOnItsTarget()
+    {
+        await using var tab = await chromium.OpenAsync(dashboard.Url);
+        await tab.Page.SetExtraHTTPHeadersAsync([new("Authorization", $"Bearer {LoneDashboard.Token}")]);
+
+        // Hold back the message that tells the server which page to render.
+        await tab.Page.AddInitScriptAsync("""
+            const send = WebSocket.prototype.send;
+            WebSocket.prototype.send = function (data) {
+                if (location.pathname === "/resources" && typeof data !== "string" && !window.release)
+                    window.release = () => send.call(this, data);
+                else
+                    send.call(this, data);
+            };
+            """);
+        await tab.Page.GotoAsync("/resources");
+        await tab.Page.EvaluateAsync("async () => { while (!window.release) await new Promise(done => setTimeout(done, 20)); }");
+
+        await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Overview" }).First.ClickAsync();
+        await Expect(tab.Page.Locator("h1")).ToHaveTextAsync("Overview");
+        await tab.Page.EvaluateAsync("window.release?.()");
+
+        Assert.Equal("Overview", await tab.Page.Locator("main[aria-busy=false] h1").InnerTextAsync());
+    }
 }

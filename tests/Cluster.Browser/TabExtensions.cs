@@ -19,6 +19,7 @@ internal static class TabExtensions
     /// <summary>Navigates as a link does, which is much faster than loading a page. The new page must have a different title.</summary>
     public static async Task NavigateAsync(this Tab tab, string path, string title)
     {
+        await tab.Page.Locator("main[aria-busy=false]").WaitForAsync();
         await tab.Page.EvaluateAsync("path => Blazor.navigateTo(path)", path);
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = title, Level = 1, Exact = true })).ToBeVisibleAsync();
     }
