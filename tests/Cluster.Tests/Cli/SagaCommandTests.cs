@@ -147,7 +147,10 @@ public sealed class SagaCommandTests(SagaCluster cluster) : IClassFixture<SagaCl
 
         var retry = await RunAsync("saga", "retry", "--search", "bulk-b", "--reason", "nothing waits");
         var terminate = await RunAsync("saga", "terminate", "--search", "bulk-a", "--kind", "waiting", "--reason", "given up");
-        var cancel = await RunAsync("saga", "cancel", "--search", "bulk-", "--reason", "called off");
+
+        // The shard's idea of a saga's state is wrong, as after a restart.
+        await cluster.Client.Grains.GetGrain<ISagaShardGrain>(SagaShards.Of("bulk-b1")).NoteAsync("bulk-b1", SagaState.Compensating, false);
+        var cancel = await RunAsync("saga", "cancel", "--search", "bulk-", "--state", "running", "--reason", "called off");
 
         Assert.Equal((ExitCode.Failed, ExitCode.Ok), (retry.ExitCode, terminate.ExitCode));
         Assert.Contains("bulk-b1: ", retry.Error, StringComparison.Ordinal);

@@ -56,7 +56,7 @@ public sealed partial class ClusterSagas
         {
             try
             {
-                // The index can lag, and a saga can change while earlier ones are handled.
+                // A saga can change while earlier ones are handled.
                 if (filter.Matches(await Get(id).GetStatusAsync(token).ConfigureAwait(false)))
                     await intervene(Get(id), token).ConfigureAwait(false);
                 else
@@ -78,12 +78,34 @@ public sealed partial class ClusterSagas
         if (filter == new SagaFilter() || filter.Text is "")
             throw new ArgumentException("The filter or its search text is empty. Select sagas by ID, kind, state or start time.");
 
-        // Unfinished sagas come first, after at most one exact match of the ID.
-        var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(filter, MaxBulk + 2, cancellationToken)))
+        // A shard knows states only from reports, which a restart loses. So each unfinished saga is asked for its own.
+        var stored = filter with { State = null, NeedsAttention = false };
+        var shards = await Task.WhenAll(Shards.Select(shard => shard.FindAsync(stored, int.MaxValue, cancellationToken)))
             .ConfigureAwait(false);
-        var ids = shards.SelectMany(shard => shard.Entries).Where(entry => entry.State is SagaState.Running or SagaState.Compensating)
-            .Select(entry => entry.Id).Order(StringComparer.Ordinal).ToList();
+        var unfinished = shards.SelectMany(shard => shard.Entries)
+            .Where(entry => entry.State is SagaState.Running or SagaState.Compensating);
+        var ids = new List<string>();
+        foreach (var some in unfinished.Select(entry => entry.Id).Order(StringComparer.Ordinal).Chunk(BulkParallelism))
+        {
+            ids.AddRange(filter == stored ? some : (await Task.WhenAll(some.Select(MatchAsync)).ConfigureAwait(false)).OfType<string>());
+            if (ids.Count > MaxBulk)
+                break;
+        }
+
         return ids.Count <= MaxBulk ? ids : throw new ArgumentException(
             $"The filter matches more than {MaxBulk:N0} unfinished sagas. Nothing was changed. Narrow it, for example by start time.");
+
+        async Task<string?> MatchAsync(string id)
+        {
+            try
+            {
+                return filter.Matches(await Get(id).GetStatusAsync(cancellationToken).ConfigureAwait(false)) ? id : null;
+            }
+            catch (SagaNotFoundException)
+            {
+                // The index lists a saga before it starts.
+                return null;
+            }
+        }
     }
 }
